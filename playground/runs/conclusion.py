@@ -24,13 +24,14 @@ from playground.checks.stale_reads import stale_reads
 from playground.checks.verdict import LINEARIZABLE, CheckResult
 from playground.io.escaping import visible
 from playground.runs import gist
+from playground.runs.captions.progress import unmet_caption
 from playground.runs.gist import Figures, Gist, Leaders, Shown
 from playground.runs.result import STEPS
 from playground.runs.run import Run, allowed_to_fail
 from playground.runs.scenario import Scenario
 from playground.runs.script import Script
 from playground.runs.shown import GAP
-from playground.runs.statistics import latencies, longest_outage, longest_wait, overdue, percentile
+from playground.runs.statistics import latencies, longest_of, longest_outage, overdue
 from playground.session.language import Ask, parse, write_term
 from playground.session.language.conditions import Call
 from playground.session.language.requests import request_of
@@ -58,6 +59,7 @@ UNSERVED = "unserved"
 UNEXPECTED = "not as the scenario expects"
 
 FIRST_REMARKS = 4
+FEWEST_FOR_USUAL = 10
 
 SHA_256 = re.compile(r"\b([0-9a-f]{8})[0-9a-f]{56}\b")
 
@@ -102,7 +104,7 @@ class Ending(NamedTuple):
     scenario: Scenario
     recording: Recording
     unmet: tuple[str, ...]
-    """The steps that did not come true."""
+    """A sentence for each step that did not come true."""
     remarks: tuple[Cell, ...]
     """Files that were read back, and warnings."""
     seen: Mapping[str, Harm]
@@ -113,16 +115,22 @@ class Ending(NamedTuple):
     def of(cls, scenario: Scenario, script: Script, seen: Mapping[str, Harm] | None = None) -> Ending:
         """The script must have ended, and its session must be at that instant."""
         session = script.session
-        unmet = tuple(each.text for each in script.checked_claims() if not each.held)
+        unmet = tuple(unmet_caption(each, scenario.lines, script) for each in script.checked_claims() if not each.held)
         warnings = (Cell(_sentence(each, session.world.names), "waiting") for each in session.remarks(warnings=True))
         return cls(
             scenario,
             session.recording(),
             unmet,
-            (*_files(session), *warnings),
+            (*_files(session), *warnings, *_unanswered(script)),
             seen or {},
             (*_shown(scenario, script),),
         )
+
+
+def _unanswered(script: Script) -> Iterator[Cell]:
+    """A last step often waits for the servers alone, so a client that looks stuck may be about to get its answer."""
+    if count := sum(script.session.answers.outcome(each.request_id) is None for each in script.asked if each.line):
+        yield Cell(f"The scenario stops without waiting for the answer to {count} of its steps.")
 
 
 def _shown(scenario: Scenario, script: Script) -> Iterator[Shown]:
@@ -133,8 +141,9 @@ def _shown(scenario: Scenario, script: Script) -> Iterator[Shown]:
         what = asked.get(block.label)
         question, arguments = (what.function, what.arguments) if isinstance(what, Call) else ("", ())
         about = write_term(arguments[0]) if arguments else ""
+        lines = [each.replace("|", " and ") if question == "chosen" else each for each in block.lines]
         question = gist.POINT if GAP in block.label else question
-        yield from (Shown(question, about, line.removeprefix(f"{block.label}: "), line) for line in block.lines)
+        yield from (Shown(question, about, line.removeprefix(f"{block.label}: "), line) for line in lines)
 
 
 def _files(session: Session) -> Iterator[Cell]:
@@ -167,7 +176,7 @@ def conclude(ending: Ending) -> Conclusion:
     moved = _replay(run, recording)
     histories, world = run.histories, run.session.world
     leaders = {name: _leaders(timeline) for name, timeline in run.session.timelines.items()}
-    waits = {name: longest_wait(each, run.session.system(name), world) for name, each in histories.items()}
+    waits = {name: longest_of(_requests(each), world) for name, each in histories.items()}
     patience = patience_on(scenario.spec.network.latency)
     late = {name: overdue(each, world, patience) for name, each in histories.items()}
     run.finish()
@@ -184,7 +193,8 @@ def conclude(ending: Ending) -> Conclusion:
     if general := [each.name for each in checks if each.holds is False and not each.service]:
         harm[""] = f"{listed(general)} fails"
     unmet = () if STEPS in (*expect.fails, *expect.may_fail) else ending.unmet
-    notes = (*_check_notes(checks, expect.because), *(Cell(f"Did not come true: {each}", "bad") for each in unmet[:3]))
+    because = expect.because and _sentence(expect.because.strip(), world.names)
+    notes = (*_check_notes(checks, because), *(Cell(each, "bad") for each in unmet[:3]))
     titles = {name: each.title for name, each in figures.items() if len(figures) > 1}
     headline = _headline(harm, checks, unmet, ending.remarks, titles)
     headline, said = _summed_up(headline, list(figures.values()), checks, ending)
@@ -206,7 +216,10 @@ def _summed_up(
     if harm := gist.of_harm(figures):
         return headline, harm
     if failed := [each for each in checks if each.holds is False]:
-        return headline, gist.of_broken("the cluster", failed)
+        # The scenario knows best who is to blame for a failure that it has arranged.
+        is_arranged = not ending.unmet and all(each.is_expected_failure for each in failed)
+        who, broken = next(((each.title, each.broken) for each in figures if each.broken), ("the cluster", (*failed,)))
+        return headline, (is_arranged and gist.of_point(ending.shown)) or gist.of_broken(who, broken)
     if headline.tone != "good":
         return headline, Gist(
             "the run did not go as the scenario expects" if headline.text == UNEXPECTED else headline.text
@@ -227,7 +240,7 @@ def _service_notes(figures: Sequence[Figures], said: Gist) -> Iterator[Cell]:
 
 def _sentence(clause: str, names: Sequence[str]) -> str:
     """The name of a machine or a service keeps its spelling at the beginning."""
-    is_a_name = clause.partition(" ")[0].replace("=", "_") in names
+    is_a_name = clause.partition(" ")[0].removesuffix("'s").rstrip(",").replace("=", "_") in names
     return f"{clause[0] if is_a_name else clause[0].upper()}{clause[1:].rstrip('.')}."
 
 
@@ -284,6 +297,17 @@ def _changed_by(command: Intervention) -> str:
     return ""
 
 
+def _requests(history: Sequence[Operation]) -> list[Operation]:
+    """A consumer's poll is meant to wait, and nobody has asked for what a preset has put into the logs."""
+    return [each for each in history if each.f != "poll" and not str(each.process).startswith("preset/")]
+
+
+def _usual(asked: Sequence[Operation]) -> int:
+    """The time within which half of all requests succeeded; 0 if fewer did, or if there are too few to tell."""
+    took, middle = latencies(tuple(asked)), len(asked) // 2
+    return took[middle] if len(asked) >= FEWEST_FOR_USUAL and middle < len(took) else 0
+
+
 def _figures(
     run: Run,
     service: str,
@@ -295,7 +319,7 @@ def _figures(
 ) -> Figures:
     system = run.session.system(service)
     kind = state_of(system)
-    asked = [each for each in history if each.f != "poll" and not str(each.process).startswith("preset/")]
+    asked = _requests(history)
     ended = [(each, str(dict(each.details).get("error", ""))) for each in asked if each.ended is not None]
     unserved = [each.outcome for each, reason in ended if not kind.is_served(each.outcome, reason)]
     errors = Counter(reason for each, reason in ended if reason and not kind.is_served(each.outcome, reason))
@@ -303,7 +327,6 @@ def _figures(
     for each in asked:  # A client that has restarted is a new one: it did not wait while it was down.
         life = bisect_right(boots.get(each.client, ()), each.invoked_at or 0)
         by_client.setdefault((each.client, life), []).append(each)
-    took = latencies(tuple(each for each in asked if each.f not in kind.blocking))
     broken = tuple(each for each in checks if each.service == service and each.holds is False)
     return Figures(
         title=_title(run.session, service),
@@ -314,7 +337,7 @@ def _figures(
         stale=_total(broken, STALE) or len(stale_reads(history)),
         twice=_total(broken, TWICE),
         longest_wait=max((longest_outage(tuple(each), system, 1) for each in by_client.values()), default=0),
-        usual=percentile(took, 50) if took else 0,
+        usual=_usual([each for each in asked if each.f not in kind.blocking]),
         moved=moved,
         broken=broken,
         error=visible(max(errors, key=errors.__getitem__, default="")),
@@ -365,34 +388,30 @@ def _headline(
 
 
 def _rows(figures: Sequence[Figures], patience: int) -> Iterator[Row]:
-    def counts(label: str, numbers: Sequence[int], tone: Tone) -> Row:
-        return Row(label, tuple(Cell(f"{each:,}", tone if each else "plain") for each in numbers))
+    def counts(label: str, numbers: Sequence[int], tone: Tone) -> Iterator[Row]:
+        if any(numbers):
+            yield Row(label, tuple(Cell(f"{each:,}", tone if each else "plain") for each in numbers))
 
-    def times(label: str, durations: Sequence[int]) -> Row:
+    def times(label: str, durations: Sequence[int]) -> Iterator[Row]:
         cells = (Cell(lasting(each) if each else "-", "waiting" if each >= patience else "plain") for each in durations)
-        return Row(label, tuple(cells))
+        if any(durations):
+            yield Row(label, tuple(cells))
 
     if any(each.answered or each.failed or each.unknown or each.longest_wait for each in figures):
-        yield counts(gist.ANSWERED, [each.answered for each in figures], "plain")
-    if any(each.failed for each in figures):
-        yield counts("requests that failed", [each.failed for each in figures], "waiting")
-    if any(each.unknown for each in figures):
-        yield counts("outcome unknown", [each.unknown for each in figures], "waiting")
-    if any(each.overdue for each in figures):
-        yield counts("still waiting", [each.overdue for each in figures], "waiting")
+        yield Row(gist.ANSWERED, tuple(Cell(f"{each.answered:,}") for each in figures))
+    yield from counts("requests that failed", [each.failed for each in figures], "waiting")
+    yield from counts("outcome unknown", [each.unknown for each in figures], "waiting")
+    yield from counts("still waiting", [each.overdue for each in figures], "waiting")
     if any(each.lost or not each.broken for each in figures):
         # A service that breaks other checks may have lost writes that no check counts.
         cells = (Cell(f"{each.lost:,}", "bad") if each.lost else _none(each) for each in figures)
         yield Row(gist.LOST, tuple(cells))
-    if any(each.stale for each in figures):
-        yield counts(gist.STALE, [each.stale for each in figures], "bad")
-    if any(each.twice for each in figures):
-        yield counts(gist.TWICE, [each.twice for each in figures], "bad")
-    if any(each.moved is not None for each in figures):
+    yield from counts(gist.STALE, [each.stale for each in figures], "bad")
+    yield from counts(gist.TWICE, [each.twice for each in figures], "bad")
+    if any(each.moved for each in figures):
         yield Row(gist.MOVED, tuple(Cell("-" if each.moved is None else f"{each.moved:.0%}") for each in figures))
-    if any(each.usual or each.longest_wait for each in figures):
-        yield times(gist.LONGEST, [each.longest_wait for each in figures])
-        yield times("usual wait", [each.usual for each in figures])
+    yield from times(gist.LONGEST, [each.longest_wait for each in figures])
+    yield from times("usual wait", [each.usual for each in figures])
 
 
 def _none(figures: Figures) -> Cell:
@@ -413,7 +432,7 @@ def _check_notes(checks: Sequence[CheckResult], because: str) -> Iterator[Cell]:
     ]:
         yield Cell(f"Checks that fail as expected: {_glossed(expected)}.", "bad")
     if failed and because and expected:
-        yield Cell(f"{because[0].upper()}{because[1:].rstrip('.')}.")
+        yield Cell(because)
     if held := _names([each for each in checks if each.expected == "fail" and each.holds]):
         yield Cell(f"Expected to fail, but held: {listed(held, 6)}.", "waiting")
     if undecided := _names([each for each in checks if each.holds is None]):

@@ -24,8 +24,8 @@ LONGEST_FINDING = 130
 
 SHOWN = {
     "chosen": "the value {} was chosen",
-    "stopped": "the consumers spent {} ms without partitions",
-    "notified": "the total of watch events that clients had got was {}",
+    "stopped": "the consumers together spent {} ms without partitions",
+    "notified": "the number of watch events was {}",
     "queued": "{} jobs were left waiting",
     "rate": "the clients got {} answers a second",
 }
@@ -82,10 +82,10 @@ class Gist(NamedTuple):
 
 
 def of_harm(figures: Sequence[Figures]) -> Gist | None:
-    """What was lost, served stale or stored twice, or else which guarantee broke; None if there is no harm."""
+    """What was lost, served stale or stored twice; None if nothing was."""
     measures: tuple[tuple[str, Callable[[Figures], int], str, str], ...] = (
         (LOST, lambda each: each.lost, "lost {} acknowledged {}", "{} lost none"),
-        (STALE, lambda each: each.stale, "answered {} {} with an outdated value", "no such read was seen in {}"),
+        (STALE, lambda each: each.stale, "answered {} {} with an outdated value", "this run had none in {}"),
         (TWICE, lambda each: each.twice, "stored {} duplicate {}", "{} stored none"),
     )
     for label, count, words, none in measures:
@@ -97,8 +97,7 @@ def of_harm(figures: Sequence[Figures]) -> Gist | None:
             if spared := [each.title for each in figures if not count(each) and not each.broken]:
                 clauses.append(none.format(listed(spared, len(spared))))
             return Gist("; ".join(clauses), (label,))
-    broken = next((each for each in figures if each.broken), None)
-    return broken and of_broken(broken.title, broken.broken)
+    return None
 
 
 def of_broken(who: str, checks: Sequence[CheckResult]) -> Gist:
@@ -110,10 +109,15 @@ def of_broken(who: str, checks: Sequence[CheckResult]) -> Gist:
     return Gist(f"{who} broke the guarantee that {promise}" if promise else f"{who} failed the check {check.name}")
 
 
+def of_point(shown: Sequence[Shown]) -> Gist | None:
+    """The scenario's own sentence, if it has one."""
+    points = [each.line.rstrip(".") for each in shown if each.question == POINT]
+    return Gist("; ".join(points)) if points else None
+
+
 def of_success(figures: Sequence[Figures], files: int, shown: Sequence[Shown]) -> Gist:
     """For a run without harm, in which `files` reads of a file gave its content back."""
-    points = [each.line.rstrip(".") for each in shown if each.question == POINT]
-    own = Gist("; ".join(points)) if points else None
+    own = of_point(shown)
     text, told = own or _files(files) or _moved(figures) or _shown(shown) or _leaders(figures) or _clients(figures)
     if unit := next((each.unit for each in figures if each.unit), ""):
         return Gist(f"{text}; no acknowledged {unit} was lost", (*told, LOST))

@@ -123,7 +123,11 @@ def _is_served(operation: Operation, system: System) -> bool:
 
 def longest_wait(operations: tuple[Operation, ...], system: System, world: World) -> int:
     """The longest time that a client has waited for one request to this service, microseconds."""
-    asked = _asked(operations, system)
+    return longest_of(_asked(operations, system), world)
+
+
+def longest_of(asked: list[Operation], world: World) -> int:
+    """The longest wait for one of these requests, ended or not, microseconds."""
     ended = (each.ended_at - (each.invoked_at or 0) for each in asked if each.ended_at is not None)
     return max((0, *ended, *(world.now - (each.invoked_at or 0) for each in asked if _is_awaited(each, world))))
 

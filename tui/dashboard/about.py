@@ -6,12 +6,11 @@ import re
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from algorithms.machine import Failed, Unknown, counted
+from algorithms.machine import counted
+from playground.runs.captions.answers import answer_words
 from playground.runs.captions.progress import captions_so_far
 from playground.runs.scenario import Scenario
 from playground.session.plugin.followed import Tone
-from playground.session.plugin.following import shown
-from playground.session.requests import comparable
 from playground.session.session import Session
 from playground.status.values import Health, Line
 from playground.status.words import lasting, they
@@ -140,7 +139,7 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
             answer, tone = (
                 _answer(run.session, asked.get(scenario.lines[caption.place].number)) if is_done else NO_ANSWER
             )
-            text = f"{caption.text.removesuffix('.')}: {answer}." if answer else caption.text
+            text = f"{caption.text.removesuffix('.')}: {answer.removesuffix('.')}." if answer else caption.text
             entries.append(_Entry(number if caption.acts else 0, text, is_done, is_next, tone))
         if caption.acts and is_done:
             until = times[number] if number < len(times) else run.now + 1
@@ -173,24 +172,21 @@ def _answer(session: Session, request_id: int | None) -> tuple[str, Tone]:
         return NO_ANSWER
     ask = session.answers.requests[request_id]
     outcome = session.answers.outcome(request_id) or session.world.outcomes.get(request_id)
-    if outcome is None:
-        return "no answer yet", "waiting"
-    if isinstance(outcome, Failed | Unknown):
-        return "it fails" if isinstance(outcome, Failed) else "outcome unknown", "waiting"
-    value = comparable(ask, outcome, session.system(ask.service or ""))
-    return "nothing" if value is None else "ok" if value == "done" else shown(value), "plain"
+    return answer_words(ask, outcome, session.system(ask.service or ""))
 
 
 def _background(scenario: Scenario) -> list[str]:
     """What goes on beside the steps."""
     spec, found = scenario.spec, []
     works = [work for each in spec.services if (work := spec.work(each.name)) is not None]
-    if rates := {each.rate for each in works}:
+    if rates := {each.rate if each.kind == "open" else 0 for each in works}:
         busy = [name for name in spec.clients if any(name in (each.clients or spec.clients) for each in works)]
         who = "Each client sends" if len(busy) == len(spec.clients) > 1 else they(busy, "sends", "each send")
-        how_many = f"{max(rates):g} requests a second" if len(rates) == 1 else "requests all the time"
+        how_many = f"{max(rates):g} requests a second" if len(rates) == 1 and all(rates) else "requests"
         is_alike = len(works) == len(spec.services) > 1 and len({each.clients for each in works}) == 1
-        found.append(f"{who} {how_many}{' to each service' if is_alike else ''}.")
+        start, ends = min(each.start for each in works), [each.until for each in works]
+        when = (f" from {lasting(start)} on" if start else "") + (f", until {lasting(max(ends))}" if all(ends) else "")
+        found.append(f"{who} {how_many}{' to each service' if is_alike else ''}{when}.")
     if scenario.chaos is not None:
         found.append(f"Random faults strike for {lasting(scenario.chaos.duration)}.")
     return found

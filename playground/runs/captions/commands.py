@@ -18,7 +18,9 @@ from playground.session.language.values import (
     Ask,
     Calm,
     Choice,
+    Group,
     HealAll,
+    Named,
     OnLinks,
     OnMessage,
     OnNodes,
@@ -124,12 +126,8 @@ def command_clause(command: Command, naming: Naming) -> str:
         case OnPoint(who, action, what, fault, always):
             moment = f"{'whenever' if always else 'as soon as'} {naming.who(who)} {action} {what}"
             return f"{moment}, {command_clause(fault, naming)}"
-        case Partition((one,)):
-            return f"cut {naming.group(one)} off from the other servers"
-        case Partition((one, other)):
-            return f"cut {naming.group(one)} off from {naming.group(other)}"
         case Partition(groups):
-            return f"split the network into {len(groups)} sides: {'; '.join(map(naming.group, groups))}"
+            return _partition(groups, naming)
         case HealAll():
             return "heal the network"
         case Calm():
@@ -140,6 +138,16 @@ def command_clause(command: Command, naming: Naming) -> str:
             return _request(command, naming)
         case _:
             assert_never(command)
+
+
+def _partition(groups: tuple[Group, ...], naming: Naming) -> str:
+    sides = [naming.group(each) for each in groups]
+    names = [who for group in groups for who in dict.fromkeys(group) if isinstance(who, Named)]
+    if len(set(names)) < len(names):
+        return f"keep only the links within these groups: {'; '.join(sides)}"
+    if sides[2:]:
+        return f"split the network into {len(sides)} sides: {'; '.join(sides)}"
+    return f"cut {sides[0]} off from {sides[1] if sides[1:] else 'the other servers'}"
 
 
 def _described(command: OnNodes | OnLinks | OnMessage, arguments: tuple[Argument, ...], **subject: str) -> str:
@@ -158,6 +166,8 @@ def _described(command: OnNodes | OnLinks | OnMessage, arguments: tuple[Argument
 
 def _on_nodes(command: OnNodes, naming: Naming) -> str:
     clause = _described(command, command.arguments, nodes=naming.group(command.nodes))
+    if command.nodes[1:] or command.nodes == (Some(Choice.ALL),):
+        clause = re.sub(r"the (disk|clock) of", r"the \1s of", clause)
     service = command.arguments[1] if command.fault in ("fire", "postpone") else None
     return clause + naming.of_service(service if isinstance(service, str) else None, "in")
 
@@ -167,6 +177,8 @@ def _on_links(command: OnLinks, naming: Naming) -> str:
     way = f"between {sources} and {targets}" if command.both else f"from {sources} to {targets}"
     if command.both and command.sources == command.targets == (Some(Choice.EVERYONE),):
         way = "on all links"
+    elif command.both and command.sources == command.targets == (Some(Choice.ALL),):
+        way = "between all servers"
     elif command.both and len(command.sources) + len(command.targets) > 2:
         way = f"from {sources} to {targets}, and back"
     if command.fault == "cut" and command.both and not command.message:

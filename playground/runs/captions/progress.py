@@ -5,12 +5,15 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from functools import lru_cache
 
+from playground.runs.captions.conditions import condition_clause
+from playground.runs.captions.naming import Naming
 from playground.runs.captions.steps import Caption, captions
-from playground.runs.script import Line, Script, named
+from playground.runs.script import Claim, Line, Script, named
 from playground.session.language import parse, write
 from playground.session.language.names import IT
-from playground.session.language.steps import After, At, Let, Now
+from playground.session.language.steps import After, At, Expect, ExpectFor, Let, Now, WaitUntil
 from playground.session.session import Session
+from playground.status.words import lasting, listed
 
 
 def captions_so_far(
@@ -35,6 +38,23 @@ def captions_so_far(
         if len(actions) == 1 and (text := resolved.get((at, write(actions[0].command)))):
             done.append((place, text))
     return _captions(lines, tuple(each.name for each in session.spec.services), tuple(nodes.items()), tuple(done))
+
+
+def unmet_caption(claim: Claim, lines: tuple[Line, ...], script: Script) -> str:
+    """The sentence for a step that did not come true."""
+    naming = Naming([each.name for each in script.session.spec.services])
+    naming.meanings = {name: listed(nodes) for name, nodes in named(dict(script.names)).items()}
+    place = next((place for place, each in enumerate(lines) if claim.line and each.number == claim.line), None)
+    match None if place is None else lines[place].step:
+        case WaitUntil(condition, within):
+            return f"The scenario expected within {lasting(within)} that {condition_clause(condition, naming)}."
+        case Expect(condition) | ExpectFor(condition):
+            return f"The scenario expected that {condition_clause(condition, naming)}."
+        case Let(_, who):
+            return f"The scenario could not find {naming.who(who)}."
+        case _:
+            told = (each.text for each in captions_so_far(lines, script, script.session, {}) if each.place == place)
+            return f"This step did not go as expected: {next(told, claim.text)}"
 
 
 @lru_cache(maxsize=2)

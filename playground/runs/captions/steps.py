@@ -73,7 +73,7 @@ def captions(
         for name in names if actions else ():
             if re.search(rf"(?<![\w-]){re.escape(name)}(?![\w-])", write_step(step)):
                 names[name].used_in = names[name].used_in or number
-                names[name].is_struck |= not _sends_a_request(step)
+                names[name].is_struck |= any(_ends_a_role(each.command) for each in actions)
     return found
 
 
@@ -86,7 +86,7 @@ class _Name(Struct):
     given_before: int
     used_in: int = 0
     is_struck: bool = False
-    """Whether a fault has named it. Until then, the leader that is called `old` is just the leader."""
+    """Whether it was killed or stopped. Until then, the leader that is called `old` may still lead."""
 
     def words(self, nodes: Sequence[str], number: int) -> str:
         """What the step with this number calls it. The selector may denote another node by then."""
@@ -128,6 +128,10 @@ def _as_done(step: Step, done: Command | None, naming: Naming) -> Step:
 
 def _is_drawn(who: Who) -> bool:
     return not isinstance(who, Named) and who != Some(Choice.REST)
+
+
+def _ends_a_role(command: Command) -> bool:
+    return isinstance(command, OnNodes) and command.fault in ("kill", "power-loss", "stop")
 
 
 def _sends_a_request(step: Step) -> bool:

@@ -109,7 +109,7 @@ def test_a_run_without_harm_is_green():
 def test_a_step_that_does_not_come_true_is_told():
     conclusion = concluded(read_scenario('title = "t"\nsteps = "expect value(x) == 1"', "t", "t"))
     assert conclusion.headline == ("not as the scenario expects", "waiting")
-    assert ("Did not come true: expect value(x) == 1", "bad") in conclusion.notes
+    assert ("The scenario expected that x is 1.", "bad") in conclusion.notes
 
 
 def test_a_long_list_of_remarks_stays_together_below_the_checks():
@@ -144,7 +144,43 @@ def test_a_scenario_that_does_not_go_as_it_expects_does_not_begin_with_its_own_s
 def test_a_client_does_not_wait_while_it_is_down():
     steps = "wait 1s\nput x 1 on c1 refused\nkill c1\nwait 2s\nrestart c1\nput x 2 on c1\nwait 500ms"
     conclusion = concluded(read_scenario(f'title = "t"\nsteps = """{steps}"""', "t", "t"))
-    assert row(conclusion, "longest wait") == row(conclusion, "usual wait")
+    assert row(conclusion, "longest wait")[0].endswith(" ms")
+
+
+def of_steps(steps, rest=""):
+    return concluded(read_scenario(f"title = 't'\nsteps = '''{steps}'''\n{rest}", "t", "t"))
+
+
+@pytest.mark.parametrize(
+    ("steps", "note"),
+    [
+        ("let a = n2\nwait until not up(a) within 10ms", "The scenario expected within 10 ms that n2 is down."),
+        ("let a = leader(raft)", "The scenario could not find the leader."),
+        ("put x 1 refused\nwait 600ms", "This step did not go as expected: A client writes x = 1."),
+        ("put x 1\nwait 1ms", "The scenario stops without waiting for the answer to 1 of its steps."),
+    ],
+)
+def test_a_step_that_is_left_open_is_told_in_english(steps, note):
+    assert note in [each.text for each in of_steps(steps).notes]
+
+
+@pytest.mark.parametrize(
+    ("steps", "has_one"), [("wait 1s", True), ("wait 220ms", False), ("wait 600ms\nkill all\nwait 1s", False)]
+)
+def test_a_wait_is_usual_only_if_most_of_many_requests_had_it(steps, has_one):
+    assert ("usual wait" in dict(of_steps(steps, "[workload]\nrate = 25").rows)) == has_one
+
+
+def test_a_failure_that_a_scenario_arranges_is_told_in_its_words_and_a_wait_for_a_lock_counts():
+    conclusion = of("keeper-expired-lock-holder")
+    assert (conclusion.sentence.text[:15], conclusion.sentence.tone) == ("The ledger took", "bad")
+    assert row(conclusion, "longest wait") == ["1.3 s"]
+
+
+def test_notes_list_two_chosen_values_and_keep_the_spelling_of_a_name():
+    notes = " ".join(each.text for each in of("paxos-acceptor-amnesia").notes)
+    assert "blue and red." in notes
+    assert ". n2 came back" in notes
 
 
 def operation(f, value, began, ended, outcome="ok"):

@@ -57,7 +57,7 @@ def test_a_forced_recovery_loses_what_the_survivor_missed_and_warns_of_it(name: 
     source = source.replace("put y 2", "get x\nwait until answer() == 1 within 2s\nput y 2")
     result = run(read_scenario(source, name, name))
     assert "linearizable" in failed(result)
-    assert [each.startswith("forced recovery: whatever n2 n3") for each in result.warnings] == [True]
+    assert [each.startswith("forced recovery: whatever n2 and n3") for each in result.warnings] == [True]
 
 
 def test_while_a_quorum_is_left_force_is_an_ordinary_change() -> None:

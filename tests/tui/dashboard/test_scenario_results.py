@@ -15,7 +15,7 @@ from playground.status.values import Line
 from tui.app import PlaygroundApp, prepared
 from tui.config import Config
 from tui.dashboard import layout
-from tui.dashboard.about import description_of
+from tui.dashboard.about import _background, description_of
 from tui.dashboard.board import Board, paint_part, service_in
 from tui.dashboard.regions import regions
 from tui.dashboard.telling import choose_telling
@@ -249,3 +249,8 @@ def test_past_its_end_a_scenario_says_where_its_result_is():
         end = board.run.now
         board.do(then=1_000)
         assert f'"go {end / 1e6:.6f}s" shows its result' in board.text(layout.ABOUT, (120, 1))
+
+
+def test_the_steps_say_when_the_load_ends_and_give_no_rate_for_a_closed_loop():
+    assert _background(load("raft-leader-crash")) == ["c1 sends 20 requests a second, until 4 s."]
+    assert _background(load("ring-hot-key")) == ["Each client sends requests, until 6 s."]

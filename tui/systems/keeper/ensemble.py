@@ -15,6 +15,8 @@ HAS = {"held": "holds it", "leading": "leads", "inside": "is inside", "member": 
 
 BELIEVING = ("connected", "suspended")
 """The states in which a client takes its session to be alive."""
+ABANDONED = "abandoned"
+"""A session whose client has another one by now."""
 UNAWARE = "unaware"
 """In place of those, once the leader has ended the session."""
 
@@ -88,7 +90,8 @@ def _sessions(
         left = max(0, each.expires_at - clock) / each.timeout if each.expires_at and each.timeout else None
         client = own.get(each.session_id)
         server = connected.get(each.session_id, "") if client is None else client.server
-        yield Session(each.client, server, left, each.ephemerals, "" if client is None else client.state)
+        unused = ABANDONED if any(other.name == each.client and other.session_id for other in clients) else ""
+        yield Session(each.client, server, left, each.ephemerals, unused if client is None else client.state)
     living = {each.session_id for each in known.sessions}
     for number, client in own.items():
         if number and number not in living and client.state == "expired":

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 
 from algorithms.keeper.machine import KeeperMachine
@@ -15,13 +16,14 @@ from tui.drawing.flow import Flow
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink
 from tui.frame.scene import Flight, Scene
-from tui.systems.keeper.ensemble import UNAWARE, Ensemble, Queue, Session, take_ensemble
+from tui.systems.keeper.ensemble import ABANDONED, UNAWARE, Ensemble, Queue, Session, take_ensemble
 from tui.systems.keeper.words import txn_words, zxid_words
 from tui.systems.keeper.znodes import draw_tree, tell_stat
 from tui.tiles.election import voting
 from tui.tiles.graph import Graph, Spoke, draw_strip
 from tui.tiles.member import Member, Tally, candidate, leaders
 from tui.tiles.replicas import draw_with_graph
+from tui.tiles.traffic import LONGEST_LABEL
 
 PANEL = 7
 """The least rows for the tree and the sessions."""
@@ -29,6 +31,7 @@ PANEL = 7
 MOST_QUEUES, MOST_SESSIONS = 3, 8
 
 CAPTIONS = {"following": "follower", "observing": "observer"}
+WITH_DETAIL = ("proposal", "inform", "up to date", "channel", "rejected")
 MOST_ROWS = 24
 MOST_SERVERS = 9
 
@@ -57,8 +60,8 @@ def _graph(canvas: Canvas, scene: Scene) -> Graph:
 
 def _words(flight: Flight) -> str:
     """A message without the zxid, the round or the transaction that the event log adds."""
-    words = flight.words.partition(" at ")[0].partition(",")[0]
-    return visible(words.partition(": ")[0] if words.startswith(("proposal", "inform")) else words)
+    words = re.split(" at | of |[,;]", flight.words.replace("has the history", "has history"))[0]
+    return clip(visible(words.partition(": ")[0] if words.startswith(WITH_DETAIL) else words), LONGEST_LABEL)
 
 
 def _member(canvas: Canvas, scene: Scene, ensemble: Ensemble, leading: Mapping[str, Member], name: str) -> Member:
@@ -70,7 +73,7 @@ def _member(canvas: Canvas, scene: Scene, ensemble: Ensemble, leading: Mapping[s
     elif view.role == "leading":
         member = candidate(canvas, name, "elected")
     elif view.role == "looking":
-        member = _looking(canvas, scene, view)
+        member = Member(name, "observer") if name in view.observers else _looking(canvas, scene, view)
     elif view.role == "read_only":
         member = Member(name, "read-only", ill=True)
     else:
@@ -80,8 +83,8 @@ def _member(canvas: Canvas, scene: Scene, ensemble: Ensemble, leading: Mapping[s
 
 def _clients(canvas: Canvas, ensemble: Ensemble) -> list[Member]:
     """The clients that have a session, with its state."""
-    states = {each.client: each.state for each in ensemble.sessions if each.client in canvas.machines}
-    shown = sorted(states, key=lambda name: (len(name), name))
+    states = {each.client: each.state for each in ensemble.sessions if each.state != ABANDONED}
+    shown = sorted((name for name in states if name in canvas.machines), key=lambda name: (len(name), name))
     return [Member(name, states[name].replace("_", "-"), ill=states[name] != "connected") for name in shown]
 
 

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import re
+
 from lark import Token
 
 from algorithms.machine import Ok, Record
+from playground.io.wording import listed
 from playground.session.language.requests import Request
 from playground.session.language.resolve import Resolution
 from playground.session.language.values import Group, Who
@@ -45,7 +48,10 @@ def _members(request: Members, nodes: Resolution) -> Members:
 
 def _risk(request: Members, outcome: Record, session: object) -> str:
     """Only a forced recovery answers with a text: what it may have lost."""
-    return f"forced recovery: {outcome.value}" if isinstance(outcome, Ok) and outcome.value else ""
+    if not (isinstance(outcome, Ok) and outcome.value):
+        return ""
+    names = r"(?<=^whatever ).+?(?= \w+ beyond)"  # The text is part of digests, so it is reworded only here.
+    return f"forced recovery: {re.sub(names, lambda found: listed(found[0].split()), str(outcome.value))}"
 
 
 REQUESTS = {

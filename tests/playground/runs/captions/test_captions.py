@@ -4,6 +4,8 @@ import re
 
 import pytest
 
+from algorithms.machine import Failed, Ok
+from playground.runs.captions.answers import answer_words
 from playground.runs.captions.commands import caption
 from playground.runs.captions.naming import Naming
 from playground.runs.captions.progress import captions_so_far
@@ -12,6 +14,7 @@ from playground.runs.scenario import built_in, load, read_scenario
 from playground.runs.script import Script
 from playground.session.language import parse, parse_step
 from playground.session.language.table import language
+from playground.session.plugin.registry import load_system
 from playground.session.session import Session
 
 CODE = re.compile(r"\w\(|==|->|--|\||[{}]| let ")
@@ -25,6 +28,9 @@ CODE = re.compile(r"\w\(|==|->|--|\||[{}]| let ")
         ("partition n1 c1 | rest", "Cut n1 and c1 off from the other servers."),
         ("lose n1 -> n2 30% of AppendEntries", "Lose 30% of the AppendEntries messages from n1 to n2."),
         ("slow n1 -> n2 off", "Deliver messages from n1 to n2 normally again."),
+        ("partition n1 n2 | n2 n3", "Keep only the links within these groups: n1 and n2; n2 and n3."),
+        ("disk n1 n2 full", "Fill the disks of n1 and n2."),
+        ("lose all -- all 5%", "Lose 5% of the messages between all servers."),
         ("skew n2 -150ms", "Set the clock of n2 150 ms back."),
         ('ring: put x "a b" --w 3 on c1', 'c1 writes x = "a b" (W=3, in ring).'),
         ('put "{0}" "--x"', 'A client writes "{0}" = --x.'),
@@ -97,3 +103,24 @@ def test_no_caption_of_a_built_in_scenario_is_code():
     for scenario in map(load, built_in()):
         found = captions([each.step for each in scenario.lines], [each.name for each in scenario.spec.services])
         assert [each.text for each in found if CODE.search(each.text) and ' sends "' not in each.text] == []
+
+
+def test_a_leader_is_not_old_while_it_may_still_lead():
+    steps = [parse_step(each) for each in ("let old = leader(raft)", "mute old", "kill old", "restart old")]
+    texts = [each.text for each in captions(steps, ["raft"], {"old": ["n3"]})]
+    assert texts[1:] == ["Kill n3.", "Restart n3, the old leader."]
+
+
+@pytest.mark.parametrize(
+    ("command", "outcome", "words"),
+    [
+        ("set /a 2", Ok(1), "ok, version 1"),
+        ("lock /l", Ok(7), "granted, with token 7"),
+        ("create /a", Ok("/a"), "ok"),
+        ("get /a", Ok(1), "1"),
+        ("get /a", Failed("NONODE"), "refused"),
+        ("get /a", Failed("no server answers"), "it fails"),
+    ],
+)
+def test_an_answer_says_what_its_value_is(command, outcome, words):
+    assert answer_words(parse(command), outcome, load_system("keeper"))[0] == words

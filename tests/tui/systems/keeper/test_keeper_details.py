@@ -1,7 +1,15 @@
-"""The names of the keeper's znodes on the screen."""
+"""Names and labels in the keeper's picture."""
 
 from __future__ import annotations
 
+from contextlib import closing
+from types import SimpleNamespace
+
+import pytest
+from helpers.screen.boards import Watched
+
+from playground.runs.scenario import load
+from tui.systems.keeper.tile import _words
 from tui.systems.keeper.words import short_name
 
 
@@ -10,3 +18,25 @@ def test_names_of_sequential_znodes_are_short() -> None:
     assert short_name("c1.1.3-read-0000012345") == "read-12345"
     assert short_name("n_0000000001") == "n_0001"
     assert short_name("config") == "config"
+
+
+@pytest.mark.parametrize(
+    ("words", "label"),
+    [
+        ("has the history of epoch 2", "has history"),
+        ("follows it; is at 1_4 of epoch 1", "follows it"),
+        ("DIFF of 3 transactions", "DIFF"),
+        ("session 0x3 has moved away", "session 0x3 h…"),
+    ],
+)
+def test_a_label_is_whole_or_shows_that_it_is_cut(words, label):
+    assert _words(SimpleNamespace(words=words)) == label
+
+
+def test_an_observer_stays_one_without_a_leader_and_a_former_session_is_marked():
+    with closing(Watched(load("keeper-observer").spec)) as watched:
+        watched.do(then=300_000)
+        watched.do("kill c1", "restart c1", then=300_000)
+        assert watched.text("keeper", (80, 30)).count("abandoned") == 1
+        watched.do("kill n2 n3", then=600_000)
+        assert watched.text("keeper", (80, 30)).count("observer") == 2
