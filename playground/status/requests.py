@@ -40,6 +40,8 @@ class Requests:
         """When the newest request began that has ended without a proper answer."""
         self._open: dict[tuple[str, int], tuple[int, Record]] = {}
         """By client and request, oldest first: when it began, and its command."""
+        self.lengthy: dict[tuple[str, int], Record] = {}
+        """The open requests that may take any time, such as for a lock or a file. Only their ends are counted."""
         self._failed: dict[str, int] = {}
         """By client: when its latest failure was."""
         self._buckets: deque[tuple[int, ...]] = deque(maxlen=MAX_BUCKETS)
@@ -57,8 +59,13 @@ class Requests:
                 outcome, value = self._reading.outcome(command, result)
                 if self._stale.end((turn.node, effect.request_id), outcome, value):
                     self.harm.read_stale(turn.node)
-                is_served = self._kind.is_served(outcome, result.reason if type(result) is Failed else "")
-                self._end(turn.node, began, turn.at, is_served)
+                self._end(turn.node, began, turn.at, self._is_served(outcome, result))
+            elif type(effect) is Answer and (asked := self.lengthy.pop((turn.node, effect.request_id), None)):
+                outcome, _ = self._reading.outcome(asked, effect.result)
+                self._count(turn.at, OK if self._is_served(outcome, effect.result) else FAILED)
+
+    def _is_served(self, outcome: str, result: Record) -> bool:
+        return self._kind.is_served(outcome, result.reason if type(result) is Failed else "")
 
     def abandon(self, client: str, at: int) -> None:
         """The client is gone or paused. The service is not to blame for its open requests."""
@@ -66,10 +73,16 @@ class Requests:
             self.outages.end(client, self._open.pop(key)[0], at, False)
             self._stale.end(key, "info")
         self._failed.pop(client, None)
+        self.lengthy = {key: command for key, command in self.lengthy.items() if key[0] != client}
 
     def _begin(self, turn: Turn, request_id: int, command: Record) -> None:
         call = self._reading.call(command)
-        if call is not None and call[0] not in self._kind.blocking and (turn.node, request_id) not in self._open:
+        if call is None:
+            return
+        if call[0] in self._kind.blocking:
+            if call[0] != "poll":  # A consumer's empty polls would hide that writes fail.
+                self.lengthy[turn.node, request_id] = command
+        elif (turn.node, request_id) not in self._open:
             self._open[turn.node, request_id] = turn.at, command
             self.outages.begin(turn.node, turn.at)
             if not self.harm.counts_reads:
@@ -84,9 +97,12 @@ class Requests:
             self.succeeded, self.last_served = self.succeeded + 1, began
         else:
             self._failed[client], self.last_failed = at, max(self.last_failed, began)
+        self._count(at, FAILED if not is_served else SLOW if is_slow else OK)
+
+    def _count(self, at: int, place: int) -> None:
         start, buckets = at - at % BUCKET, self._buckets
         counts = list(buckets.pop()) if buckets and buckets[-1][0] == start else [start, 0, 0, 0]
-        counts[FAILED if not is_served else SLOW if is_slow else OK] += 1
+        counts[place] += 1
         buckets.append(tuple(counts))
 
     @property

@@ -66,6 +66,10 @@ class Servers:
         carries = self.world.network.carries
         return [other for other in others if self.runs(other) and carries(name, other) and carries(other, name)]
 
+    def gap(self, name: str, *others: str) -> str:
+        """Why they cannot `talk`: `c1 cannot reach n2 and n3`, or `c1 cannot hear n2` if its messages do arrive."""
+        return f"{name} cannot {'hear' if all(self.hears(each, name) for each in others) else 'reach'} {listed(others)}"
+
     def sides(self, among: Sequence[str]) -> list[list[str]]:
         """The nodes of `among` that run, in groups that can `talk` directly or through each other; largest first."""
         left, found = [name for name in among if self.runs(name)], []

@@ -153,7 +153,7 @@ class Picture(Struct, frozen=True):
         if status.health is not Health.OK or not (harm := self.harm(service)):
             return status
         if self.view.telling == RESULT:  # The result says how much, and says it once.
-            return replace(status, health=Health.DOWN, headline="harm done")
+            return replace(status, health=Health.DOWN, headline="see the result")
         sentence = f"It runs well now, but the harm is done: {harm}."
         return replace(status, health=Health.DOWN, headline=harm, sentence=sentence)
 

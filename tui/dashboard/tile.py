@@ -85,7 +85,7 @@ def _clients(canvas: Canvas, picture: Picture, service: str, status: Status) -> 
         sign, color, meaning = _cell(canvas, each)
         canvas.explain(sign, color, meaning)
         x = canvas.text(x, 0, sign, color)
-    words, color = _state(canvas, slices[-5:], status, room > 8)
+    words, color = _state(canvas, picture, service, status, room > 8)
     canvas.text(x, 0, f" {words} ", color, bold=bool(status.stalled))
 
 
@@ -100,16 +100,19 @@ def _cell(canvas: Canvas, served: RequestCounts) -> tuple[str, str, str]:
     return "▁", colors.vermilion, "clients waited or failed, and no request succeeded"
 
 
-def _state(canvas: Canvas, latest: tuple[RequestCounts, ...], status: Status, roomy: bool) -> tuple[str, str]:
-    colors = canvas.colors
+def _state(canvas: Canvas, picture: Picture, service: str, status: Status, roomy: bool) -> tuple[str, str]:
+    colors, requests = canvas.colors, picture.run.monitor.services[service].requests
+    latest = requests.served(picture.run.now, 5, SLICE)
     if status.stalled >= SLICE:  # A shorter time would be taken for how long the clients have waited.
         return f"stuck {lasting(status.stalled)}" if roomy else "stuck", colors.vermilion
     if status.health is Health.DOWN and not status.is_starting:
         return "unserved" if roomy else "none", colors.vermilion
-    if any(each.waiting for each in latest[-2:]):
+    if requests.waiting(picture.run.now):
         return "some wait" if roomy else "wait", colors.gold
     if any(each.failed for each in latest):
         return "not all ok" if roomy else "not ok", colors.gold
     if any(each.slow for each in latest):
         return "slow", colors.gold
-    return ("served", colors.mint) if any(each.ok for each in latest) else ("idle", colors.dim)
+    if any(each.ok for each in latest):
+        return "served", colors.mint
+    return "asking" if requests.clients or requests.lengthy else "idle", colors.dim

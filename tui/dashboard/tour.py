@@ -153,6 +153,8 @@ def _after_cut(now: Situation) -> str:
 
 
 def _before_heal(now: Situation) -> str:
+    if not now.state.has_quorum(now.state.servers.names):
+        return "Press {key} to heal the network. Raft also needs more machines that run."
     if not now.state.leader:
         return "Raft commits nothing now. Press {key} to heal the network."
     fact = "In Raft, only the majority makes progress. " if now.topology.is_split else ""

@@ -28,6 +28,7 @@ OPERATORS = {"==": "is", "!=": "is not", "<": "is below", "<=": "is at most", ">
 BOUNDS = {"==": "", "!=": "not ", "<": "fewer than ", "<=": "at most ", ">": "more than ", ">=": "at least "}
 
 FACTS = {
+    "file": ("the read of {0} has ended", "no read of {0} has ended"),
     "answer": ("the request has ended", "the request is under way"),
     "refused": ("the request has failed", "the request has not failed"),
     "up": ("{0} is up", "{0} is down"),

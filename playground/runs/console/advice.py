@@ -11,10 +11,11 @@ from collections.abc import Iterator
 
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
+from playground.runs.console.aiming import read
 from playground.runs.console.intents import INTENTS, KEY, Intent
 from playground.runs.console.manual import nowhere, synonym_of, usage
 from playground.runs.console.situation import Situation, capital, sentence
-from playground.session.language import concerned, parse, write_who
+from playground.session.language import Ask, concerned, parse, write_who
 from playground.session.language.names import typo_of
 from playground.session.language.sockets import is_socket_line
 from playground.session.language.table import STEPS, language
@@ -229,6 +230,8 @@ def _by_intent(situation: Situation, line: str, problem: str) -> str:
     if not offers and not obstacles and intent.offers:
         return ""
     why = f"{intent.why.format_map(choices[0])}." if intent.why else _why(situation, choices[0]["verb"], problem)
+    if not intent.why and isinstance(read(situation.session, line), Ask):  # Its words are right.
+        why = sentence(problem)
     return "\n".join((why, *([*offers][:MOST_OFFERS] or map(sentence, obstacles[:1]))))
 
 

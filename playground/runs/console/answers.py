@@ -8,11 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 
+from nodes.faults import Fault, Kill, Pause, Resume, StartService, StopService
+from nodes.world import World
 from playground.runs.captions.commands import command_clause
 from playground.runs.captions.naming import Naming
 from playground.runs.console.aiming import in_view, read
 from playground.runs.console.situation import Situation, capital, sentence
-from playground.runs.story.actions import action_lines
+from playground.runs.story.actions import action_lines, is_void
 from playground.session.language import Ask, Command, concerned, faults_of, parse, write
 from playground.session.language.requests import done as no_value
 from playground.session.language.requests import nodes_of, request_of, verb_of
@@ -44,11 +46,12 @@ def carry_out(situation: Situation, line: str, do: Callable[[str], Done]) -> str
     """`do` gives a line to the cluster. Raises its BadInput."""
     session, aimed = situation.session, in_view(situation.session, line, situation.service)
     before = {name: situation.condition(name) for name in session.world.names}
+    void = _void_faults(session.world)
     done = parse(do(aimed).text)
     typed = read(session, aimed) or done
     if isinstance(done, Ask):
         return "\n".join((_request(situation, done), *_about_request(situation, typed, done, before)))
-    return "\n".join((_fault(situation, typed, done, before), *_about_fault(situation, typed, done)))
+    return "\n".join((_fault(situation, typed, done, before, void), *_about_fault(situation, typed, done)))
 
 
 def answered(session: Session, text: str, is_good: bool) -> str:
@@ -71,18 +74,25 @@ def offer(situation: Situation, purpose: str, line: str) -> str:
 
 # ---------------------------------------------------------------- faults
 
-NEEDS = {"kill": ("running", "paused"), "pause": ("running",), "resume": ("paused",)}
-"""The conditions of a machine in which these faults change it."""
+
+def _void_faults(world: World) -> list[Fault]:
+    """They are listed before the line is carried out, when its selectors have not chosen their machines yet."""
+    found: list[Fault] = []
+    for name, node in world.nodes.items():
+        found += (Kill(name), Pause(name), Resume(name))
+        found += (kind(name, service) for kind in (StopService, StartService) for service in node.factories)
+    return [each for each in found if is_void(each, world)]
 
 
-def _fault(situation: Situation, typed: Command, done: Command, before: dict[str, str]) -> str:
-    if isinstance(done, OnNodes) and done.fault in NEEDS:
-        changed = tuple(Named(name) for name in names_in(done.nodes) if before[name] in NEEDS[done.fault])
-        if not changed:
-            name = names_in(done.nodes)[0]
-            way = offer(situation, "start it again", f"restart {name}")
-            return f"Nothing changed: {name} is {before[name]}.{way}"
-        done = OnNodes(done.fault, changed)
+def _unchanged(situation: Situation, done: OnNodes, before: dict[str, str]) -> str:
+    name, fault = names_in(done.nodes)[0], faults_of(done)[0]
+    if isinstance(fault, StopService | StartService) and before[name] != "down":
+        state = "stopped" if isinstance(fault, StopService) else "started"
+        return f"Nothing changed: {situation.title(fault.service)} is already {state} on {name}."
+    return f"Nothing changed: {name} is {before[name]}.{offer(situation, 'start it again', f'restart {name}')}"
+
+
+def _fault(situation: Situation, typed: Command, done: Command, before: dict[str, str], void: list[Fault]) -> str:
     if isinstance(done, OnLinks):
         names = names_in(done.sources)
         is_whole = {*names, *names_in(done.targets)} == set(situation.session.world.names)
@@ -92,7 +102,10 @@ def _fault(situation: Situation, typed: Command, done: Command, before: dict[str
             return f"Done: {command_clause(typed, Naming(situation.services))}."
     if isinstance(done, OnPoint | SetLoad):
         return f"Done: {command_clause(done, Naming(situation.services))}."
-    text = " ".join(each.text for each in action_lines(0, faults_of(done), situation.servers))
+    faults = [each for each in faults_of(done) if each not in void]
+    if isinstance(done, OnNodes) and faults_of(done) and not faults:
+        return _unchanged(situation, done, before)
+    text = " ".join(each.text for each in action_lines(0, faults, situation.servers))
     is_restart = isinstance(done, OnNodes) and done.fault == "restart"
     if is_restart and (up := [name for name in names_in(concerned(done)) if before[name] != "down"]):
         text += f" That killed {listed(up, ALL)} first, which {'were' if up[1:] else 'was'} up."

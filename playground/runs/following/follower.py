@@ -68,6 +68,8 @@ class MessageTracer(Tracer):
                 self._timers.add(effect.name)
         actions = ["writes to its disk"] if any(isinstance(each, WRITES) for each in turn.effects) else []
         actions += [f"sends {name} to {listed(list(dict.fromkeys(names)))}" for name, names in targets.items()]
+        if actions[:1] == ["writes to its disk"] and not self.trail.can_write(node):
+            actions = ["cannot write to its disk"]  # What it sends waits for that write.
         if actions and len(self.trail.steps) < MOST_STEPS:
             text = f"{node} {listed([cause, *actions] if cause else actions)}."
             self.trail.tell_once(text, text, node)

@@ -23,9 +23,19 @@ TRIGGERS = {"receives": "received", "sends": "sent", "saves": "saved", "syncs": 
 
 def is_void(fault: Fault, world: World) -> bool:
     """Whether a fault that is about to strike changes nothing, as `resume all` does to a node that runs."""
-    if isinstance(fault, faults.Resume):
-        return not world.node(fault.node).paused
-    return isinstance(fault, faults.Kill) and not world.node(fault.node).up
+    match fault:
+        case faults.Kill(name):
+            return not world.node(name).up
+        case faults.Pause(name):
+            return not world.node(name).up or world.node(name).paused
+        case faults.Resume(name):
+            return not world.node(name).paused
+        case faults.StopService(name, service):
+            return service not in world.node(name).machines
+        case faults.StartService(name, service):
+            return not world.node(name).up or service in world.node(name).machines
+        case _:
+            return False
 
 
 def continues(earlier: Fault, fault: Fault) -> bool:

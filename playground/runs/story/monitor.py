@@ -280,7 +280,7 @@ class ServiceMonitor:
         is_tried = bool(requests.waiting(now)) or requests.last_failed >= changed_at
         if is_tried and (stalled := len(requests.outages.present(now))):
             if client := self._stray(state, now):
-                sentence = f"{state.leader} leads, but {client} cannot reach it."
+                sentence = _cut_off(state, [client])
                 return replace(status, health=Health.DEGRADED, headline=f"{client} is not served", sentence=sentence)
             return replace(self._unserved(state, status, stalled), health=Health.DOWN, stalled=stalled)
         if status.health is not Health.OK:
@@ -313,6 +313,12 @@ class ServiceMonitor:
             return status
         unserved = self.requests.unserved(self._world.now)
         if leads and unserved and not state.servers.reached(state.leader, unserved):
-            return replace(status, headline=UNSERVED, sentence=f"{leads}, but {listed(unserved)} cannot reach it.")
+            return replace(status, headline=UNSERVED, sentence=_cut_off(state, unserved))
         start = f"{leads}, but no" if leads else "No"
         return replace(status, headline=UNSERVED, sentence=f"{start} request has succeeded for {lasting(stalled)}.")
+
+
+def _cut_off(state: ServiceState, clients: Sequence[str]) -> str:
+    """If only the answers are lost, the requests are carried out, and the sentence must not deny that."""
+    verb = "hear" if all(state.servers.hears(state.leader, each) for each in clients) else "reach"
+    return f"{state.leader} leads, but {listed(clients)} cannot {verb} it."

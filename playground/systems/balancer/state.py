@@ -55,7 +55,7 @@ class BalancerState(ServiceState):
         running = list(self.balancers)
         named = (self.timeline.spec.members or self.servers.names)[: self.settings.balancers]
         workers = counted(len({each for it in self.balancers.values() for each in it.pool}), "worker")
-        sentence = f"{they(running, 'spreads', 'spread')} the requests over {workers}."
+        sentence = f"{they(running, 'spreads', 'spread')} requests over {workers}."
         if spares := [each for each in named if each not in running]:
             return Status(Health.DEGRADED, "a balancer is missing", f"{self.servers.absence(spares)}; {sentence}")
         return Status(Health.OK, "healthy", sentence)

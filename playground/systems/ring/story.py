@@ -216,7 +216,7 @@ class RingNarrator(Narrator):
         if stuck and not self._hinted:
             holder = state.holders(stuck)[0]  # It may be a stand-in or a coordinator, and speaks for no other.
             targets = state.targets(pair for pair in stuck if pair[0] == holder)
-            text = f"{holder} cannot reach {listed(targets)}, and keeps the missed writes as hints."
+            text = f"{self.servers.gap(holder, *targets)}, and keeps the missed writes as hints."
             self.say(text, (holder, *targets), Health.DEGRADED)
             self._has_delivered = False
         hinted = {*self._hinted, *(target for _, target in stuck)}

@@ -175,7 +175,7 @@ BROKER = {
     ),
     "No controller (has|can get) a majority, so no <*>": lambda f, _: no_controller(f),
     "The controller declares <ns> dead (in <t>|soon)": will_fence,
-    "The controller <n> cannot reach <ns>": lambda f, name, names: f.works(name) and not f.reach(name, names),
+    "The controller <n> {misses} <ns>": lambda f, name, names: f.works(name) and not f.reach(name, names),
     "The controller <n> declares <ns> dead .fenced.: no heartbeat for over <t>": lambda f, name, *_: f.works(name),
     "The controller hears <n> again, and takes it back": lambda f, name: not f.image.brokers[name].is_fenced,
     "The controller elects a replica that is not in sync|Any records that it lacks are lost": lambda f: (
@@ -185,10 +185,10 @@ BROKER = {
     "<ns> {is} <why>( from <ns>)?, so nothing commits in <*> until (the|a new) controller acts": (
         lambda f, names, why, whence, ps: f.is_absent(names, why, whence) and stuck(f, ps)
     ),
-    "<n> cannot reach <ns>, so commits in <*> wait": lambda f, name, names, ps: (
+    "<n> {misses} <ns>, so commits in <*> wait": lambda f, name, names, ps: (
         not f.reach(name, names) and each_of(f, ps, lambda it: it.leader == name and {*names} <= {*it.in_sync_replicas})
     ),
-    "<n> cannot reach <n>, which is not in sync": lambda f, leader, name: (
+    "<n> {misses} <n>, which is not in sync": lambda f, leader, name: (
         not f.talk(leader, name) and any(it.leader == leader and name in lagging(it) for it in f.partitions())
     ),
     "No in-sync replica can lead <*> now": lambda f, ps: each_of(f, ps, lambda it: not f.is_led(it)),
@@ -241,7 +241,7 @@ BROKER = {
         len(f.reach(name)) < len(f.running) or f.is_shut_down(name) for it in moving(f) for name in it.replicas
     ),
     "The reassignment waits, as <ns> {is} <why>( from <ns>)?": lambda f, *values: moving(f) and f.is_absent(*values),
-    "The reassignment waits, as <n> cannot reach <n>": lambda f, *pair: moving(f) and not f.talk(*pair),
+    "The reassignment waits, as <n> {misses} <n>": lambda f, *pair: moving(f) and not f.talk(*pair),
     "The reassignment is complete(: <ns> holds? replicas of <*>)?": lambda f, names, ps: (
         not moving(f) and all(any(name in it.replicas for it in named(f, ps)) for name in names or ())
     ),
@@ -302,14 +302,14 @@ BROKER = {
     "The members of <*> receive their partitions": lambda f, name: (
         (name, "syncing") in [(it.group, it.state_word) for it in consumers(f)]
     ),
-    "<n> cannot reach <n>, the leader of <*>": lambda f, name, leader, ps: (
+    "<n> {misses} <n>, the leader of <*>": lambda f, name, leader, ps: (
         f.runs(name) and not f.talk(name, leader) and each_of(f, ps, lambda it: it.leader == leader)
     ),
     "<n> still takes <n> for the leader of <*>, and gets nothing new": lambda f, name, old, ps: each_of(
         f, ps, lambda it: f.machine(name).session.leader(it.partition) == old != it.leader
     ),
     "<n> waits to join <*>": lambda f, name, _: f.runs(name) and f.machine(name).consumer.state_word != "stable",
-    "<n> cannot reach <n>, the coordinator of <*>": lambda f, name, it, group: (
+    "<n> {misses} <n>, the coordinator of <*>": lambda f, name, it, group: (
         f.runs(name) and not f.talk(name, it) and it in dict(coordinated(f, group))
     ),
     "<n> assigns the partitions for the new generation": lambda f, name: (

@@ -42,7 +42,12 @@ COMMON = {
         (not name or f.leads(name)) and f.world.now - f.answered_at >= 0.94 * time
     ),
     "<n> is not served": lambda f, name: name in f.waiting or name in f.failed_at,
-    "<n> leads, but <ns> cannot reach it": lambda f, name, clients: f.leads(name) and not f.reach(name, clients),
+    "<n> leads, but <ns> cannot reach it": lambda f, name, clients: (
+        f.leads(name) and not f.reach(name, clients) and not all(f.hears(name, each) for each in clients)
+    ),
+    "<n> leads, but <ns> cannot hear it": lambda f, name, clients: (
+        f.leads(name) and not any(f.hears(each, name) for each in clients)
+    ),
     "<n> leads now, but the clients have yet to get through": lambda f, name: f.leads(name),
     "<ns> {has} waited (up to )?<t> for an answer": lambda f, names, time: (
         set(names) <= set(f.stuck) and f.world.now - min(f.waiting.values()) >= 0.94 * time

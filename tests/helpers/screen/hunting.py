@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from helpers.screen import broker_claims, ring_claims, small_claims
 from helpers.screen.claims import COMMON, ELECTIONS
 from helpers.screen.facts import Facts
-from helpers.screen.patterns import verdicts
+from helpers.screen.patterns import NAME, SOME, names_in, verdicts
 from helpers.screen.step_claims import STEPS, Write
 from nodes.observation import Watch
 from playground.io.errors import BadInput
@@ -83,6 +83,9 @@ class Hunt:
         self.world.add_observer(Watch(self._check_story, kind, after_faults=self._check_story))
 
     def _check(self, text, tables, facts):
+        for name, verb, others in re.findall(rf"({NAME}) cannot (reach|hear) ({SOME})", text):
+            ways = [(each, name) if verb == "reach" else (name, each) for each in names_in(others)]
+            self._claim("a cut has its direction", not all(self.facts.hears(*way) for way in ways), text)
         for pattern, is_true in verdicts(text, tables, facts):
             self._claim(pattern or "a sentence that no pattern knows", is_true, text)
 

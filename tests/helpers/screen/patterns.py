@@ -27,6 +27,7 @@ PLACEHOLDERS = {
     "*": (".+?", str),
 }
 WORDS = {
+    "misses": "cannot (?:reach|hear)",
     "is": "(?:is|are)", "has": "(?:has|have)", "term": "(?:term|ballot|epoch)", "majority": "(?:majority|quorum)",
     "voters": "(?:voters|acceptors)", "votes": "(?:votes?|promises?)", "entry": r"(?:entry|slot|transaction) [\d_]+",
 }  # fmt: skip

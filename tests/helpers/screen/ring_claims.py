@@ -84,7 +84,7 @@ RING = {
     "(No answer crosses the split, so t|T)he sides take each other for dead": lambda f: f.is_estranged,
     "Each side keeps its own hints: <#> in all": lambda f, count: count == f.hints().total(),
     "Each side keeps its own hints: <*>": side_hints,
-    "<n> cannot reach <ns>, and keeps the missed writes as hints": lambda f, name, targets: (
+    "<n> {misses} <ns>, and keeps the missed writes as hints": lambda f, name, targets: (
         not f.reach(name, targets) and all(f.hints([name], [each]) for each in targets)
     ),
     "(The sides|<ns>) have found each other again": lambda f, names: all_know(f, names or f.ring.everyone),

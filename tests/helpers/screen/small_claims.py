@@ -104,7 +104,7 @@ BALANCER = {
     "<n> takes <ns> back into rotation": lambda f, name, names: all(
         not out(f, name, [each]) and f.heard[name].get(each, -1) > f.world.node(name).booted_at for each in names
     ),
-    "<ns> spreads? the requests over <#> workers": lambda f, names, count: all(
+    "<ns> spreads? requests over <#> workers": lambda f, names, count: all(
         count == len(f.reach(name, f.machine(name).pool)) for name in names
     ),
     "a balancer is missing": lambda f: len(f.running) < len(f.servers),

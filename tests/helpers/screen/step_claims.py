@@ -165,5 +165,8 @@ STEPS = {
     "It must read to see the data": anything,
     "Only the leader orders writes, so <n> forwards it to <n>": acts,
     # Requests that are told by their messages.
+    "<n> ((gets .* from .*|has waited) and )?cannot write to its disk": lambda w, name: (
+        w.f.world.node(name).disk.full or not w.f.world.node(name).up
+    ),
     "<n> ((gets <*> from <n>|has waited)(,| and) )?(writes to its disk|sends <*> to <ns>)(( and|,) sends .*)?": acts,
 }

@@ -62,6 +62,7 @@ def recorded(situation):
         ("get /a", "keeper: get /a on app1", "went to the keeper, whose tile is not on the screen", []),
         ("keeper: get /a", "keeper: get /a on app1", "reads /a.\nThe tile of the keeper is not on the screen.", []),
         ("resume n1", "resume n1", "Nothing changed: n1 is running.", []),
+        ("start raft on n1", "start raft on n1", "Nothing changed: Raft is already started on n1.", []),
     ],
 )
 def test_the_answer_tells_what_happened_and_how_to_get_the_other_meaning(line, command, words, others):
@@ -165,3 +166,14 @@ def test_any_other_line_stays_as_it_was_typed(fault, line):
     session = console().session
     session.do(fault)
     assert in_view(session, line, "ring") == line
+
+
+@pytest.mark.parametrize("line", ["start raft on n2", "stop raft on n2", "pause n2"])
+def test_nothing_is_said_to_happen_on_a_machine_that_is_down(line):
+    situation = console()
+    said(situation, "kill n2")
+    assert said(situation, line).startswith("Nothing changed: n2 is down.")
+
+
+def test_a_request_with_the_right_words_is_refused_with_its_real_reason():
+    assert "n1 is already a member" in said(console(), "add node n1")

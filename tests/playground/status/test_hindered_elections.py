@@ -111,3 +111,8 @@ def test_a_voter_that_reaches_only_servers_without_a_vote_is_wholly_cut_off():
 def test_two_cuts_are_two_sentences_and_the_leader_is_not_blamed_for_them():
     hunt = after("isolate app1", "cut app2 -- n3", then=700)
     assert story(hunt).endswith("Cut the link between app2 and n3. n3 leads, but app1 and app2 cannot reach it.")
+
+
+def test_clients_whose_answers_are_lost_still_reach_the_leader():
+    hunt = after("cut n3 -> app1 app2", then=500)
+    assert hunt.monitor.status("raft").sentence == "n3 leads, but app1 and app2 cannot hear it."

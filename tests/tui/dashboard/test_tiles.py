@@ -10,6 +10,7 @@ from textual.geometry import Size
 
 from algorithms.ring.machine import RingMachine
 from playground.runs.scenario import built_in, load, read_scenario
+from playground.session.spec import Spec, service_of
 from tui.dashboard.board import Board, paint_part
 from tui.dashboard.layout import tile_id
 from tui.dashboard.regions import paint_board
@@ -300,3 +301,23 @@ def test_a_server_with_a_full_disk_is_not_healthy_and_its_entries_are_not_drawn_
     assert ["(" in row(text, name) for name in ("n1", "n2")] == [True, False]
     board.do("disk n2 n4 full")
     assert "n1, n2 and n4 have full disks, so nothing new commits." in board.text("raft", (120, 30))
+
+
+def clients_word(board, service):
+    return re.findall("[a-z][a-z ]+", board.text(service).splitlines()[-1])[-1].strip()
+
+
+def test_a_client_that_stores_a_file_is_not_idle():
+    with closing(Watched(Spec(services=(service_of("ring"),)))) as board:
+        board.do("file put input as book", then=MS)
+        assert clients_word(board, "ring") == "asking"
+        board.do(then=400 * MS)
+        assert clients_word(board, "ring") == "served"
+
+
+def test_nobody_waits_once_a_slow_request_has_its_answer():
+    with closing(Watched(Spec())) as board:
+        board.do("kill leader(raft)", "put x 1")
+        while not board.run.monitor.services["raft"].requests.succeeded:
+            board.do(then=10 * MS)
+        assert clients_word(board, "raft") == "slow"

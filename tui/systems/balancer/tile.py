@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from statistics import median
 
 from msgspec import Struct
 
@@ -90,7 +91,7 @@ def _score(moment: Moment, spec: ServiceSpec) -> tuple[str, ...]:
     took = sorted(each for view in balancers for each in view.latencies)
     if any(health is Health.DOWN for _, health in Timeline.of(moment.world, spec.name).healths[-1:]):
         took = []  # The answers from before an outage would make it look fast.
-    p50, p99 = (f"{percentile(took, percent) / 1_000:.0f}" if took else "-" for percent in (50, 99))
+    p50, p99 = (f"{each / 1_000:.0f}" for each in (median(took), percentile(took, 99))) if took else ("-", "-")
     uneven = imbalance([each.served + each.jobs for each in _queues(moment, spec) if each.role is Role.WORKER])
     failed = str(sum(view.failed for view in balancers)) if balancers else "-"
     return spec.name, p50, p99, f"{uneven / 100:.2f}" if uneven and balancers else "-", failed, _policy(spec)

@@ -59,6 +59,10 @@ class Oval(NamedTuple):
         x, y = (self.across - inset) * math.sin(angle), (self.down - inset) * math.cos(angle)
         return self.width / 2 + x, (self.height - y) / 2
 
+    def angle(self, point: Point) -> float:
+        """The direction of a point from the middle, in turns clockwise from the top."""
+        return math.atan2(point[0] - self.width / 2, self.height - 2 * point[1]) / (2 * math.pi)
+
 
 @lru_cache(maxsize=8)
 def _lengths(oval: Oval) -> tuple[float, ...]:

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from itertools import pairwise, product
-from math import floor
+from math import floor, remainder
 from zlib import crc32
 
 from rich.cells import cell_len
@@ -36,7 +36,7 @@ OUTSIDE, INSIDE = -2.2, 2.5
 TOKEN = 4.0
 """A ring names all of its tokens if it has so many columns for each."""
 
-DETOURS = sorted(product(range(-4, 5), (0, -2, 2, 4)), key=lambda way: abs(way[0]) + 1.8 * abs(way[1] + 0.1))
+DETOURS = sorted(product(range(-8, 9), (0, -2, 2, 4)), key=lambda way: abs(way[0]) + 1.8 * abs(way[1] + 0.1))
 """Where a token's name may go, the nearest first: half columns along the ring, and columns inside it."""
 
 LONGEST = 6
@@ -68,6 +68,12 @@ class Labels:
                 self.canvas.target(x, y, width, *target)
                 return number
         return 0
+
+
+def _middle_of(text: str, point: Point) -> Point:
+    """Where the middle of a label is once `Labels.put` has fitted it to the cells."""
+    width = cell_len(text)
+    return floor(point[0] - (width - 1) / 2) + width / 2, floor(point[1]) + 0.5
 
 
 def margin_of(spread: Spread, width: int, height: int) -> int:
@@ -143,7 +149,7 @@ class Wheel:
         old, new = (dict(zip(each.bounds, each.owners, strict=True)) for each in map(circle_of, (self._old, self._new)))
         places = sorted(old | new)
         widths = {place: (place - before) % 1.0 for before, place in zip([places[-1], *places], places, strict=False)}
-        named = set[str]()
+        named, drawn = set[str](), dict[float, Point]()
         for place in sorted(places, key=lambda place: (place in old and place in new, -widths[place])):
             node, sign = (old | new)[place], "+" if place not in old else "-" if place not in new else ""
             is_narrow = self._spread.is_striped and widths[place] * oval.length < TOKEN
@@ -158,8 +164,16 @@ class Wheel:
             side = -1 if self._margin else 1  # The outside belongs to the keys, if they are drawn.
             ways = (each for each in DETOURS if each[1] <= oval.down / 3)  # Further in, it would belong to no arc.
             points = (oval.point(place + step / 2 / oval.length, side * inset) for step, inset in ways)
-            if labels.put(text, style, points, ("node", node)):
+            middles = self._in_order(place, (_middle_of(text, each) for each in points), drawn)
+            if number := labels.put(text, style, middles, ("node", node)):
+                drawn[place] = middles[number - 1]
                 canvas.explain(text, style, "a token: one of a node's places on the ring (+ is new, - is to go)")
+
+    def _in_order(self, place: float, points: Iterable[Point], drawn: Mapping[float, Point]) -> list[Point]:
+        """The points at which a token passes none that is `drawn`, or a key would seem to have another owner."""
+        angle = self._oval.angle
+        near = [(gap, angle(point)) for other, point in drawn.items() if abs(gap := remainder(place - other, 1)) < 0.2]
+        return [each for each in points if all(gap * remainder(angle(each) - there, 1) > 0 for gap, there in near)]
 
     def _walk(self, labels: Labels, key: KeyFace) -> None:
         """A line clockwise from the key, with a number where it meets each replica. Close stops make way clockwise."""

@@ -142,7 +142,7 @@ class GroupState:
                 if leader and asked not in ("", leader) and not servers.talk(asked, leader):  # Or it would redirect.
                     return f"{name} still takes {asked} for the leader of {names([key])}, and gets nothing new."
                 if leader and not servers.talk(name, leader):
-                    return f"{name} cannot reach {leader}, the leader of {names([key])}."
+                    return f"{servers.gap(name, leader)}, the leader of {names([key])}."
         return ""
 
     def backlog(self) -> Status | None:

@@ -300,7 +300,7 @@ class BrokerState(ServiceState):
             headline = headline if self._stuck else self.servers.short_absence(self.gone)
             silent = [name for name in self.unfenced if not self.servers.hears(self.leader, name)]
             if not silent:
-                return Status(health, headline, f"The controller {self.leader} cannot reach {listed(self.unfenced)}.")
+                return Status(health, headline, f"The controller {self.servers.gap(self.leader, *self.unfenced)}.")
             due = min(map(self._fence_due, silent))
             silent = [name for name in silent if self._fence_due(name) == due]
             when = f"in {lasting(due - self.world.now)}" if due > self.world.now else "soon"
@@ -333,7 +333,7 @@ class BrokerState(ServiceState):
         if blocked := self.blocked():
             leader, awaited = blocked[0].leader, self.awaited(blocked[0])
             alike = [each for each in blocked if (each.leader, self.awaited(each)) == (leader, awaited)]
-            sentence = f"{leader} cannot reach {listed(awaited)}, so commits in {self.listed(alike)} wait."
+            sentence = f"{self.servers.gap(leader, *awaited)}, so commits in {self.listed(alike)} wait."
             return Status(self._health, self._stuck_headline, sentence, "repair")
         if short := self.too_few():
             sentence = f"A safe write to {self.listed(short)} needs more in-sync replicas."
@@ -351,7 +351,7 @@ class BrokerState(ServiceState):
             for key in dict.fromkeys(each.partition for each in batches):
                 record = self.image.partitions.get(key)
                 if record is not None and record.leader and not self.servers.talk(name, record.leader):
-                    sentence = f"{name} cannot reach {record.leader}, the leader of {self.names([key])}."
+                    sentence = f"{self.servers.gap(name, record.leader)}, the leader of {self.names([key])}."
                     return Status(Health.DEGRADED, "a producer waits", sentence)
         return None
 
@@ -366,7 +366,7 @@ class BrokerState(ServiceState):
             if not self.servers.runs(client):
                 continue
             if (group := self.groups.get(name)) and not self.servers.talk(client, group.coordinator):
-                sentence = f"{client} cannot reach {group.coordinator}, the coordinator of {name}."
+                sentence = f"{self.servers.gap(client, group.coordinator)}, the coordinator of {name}."
                 return Status(Health.DEGRADED, "a consumer waits", sentence)
             if not group and self._lacks_coordinator(name):
                 sentence = f"The group {name} has no coordinator: its own log has no leader."
@@ -384,7 +384,7 @@ class BrokerState(ServiceState):
         pairs = [(each, name) for each in moving for name in each.adding]
         takers = sorted({name: None for each, name in pairs if name not in each.in_sync_replicas})
         keepers = {name: None for each in moving for name in each.replicas if name not in each.removing}
-        cut = [f"{name} cannot reach {each.leader}" for each, name in pairs if not self.servers.talk(each.leader, name)]
+        cut = [self.servers.gap(name, each.leader) for each, name in pairs if not self.servers.talk(each.leader, name)]
         if (absent := [name for name in self.gone if name in keepers]) or cut:
             sentence = f"The reassignment waits, as {self.servers.absence(absent) if absent else cut[0]}."
             return Status(Health.DEGRADED, "reassignment is stuck", sentence)
@@ -406,7 +406,7 @@ class BrokerState(ServiceState):
             headline = f"{len(thin)} under-replicated"
             pairs = [(each.leader, name) for each in thin for name in self.out_of_sync([each]) if name not in self.gone]
             if pairs and not any(self.servers.talk(*each) for each in pairs):
-                return Status(Health.DEGRADED, headline, "{} cannot reach {}, which is not in sync.".format(*pairs[0]))
+                return Status(Health.DEGRADED, headline, f"{self.servers.gap(*pairs[0])}, which is not in sync.")
             if back := sorted({name for leader, name in pairs if self.servers.talk(leader, name)}):
                 sentence = f"{they(back, 'is', 'are', 3)} missing from the in-sync replicas."
                 return Status(Health.DEGRADED, headline, sentence, "repair")

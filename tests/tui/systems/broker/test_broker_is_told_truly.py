@@ -43,7 +43,7 @@ def slow(*values):
         (("drift n1 +300000ppm", "kill n4", 50), "The controller declares n4 dead in 501 ms."),
         (("drift n2 +300000ppm", "kill c1", 50), "the group notices that in 8"),
         (("kill n4", 900, "isolate app1", 300), "a producer waits: app1 cannot reach n"),
-        (("cut n2 -> c1", 50), "c1 cannot reach n2, the coordinator of billing."),
+        (("cut n2 -> c1", 50), "c1 cannot hear n2, the coordinator of billing."),
         (("restart c2", 500), "The group billing waits for the old c2 to join again."),
         slow(("cut n3 -- n2", "reassign orders/2 n2 n3 n5", 1_900), "The reassignment waits, as n2 cannot reach n3."),
         slow(("kill n4 n5", 2_000), "2 of 6 below minimum: Safe writes and the rebalance need"),

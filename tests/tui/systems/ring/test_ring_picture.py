@@ -9,12 +9,19 @@ from itertools import pairwise
 import pytest
 from helpers.screen.boards import Watched
 from helpers.screen.pictures import LESSON, SIZES, SMALL_TILE, TILE, drawn, played, step_until, text_of
+from msgspec.structs import replace
 
 from algorithms.placement.ring import HashRing, Member
 from algorithms.ring.table import differences
+from playground.session.spec import Spec, service_of
+from tui.dashboard.board import Board
+from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import ASCII, in_ascii
 from tui.drawing.style import Look
 from tui.systems.ring.band import USUAL, Arc, Oval, painted
+from tui.systems.ring.change import move_of
+from tui.systems.ring.spread import take_spread
+from tui.systems.ring.wheel import Wheel
 
 MS = 1_000
 LOW, HIGH = (50, 10), (76, 20)
@@ -119,6 +126,23 @@ def test_every_token_of_the_dashboard_has_its_name_and_no_label_covers_another(b
         cells = Counter((each.y, x) for each, text in named for x in range(each.x, each.x + len(text) + 1))
         assert max(cells.values()) == 1, canvas.page.plain()
         assert look.glyphs.braille or "?" not in map(in_ascii, canvas.page.plain())
+
+
+@pytest.mark.parametrize("tokens", [2, 3, 4])
+@pytest.mark.parametrize("size", [(26, 9), (30, 13), (44, 14)])
+def test_the_tokens_are_all_named_in_their_order_on_the_ring(tokens, size):
+    service = service_of("ring")
+    service = replace(service, settings=replace(service.settings, virtual_nodes=tokens))
+    with closing(Watched(Spec(nodes=("n1", "n2", "n3"), services=(service,)))) as board:
+        picture = Board().take(board.run, board.view)
+        canvas, scene = Canvas.blank(*size, Look(), picture.machines), picture.scene("ring")
+        spread = take_spread(scene.moment, scene.spec)
+        Wheel(canvas, scene, spread, move_of(scene, spread), None).draw()
+    named = [each for each, _ in labels(canvas, "node")]
+    named.sort(key=lambda it: math.atan2(it.x + (it.width - size[0]) / 2, size[1] - 2 * it.y - 1))
+    owners = [spread.new.owner_of_range(number) for number in range(3 * tokens)]
+    turns = [owners[first:] + owners[:first] for first in range(len(owners))]
+    assert [each.value for each in named] in turns, canvas.page.plain()
 
 
 @pytest.mark.slow
