@@ -126,6 +126,10 @@ class Ending(NamedTuple):
             (*_shown(scenario, script),),
         )
 
+    def without_point(self) -> Ending:
+        """For a run in which the user has acted: the scenario's own sentence need not be true of it."""
+        return self._replace(shown=tuple(each for each in self.shown if each.question != gist.POINT))
+
 
 def _unanswered(script: Script) -> Iterator[Cell]:
     """A last step often waits for the servers alone, so a client that looks stuck may be about to get its answer."""

@@ -9,8 +9,10 @@ from msgspec.structs import replace
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
 from playground.runs.scenario import Scenario
+from playground.runs.shown import GAP
 from playground.session.language import introduced, names_of, parse_step, write_step
 from playground.session.language.names import no_such
+from playground.session.language.steps import Show
 from playground.session.language.validity import checks_of
 from playground.session.spec import Spec
 from playground.session.timings import time_to_settle
@@ -37,6 +39,8 @@ def edited(scenario: Scenario, settings: Sequence[str], where: str = "--set") ->
     return replace(
         scenario,
         spec=spec,
+        # The sentence that states its point was written for its own settings.
+        lines=tuple(each for each in scenario.lines if not (isinstance(each.step, Show) and GAP in each.step.label)),
         chaos=chaos,
         expect=replace(scenario.expect, settle=settle),
         title=f"{scenario.title} (with {told})",

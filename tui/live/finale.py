@@ -39,6 +39,8 @@ class Finale(Struct):
 
         seen = {name: copy(each.harm) for name, each in monitor.services.items()}
         self.at, self.branch, self.ending = now, branches.current, Ending.of(scenario, script, seen)
+        if branches.current.typed:
+            self.ending = self.ending.without_point()
         return True
 
     @classmethod

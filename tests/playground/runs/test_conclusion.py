@@ -10,6 +10,7 @@ from playground.checks.stale_reads import stale_reads
 from playground.runs.conclusion import Ending, conclude
 from playground.runs.scenario import load, read_scenario
 from playground.runs.script import Script
+from playground.runs.what_if import edited
 from playground.session.session import Session
 
 
@@ -212,3 +213,8 @@ def test_a_request_that_still_waits_is_not_among_all_that_were_answered():
 
 def test_two_records_with_four_duplicates_are_not_four_records():
     assert of("broker-lost-response").sentence.text == "The broker stored 4 duplicate records."
+
+
+def test_a_scenario_with_other_settings_does_not_state_the_point_of_its_own():
+    assert "counted once" in of("raft-retry-once").sentence.text
+    assert "counted once" not in concluded(edited(load("raft-retry-once"), ["nodes=3"])).sentence.text

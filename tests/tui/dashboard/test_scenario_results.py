@@ -254,3 +254,12 @@ def test_past_its_end_a_scenario_says_where_its_result_is():
 def test_the_steps_say_when_the_load_ends_and_give_no_rate_for_a_closed_loop():
     assert _background(load("raft-leader-crash")) == ["c1 sends 20 requests a second, until 4 s."]
     assert _background(load("ring-hot-key")) == ["Each client sends requests, until 6 s."]
+
+
+@pytest.mark.parametrize("typed", [(), ("restart n2",)])
+def test_a_scenario_states_its_point_only_if_nobody_has_interfered(typed):
+    scenario = load("raft-retry-once")
+    with closing(Watched(run=presented(scenario, scenario.seed, Pace(UNLIMITED)))) as board:
+        board.do(*typed)
+        play(board.run)
+        assert ("counted once" in conclude(board.run.finale.ending).sentence.text) == (not typed)
