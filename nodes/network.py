@@ -168,7 +168,10 @@ class Link:
 
     @property
     def undelivered(self) -> float:
-        """The share of packets that do not arrive, apart from `kinds`. The screen and the checks go by it."""
+        """The chance that one transmission is lost or held, whatever it carries. The screen and the checks go by it.
+
+        It leaves out what depends on the traffic: `kinds`, a full queue, and that TCP sends again.
+        """
         return 1.0 if self.blocked or self.held else self.loss
 
     @property

@@ -104,12 +104,13 @@ class Servers:
         return list(found.values())
 
     def broken_link(self, among: Sequence[str]) -> str:
-        """`n4 cannot hear n1`, for the first of the `cuts` and the others with the same listener, or speaker."""
+        """`n4 cannot hear n1`, or `talk to` if it is mutual, for the first of the `cuts` and those that share an end."""
         for listener, speaker in self.cuts(among):
             deaf = [name for name in among if self.runs(name) and not self.hears(name, speaker)]
             unheard = [name for name in among if self.runs(name) and not self.hears(listener, name)]
             ends = (deaf, [speaker]) if len(deaf) > len(unheard) else ([listener], unheard)
-            return " cannot hear ".join(listed(each or [speaker]) for each in ends)
+            is_mutual = not any(self.hears(other, one) for one in ends[0] for other in ends[1])
+            return f" cannot {'talk to' if is_mutual else 'hear'} ".join(listed(each or [speaker]) for each in ends)
         return ""
 
     def short_cuts(self, among: Sequence[str]) -> str:

@@ -167,7 +167,7 @@ def machine_tree(world: World, log: ScreenLog, name: str, service: str, before: 
         *(_summary(inspect(view)) if view is not None and inspect is not Display("").inspect else ()),
         Entry("timers", list(_timers(node, service, world.now))),
         Entry("messages", own),
-        state if view is not None else Entry("state", words="none: the service does not run here"),
+        state if view is not None else Entry("state", words="none: the service is not running"),
         Entry("others' messages", others),
         _last_turn(log, name, service, world.now),
         Entry("inbox", list(node.inbox)),

@@ -20,6 +20,7 @@ from tui.input.transcript import Transcript
 
 if TYPE_CHECKING:
     from playground.runs.console.situation import Situation
+    from playground.session.language import Form
     from tui.widgets.console import Console
 
 Reader = Callable[[str], str | None]
@@ -47,7 +48,9 @@ class ConsoleControl:
         refocus: Callable[[], None],
     ) -> None:
         self._screen, self._mounts, self._playback, self._voice = screen, mounts, playback, voice
-        self._selection, self.transcript, self._keys, self._refocus = selection, transcript, keys, refocus
+        self._selection, self.transcript, self.keys, self._refocus = selection, transcript, dict(keys), refocus
+        self.forms: list[Form] = []
+        """Further lines that the `readers` take, for help and hints."""
         self.readers: list[Reader] = [verbs(help=self._help, status=self._status)]
 
     @cached_property
@@ -78,7 +81,7 @@ class ConsoleControl:
         run.settle()
         machines = [name for name in run.session.world.names if name not in idle_clients(run.session)]
         forms = [each for each in (*TRAVEL, *INSTRUMENTS) if run.can_go_back or each.verb != "go"]
-        return Situation(run.session, self._selection.service, machines, run.watched, forms, self._keys)
+        return Situation(run.session, self._selection.service, machines, run.watched, forms + self.forms, self.keys)
 
     def _help(self, word: str) -> str:
         from playground.runs.console.manual import explain

@@ -92,4 +92,5 @@ class Touring:
 
     def _went_elsewhere(self, run: LiveRun) -> None:
         self._commands = len(run.session.interventions)
-        self.acted("jump_back")
+        if (run.rushing_to or run.now) < self._playback.run.now:
+            self.acted("jump_back")

@@ -280,7 +280,7 @@ class Tour:
             self._nodes = tuple(name for name in self._nodes if name in world.nodes and not world.node(name).up)
             if not self._nodes:
                 self._place += 1
-        elif self.action == "heal" and self._situation(run).topology.is_whole:
+        elif self.action == "heal" and run.now >= run.end and self._situation(run).topology.is_whole:
             self._place += 1
 
     def _has_settled(self, run: LiveRun, since: int) -> bool:

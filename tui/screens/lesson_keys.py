@@ -12,6 +12,7 @@ from textual.actions import SkipAction
 
 from playground.io.amounts import read_whole
 from playground.io.errors import BadInput
+from playground.session.language.table import STEPS
 from playground.teaching.lessons import Stage
 from playground.teaching.lessons.lesson import ENGLISH, Demonstration
 from playground.teaching.lessons.player import is_step
@@ -54,6 +55,8 @@ class LessonControl:
         self._changed_at = self._file_time()
         self.was_running, self._deaf_until = False, 0.0
         controls.console.readers.append(self._read)
+        controls.console.forms += [each for each in STEPS if is_step(each.example)]
+        del controls.console.keys["grow"]  # It turns the page here.
         controls.playback.after_new_pace.append(lambda: self.run.keep_pace())
 
     @property

@@ -211,10 +211,10 @@ class ProduceTracer(Tracer):
         if copies.in_transaction:
             return f"offset {outcome.offset}", "It counts only if its transaction commits."
         if copies.is_safe:
-            having = len(copies.offsets)
-            synced = sum(copies.synced[name] for name in copies.offsets)
+            having = len(copies.in_sync)  # A deposed leader may have a copy that it must drop.
+            synced = sum(copies.synced[name] for name in copies.in_sync)
             disks = f"{synced} synced to disk" if synced else "but no broker waited for its disk"
-            return f"offset {outcome.offset}", f"It is in {having} copies, {disks}."
+            return f"offset {outcome.offset}", f"It is in {having} in-sync copies, {disks}."
         leads = copies.leader == copies.newest and self.trail.machine(copies.leader) is not None
         risk = f"If {copies.leader} fails now, the record" if leads else "The record"
         return f"offset {outcome.offset}", f"{risk} may be lost."

@@ -393,7 +393,10 @@ STEPS = {
     "<ns> {is} no longer in sync, so <n> stops waiting for <ns>": lambda w, names, leader, _: (
         not (set(names) & set(w.replica(leader).leading.in_sync_replicas))
     ),
-    "It is in <#> copies, <*>": lambda w, count, _: count == w.copies,
+    "It is in <#> in-sync copies, <*>": lambda w, count, _: (
+        count <= w.copies
+        and any(count == len(it.in_sync_replicas) and w.has(*it.in_sync_replicas) for it in w.f.partitions())
+    ),
     "(If <n> fails now, the|The) record may be lost": lambda w, name: not name or name in w.f.up,
     "The controller makes <n> the leader of <*>/<#>": lambda w, name, topic, number: any(
         it.leading and (key.topic, key.partition) == (topic, number) for key, it in w.f.state(name).replicas.items()

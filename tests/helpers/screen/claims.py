@@ -31,6 +31,9 @@ COMMON = {
     "<#> nodes? <why>": count_absent,
     "network is split": lambda f: len(f.ring_sides if f.service == "ring" else f.sides()) > 1,
     "<#> links? {is} cut": lambda f, count: count == broken_links(f),
+    "<ns> cannot talk to <ns>": lambda f, ones, others: (
+        not any(f.hears(one, other) or f.hears(other, one) for one in ones for other in others)
+    ),
     "<ns> cannot hear <ns>": lambda f, deaf, unheard: all(
         f.runs(one) and f.runs(other) and not f.hears(one, other) for one in deaf for other in unheard
     ),

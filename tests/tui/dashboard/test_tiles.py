@@ -321,3 +321,14 @@ def test_nobody_waits_once_a_slow_request_has_its_answer():
         while not board.run.monitor.services["raft"].requests.succeeded:
             board.do(then=10 * MS)
         assert clients_word(board, "raft") == "slow"
+
+
+def test_a_server_that_has_restarted_does_not_vote_in_an_election_that_is_over(board):
+    board.do("restart n1 n2 n4 n5")
+    assert "for n3" not in board.text("raft")
+
+
+def test_a_key_does_not_live_on_replicas_that_have_never_got_it(board):
+    board.view.chosen = {"ring": "x"}
+    board.do("ring: delete x", then=50 * MS)
+    assert "x belongs on" in board.text("ring")

@@ -196,7 +196,9 @@ def _follower(scene: Scene, states: Mapping[str, State], state: State) -> Member
         return Member(name, "follower" if name in _voters(state) else "no vote")
     # A vote stays on the disk after its election is over.
     chosen = states.get(state.voted_for or name, state)
-    if state.leader is None and chosen.current_term == state.current_term and chosen.role in ("candidate", "leader"):
+    won_at = scene.timeline.elected[-1].since if scene.timeline.elected else 0
+    is_running = chosen.role == "candidate" or (chosen.role == "leader" and scene.world.node(name).booted_at < won_at)
+    if state.leader is None and chosen.current_term == state.current_term and is_running:
         return voting(Member(name, timer=timer.fraction), f"votes for {chosen.name}", _tally(chosen))
     if any(each.role == "pre_candidate" and each.votes.get(name) for each in _campaigning(scene, states)):
         return Member(name, timer=timer.fraction, remark="would vote")

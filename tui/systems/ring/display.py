@@ -25,7 +25,7 @@ def remove_node(world: World, service: str, node: str, _: tuple[str, ...]) -> st
     views = [view for name in world.names if isinstance(view := world.view(name, service), RingView)]
     newest = max((view.ring for view in views), key=lambda ring: ring.epoch, default=None)
     if newest is not None and all(member.name != node for member in newest.goal):
-        raise CannotNow(f"{node} is not in the ring: n adds a node")
+        raise CannotNow(f"{node} is not in the ring; type add node {node} to add it")
     return f"remove node {node}"
 
 
@@ -41,7 +41,7 @@ DISPLAY = Display(
     name="ring",
     help="The ring of all hash values, to scale. Each arc belongs to the token at its clockwise end. Choose a key with "
     "up and down, a click, or a get or put in the console: the walk to its replicas is drawn, with their values and "
-    "hints. n adds a node, N removes the selected one.",
+    "hints. N removes the selected node.",
     picture=draw_tile,
     messages=MESSAGES,
     outcome=outcome,

@@ -30,7 +30,7 @@ class Copy(Enum):
     """What a node has of a key. The value is the word for it."""
 
     WHOLE = "has it"
-    BEHIND = "is behind"
+    BEHIND = "lacks a write"
     NOTHING = "has nothing"
     DOWN = "down"
     IDLE = "does not run"

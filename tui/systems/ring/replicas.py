@@ -45,14 +45,19 @@ def draw_key_row(canvas: Canvas, face: KeyFace) -> None:
     colors, y = canvas.colors, canvas.height - 1
     x = canvas.text(0, y, f"{canvas.look.glyphs.chosen} {visible(face.key)[-12:]} ", colors.bright, bold=True)
     room = canvas.width - x - sum(len(each.node) + 2 + (each.token is None) for each in face.replicas) + 1
-    x = canvas.text(
-        x, y, next(each for each in ("lives on ", "on ", "") if len(each) <= max(0, room * bool(face.values)))
-    )
+    wordings = ("lives on ", "on ", "") if _place(face) == "lives on" else ("belongs on ", "")
+    x = canvas.text(x, y, next(each for each in wordings if len(each) <= max(0, room * bool(face.values))))
     for replica in (each for each in face.replicas if each.values or each.copy is not Copy.HINT):
         if x + len(replica.node) + 1 + (replica.token is None) > canvas.width:
             break
         x = canvas.text(x, y, "+" if replica.token is None and replica.node in face.coming else "", colors.gold)
         x = _sign(canvas, canvas.name(x, y, replica.node), y, replica) + 1
+
+
+def _place(face: KeyFace) -> str:
+    """A key that was deleted, or that some replica has never got, does not live there."""
+    is_held = all({*each.values} - {"deleted"} for each in face.replicas if each.token)
+    return "lives on" if is_held and not face.coming else "belongs on"
 
 
 def _sign(canvas: Canvas, x: int, y: int, replica: Replica) -> int:
@@ -73,8 +78,7 @@ def draw_key(canvas: Canvas, face: KeyFace) -> None:
     """A heading, and a row for each node that has the key, or should have it."""
     colors, names = canvas.colors, max((len(each.node) for each in face.replicas), default=0)
     title = f"{canvas.look.glyphs.chosen} {clip(visible(face.key), max(4, canvas.width - 14))} "
-    place = "lives on" if all(each.values for each in face.replicas if each.token) and not face.coming else "belongs on"
-    siblings = f"{len(face.values)} siblings" if len(face.values) > 1 else place
+    siblings = f"{len(face.values)} siblings" if len(face.values) > 1 else _place(face)
     canvas.fitted(
         canvas.text(0, 0, title, colors.bright, bold=True), 0, siblings, colors.gold if len(face.values) > 1 else ""
     )
@@ -101,4 +105,5 @@ def _standing(replica: Replica, room: int) -> str:
     words = WORDS[replica.copy]
     if not words or not replica.values:
         return words
-    return f"{words}, has " if len(f"{words}, has ") <= room else f"{words.removeprefix('is ')}: "
+    short = "has only " if replica.copy is Copy.BEHIND else f"{words.removeprefix('is ')}: "
+    return f"{words}, has " if len(f"{words}, has ") <= room else short

@@ -10,6 +10,7 @@ from itertools import islice
 from msgspec import Struct
 
 from algorithms.placement.ring import HashRing
+from algorithms.ring.load import COUNTERS
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import Ring, first_ring, placement, position_of
@@ -85,7 +86,8 @@ def take_spread(moment: Moment, spec: ServiceSpec) -> Spread:
             stored[name], rings[name] = machine.state.storage.keys, machine.state.ring
             view = machine.view()
             hints[name] = sum(each.count for each in view.hints)
-            requests.update({each.key: each.requests for each in view.hottest})
+            error = 1 + (view.reads + view.writes) // COUNTERS  # A count can be too high by so much.
+            requests.update({each.key: each.requests for each in view.hottest if each.requests > 2 * error})
         else:
             cells = list(Cells(moment.world.node(name), spec.name).names())
             stored[name] = {each.removeprefix(KEY_CELL): None for each in cells if each.startswith(KEY_CELL)}

@@ -157,8 +157,7 @@ class _Tile:
         if flow.line().rows_left > 60 // max(1, width) and not rows:
             flow.say(f"A write waits for {quorum.w} of {counted(quorum.n, 'replica')}, and a read for {quorum.r}.")
         if flow.gap(2).rows_left > 60 // max(1, width) and spread.hottest and not (rows or spread.is_named):
-            counts = (f"{count:,} for {visible(key[-12:])}" for key, count in spread.hottest)
-            flow.say(f"Most requests: {', '.join(counts)}.")
+            flow.say(f"Most requests: {', '.join(visible(key[-12:]) for key, _ in spread.hottest)}.")
 
 
 def _words(flight: Flight) -> str:

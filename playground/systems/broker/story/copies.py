@@ -131,7 +131,9 @@ class Copies:
         if len(now) > len(before):
             self._gained(node, replica, now)
         elif before and not now and before[0] >= replica.log.start_offset:
-            self._drop(node, NOT_KEPT if has_started else "the leader's log does not have it")
+            is_retried = replica.leader != node and replica.leader in self.offsets
+            why = "it must fetch the leader's copy" if is_retried else "the leader's log does not have it"
+            self._drop(node, NOT_KEPT if has_started else why)
 
     def _gained(self, node: str, replica: Replica, offsets: tuple[int, ...]) -> None:
         if replica.leading is None:
