@@ -104,7 +104,7 @@ class Servers:
         return list(found.values())
 
     def broken_link(self, among: Sequence[str]) -> str:
-        """`n4 cannot hear n1`, or `talk to` if it is mutual, for the first of the `cuts` and those that share an end."""
+        """`n4 cannot hear n1`, or `talk to` if mutual, for the first of the `cuts` and those that share an end."""
         for listener, speaker in self.cuts(among):
             deaf = [name for name in among if self.runs(name) and not self.hears(name, speaker)]
             unheard = [name for name in among if self.runs(name) and not self.hears(listener, name)]

@@ -338,3 +338,12 @@ async def test_each_released_pane_shows_the_picture_once(pane, tiles, part, size
         await reader.press(*("t" if size[0] < 100 else ""))
         shown = [name for name, each in reader.screen.view.parts.items() if each.size.area]
         assert (sum(name.startswith("tile") for name in shown), part in shown) == (tiles, True)
+
+
+async def test_the_console_of_a_lesson_knows_wait_and_does_not_offer_the_key_that_turns_the_page():
+    async with reading(Sitting(Course(None, "en"), "modulo-and-ring")) as reader:
+        for line in ("help wait", "wait 1", "wait", "add node"):
+            await reader.type(line)
+        said = reader.screen.console.plain
+        assert "wait TIME" in said
+        assert not re.search("There is no command|not for the console|press n", said)

@@ -133,7 +133,8 @@ def draw_outline(canvas: Canvas, scene: Scene, logs: Logs) -> None:
     title, term, final, not_final = logs.terms
     point = f"{COMMIT_POINT} {final}"
     headings = [f"{title}  {term[0]}: {term}  {point}", f"{title}  {point}"]
-    if any(_open_tail(log) > IN_TRANSIT for log in logs.copies.values()):
+    is_known = not any((entry := log.entry(log.known + 1)) and entry.is_final for log in logs.copies.values())
+    if is_known and any(_open_tail(log) > IN_TRANSIT for log in logs.copies.values()):
         headings.insert(0, f"{title}  {final} {COMMIT_POINT} {not_final}")
     canvas.fitted(0, 0, next((each for each in headings if len(each) <= canvas.width), title))
     cells = cache(lambda width: _cells(logs, width, logs.last))

@@ -138,6 +138,9 @@ class StoreLogs(Logs):
     def round_of(self, message: Record) -> int:
         """The heartbeat round that a message begins or answers; 0 for other messages."""
 
+    def carries(self, message: Record) -> bool:
+        return any(map(self.tries.is_ours, self.payloads(message)))
+
     def leaders(self) -> list[str]:
         """The servers that think that they lead."""
         return [name for name in self.trail.running(self.machine) if self.leadership(name)]
@@ -161,7 +164,7 @@ class WriteTracer(Tracer):
 
     def carried(self, source: str, target: str, message: Record) -> str | None:
         logs, write = self._logs, self._write
-        if any(map(logs.tries.is_ours, logs.payloads(message))):
+        if logs.carries(message):
             return self.label
         is_awaited = target == write.leader != source and not write.is_committed
         if is_awaited and write.place is not None and logs.confirms(message, write.place):

@@ -9,7 +9,7 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
 
-from algorithms.machine import Append, Started, Trim
+from algorithms.machine import Append, Record, Send, Started, Trim
 from nodes.observation import Turn
 from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Trail
@@ -45,6 +45,10 @@ class Logs(ABC):
     @abstractmethod
     def voters(self, node: str) -> Sequence[str]:
         """The servers that count, as far as it knows."""
+
+    def carries(self, message: Record) -> bool:
+        """Whether a message that the leader sends as it logs the write has the write."""
+        return True
 
     def needed(self, node: str) -> int:
         """How many voters make a quorum."""
@@ -120,13 +124,13 @@ class QuorumWrite:
             self._places[node] = now
         if new := [each for each in now if each not in before]:
             self._trail.note_write(turn)
-            self._gained(node, new[-1], bool(before))
+            self._gained(turn, new[-1], bool(before))
         elif not now and not (self.is_committed and self._logs.committed(node) >= before[0] == self.place):
             del self._places[node]
             self._dropped(turn, before[0])
 
-    def _gained(self, node: str, place: int, is_second: bool) -> None:
-        logs, name = self._logs, self._logs.name(place)
+    def _gained(self, turn: Turn, place: int, is_second: bool) -> None:
+        node, logs, name = turn.node, self._logs, self._logs.name(place)
         if is_second:
             if self._leaders[node]:
                 text = f"{node} logs the retry too, as {name}. It knows the client's number, so it applies only one."
@@ -134,7 +138,8 @@ class QuorumWrite:
         elif self._leaders[node] and not self.is_committed:
             self.leader, self.place, self._confirmed = node, place, ()
             self._voters, self._needed = logs.voters(node), logs.needed(node)
-            others = [each for each in self._voters if each != node]
+            sent = [each.target for each in turn.effects if type(each) is Send and logs.carries(each.message)]
+            others = [each for each in self._voters if each != node and each in sent]  # None to one that is far behind.
             onward = f", and sends it to {listed(others, 5)}" if others else ""
             risk = " It is not safe yet." if self._noun == "write" else ""
             self._trail.tell(f"{node} {logs.appends.format(noun=self._noun, place=name)}{onward}.{risk}", node)

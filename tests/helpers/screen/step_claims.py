@@ -1,6 +1,6 @@
 """What the steps of a followed request claim, in the form of `claims`. `w` is a `Write`."""
 
-from algorithms.machine import Failed, Unknown
+from algorithms.machine import Failed, Send, Unknown
 from helpers.screen.patterns import anything
 
 
@@ -90,6 +90,13 @@ def may_lose(f, source, target, why):
     return link.loss if "loses packets" in why else link.limit if "queue" in why else not f.hears(target, source)
 
 
+def logs_it(w, name, targets):
+    turn = w.f.turn
+    sent = {each.target for each in turn.effects if type(each) is Send and w.token in repr(each.message)}
+    is_sent = turn.node != name or {*(targets or ())} <= sent
+    return is_sent and ((w.holds(name) and w.f.leads(name)) or not w.f.world.node(name).up)
+
+
 def commits(w, name, index, _):
     """Raft counts the copies of no entry of an older term."""
     return w.has_majority and (w.f.service != "raft" or w.f.state(name).log.term_at(index) == w.f.term(name))
@@ -119,7 +126,7 @@ STEPS = {
     "<n> waits a little, and keeps trying|<n> has no connection, so the <*>": lambda w, *_: w.outcome is None,
     # Replicated logs.
     "<n> (appends the write to its log as|logs the write as|proposes the write for) {entry}(, and sends it to <ns>)?": (
-        lambda w, name, _: (w.holds(name) and w.f.leads(name)) or not w.f.world.node(name).up
+        logs_it
     ),
     "It is not safe yet": lambda w: not w.has_succeeded,
     "It knows the client's number, so it applies only one": lambda w: w.has(w.subject),

@@ -116,3 +116,7 @@ def test_two_cuts_are_two_sentences_and_the_leader_is_not_blamed_for_them():
 def test_clients_whose_answers_are_lost_still_reach_the_leader():
     hunt = after("cut n3 -> app1 app2", then=500)
     assert hunt.monitor.status("raft").sentence == "n3 leads, but app1 and app2 cannot hear it."
+
+
+def test_a_leader_sends_no_new_entry_to_a_server_that_is_far_behind():
+    assert "and sends it to n1, n4 and n5." in followed(after("kill n2", then=1_500))[0]

@@ -117,3 +117,9 @@ def test_the_log_of_a_stopped_broker_says_so():
     with closing(Watched(spec_of("broker", ()))) as board:
         board.do("stop broker on n4", then=50 * MS)
         assert re.search("n4 +stopped", board.text("broker", (118, 30)))
+
+
+def test_a_deposed_leader_drops_its_copy_although_the_new_leader_has_the_retry():
+    text = " ".join(each.text for each in after("isolate n4", TO_P3, 2_500, "heal", 1_000).follower.steps)
+    assert "It is in 2 in-sync copies" in text
+    assert "n4 drops the record: it must fetch the leader's copy." in text
