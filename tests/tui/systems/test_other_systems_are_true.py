@@ -90,7 +90,7 @@ def test_a_burst_of_requests_is_an_overload():
 
 def test_the_first_balancer_does_not_speak_for_the_second():
     hunt = Hunt("balancer", balancers=2)
-    assert sentence_of(hunt) == "n1 and n2 spread the requests over 3 workers."
+    assert sentence_of(hunt) == "n1 and n2 spread requests over 3 workers."
     hunt.do("isolate n2")
     assert sentence_of(hunt) == "n2 reaches none of its workers."
 

@@ -179,7 +179,7 @@ def test_a_replica_that_is_behind_shows_its_value_beside_a_lesson(cluster):
     board.do("isolate n3", "put x new --w 2", then=50 * MS)
     board.view.chosen = {"ring": "x"}
     text = text_of(board, "ring", LESSON)
-    assert '… behind: "old"' in text, text
+    assert '… has only "old"' in text, text
 
 
 def test_a_small_zoom_of_the_broker_has_a_partitions_logs():
