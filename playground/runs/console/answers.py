@@ -63,7 +63,8 @@ def answered(session: Session, text: str, is_good: bool) -> str:
             if result == "0" and row is not None and row.answer is no_value:  # Such a request has no value to tell.
                 result = "ok"
             request = '"{}"'.format(request.replace('"', "'"))
-            return f"{capital(title)} answers {request}: {result}" if is_good else f"{request} in {title}: {result}"
+            is_answer = is_good and not result.endswith("(acks 0)")  # Such a producer hears from no broker.
+            return f"{capital(title)} answers {request}: {result}" if is_answer else f"{request} in {title}: {result}"
     return text
 
 

@@ -136,7 +136,7 @@ class ProduceTracer(Tracer):
         for target, request in sends(turn, ProduceRequest):
             self._look_for_record(target, request)
         if type(event) is Asked and self._copies is None and not any(type(each) is Answer for each in turn.effects):
-            text = f"{client} holds the record until it knows the leaders of {shown(self.topic)} and can send a batch."
+            text = f"{client} holds the record until it can send a batch of {shown(self.topic)} to its leader."
             self.trail.tell_once("holds", text, client)
 
     def _look_for_record(self, target: str, request: ProduceRequest) -> None:
@@ -211,10 +211,10 @@ class ProduceTracer(Tracer):
         if copies.in_transaction:
             return f"offset {outcome.offset}", "It counts only if its transaction commits."
         if copies.is_safe:
-            having = len(copies.in_sync)  # A deposed leader may have a copy that it must drop.
-            synced = sum(copies.synced[name] for name in copies.in_sync)
+            having = copies.lasting()
+            synced = sum(copies.synced[name] for name in having)
             disks = f"{synced} synced to disk" if synced else "but no broker waited for its disk"
-            return f"offset {outcome.offset}", f"It is in {having} in-sync copies, {disks}."
+            return f"offset {outcome.offset}", f"It is in {len(having)} copies, {disks}."
         leads = copies.leader == copies.newest and self.trail.machine(copies.leader) is not None
         risk = f"If {copies.leader} fails now, the record" if leads else "The record"
         return f"offset {outcome.offset}", f"{risk} may be lost."
@@ -244,7 +244,7 @@ class ProduceTracer(Tracer):
             if copies.offset in copies.offsets.get(name, ()):
                 found.append(Remark(name, f"has {self.label}", "good"))
             else:
-                found.append(Remark(name, "earlier try" if name in copies.offsets else "not yet"))
+                found.append(Remark(name, "earlier try" if name in copies.offsets else "lacks it"))
         for name, group in readers.groups.items():
             found.append(Remark(name, "committed" if group in readers.committed else f"read {self.label}", "good"))
         return found

@@ -366,6 +366,14 @@ def waits_for(w, names):
     return any(w.f.runs(name) and w.has(name) for name in w.leaders()) and w.lacks(*names)
 
 
+def lasting_copies(w, count, _):
+    """Of the brokers that have it, those that are down or follow a deposed leader need not count."""
+    replicas = list(filter(None, map(w.replica, w.f.up)))
+    newest = max((each.leader_epoch for each in replicas), default=0)
+    current = sum(w.has(it) and w.replica(it).leader_epoch == newest for it in w.f.up if w.replica(it))
+    return current <= count <= w.copies
+
+
 STEPS = {
     "<n> hashes the key <*>, which puts the record into partition <#> of the <#> in <*>": (
         lambda w, _, key, number, count, topic: (
@@ -393,10 +401,7 @@ STEPS = {
     "<ns> {is} no longer in sync, so <n> stops waiting for <ns>": lambda w, names, leader, _: (
         not (set(names) & set(w.replica(leader).leading.in_sync_replicas))
     ),
-    "It is in <#> in-sync copies, <*>": lambda w, count, _: (
-        count <= w.copies
-        and any(count == len(it.in_sync_replicas) and w.has(*it.in_sync_replicas) for it in w.f.partitions())
-    ),
+    "It is in <#> copies, <*>": lasting_copies,
     "(If <n> fails now, the|The) record may be lost": lambda w, name: not name or name in w.f.up,
     "The controller makes <n> the leader of <*>/<#>": lambda w, name, topic, number: any(
         it.leading and (key.topic, key.partition) == (topic, number) for key, it in w.f.state(name).replicas.items()

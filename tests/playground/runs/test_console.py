@@ -177,3 +177,10 @@ def test_nothing_is_said_to_happen_on_a_machine_that_is_down(line):
 
 def test_a_request_with_the_right_words_is_refused_with_its_real_reason():
     assert "n1 is already a member" in said(console(), "add node n1")
+
+
+def test_no_broker_answers_a_write_with_acks_0():
+    situation = console()
+    said(situation, "produce orders x 5 --acks 0")
+    text = f"{recorded(situation)[0]}: orders/4 offset unknown (acks 0)"
+    assert answered(situation.session, text, True).endswith(" in the broker: orders/4 offset unknown (acks 0)")
