@@ -126,10 +126,8 @@ def _caption(canvas: Canvas, picture: Picture, name: str, room: int) -> tuple[st
         )
     elif machine.paused:
         options, color = ["paused"], colors.vermilion
-    elif cut := next((each for each in picture.topology.cuts if name in each.sources), None):
-        options, color = [f"{'→╳' if cut.one_way else '╳'} {' '.join(cut.targets)}", "╳"], colors.vermilion
-    elif cut := next((each for each in picture.topology.cuts if name in each.targets and not each.one_way), None):
-        options, color = [f"╳ {' '.join(cut.sources)}", "╳"], colors.vermilion
+    elif cuts := _cut_from(picture, name):
+        options, color = [cuts, "╳"], colors.vermilion
     elif trouble := _trouble(picture, name):
         options, color = trouble, colors.gold
     elif led:
@@ -144,6 +142,17 @@ def _caption(canvas: Canvas, picture: Picture, name: str, room: int) -> tuple[st
     elif name not in run.session.spec.nodes:
         options, color = ["new machine", "new"], canvas.color_of(name)
     return next((each for each in options if len(each) <= room), ""), color
+
+
+def _cut_from(picture: Picture, name: str) -> str:
+    """`╳ n1 n3 →╳ n4`: all machines that it cannot talk to, then those that only its own messages miss."""
+    ends: dict[str, list[str]] = {"╳": [], "→╳": []}
+    for cut in picture.topology.cuts:
+        if name in cut.sources:
+            ends["→╳" if cut.one_way else "╳"] += cut.targets
+        elif name in cut.targets and not cut.one_way:
+            ends["╳"] += cut.sources
+    return " ".join(" ".join((sign, *names)) for sign, names in ends.items() if names)
 
 
 def _trouble(picture: Picture, name: str) -> list[str]:

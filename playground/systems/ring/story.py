@@ -234,7 +234,8 @@ class RingNarrator(Narrator):
     def _tell_reunion(self, state: RingState) -> None:
         (running,) = state.sides or [[]]
         if sum(any(name in running for name in side) for side in self._sides) > 1:
-            if state.owed or any(name in (*state.suspected, *state.dead) for name in running):
+            is_doubted = any(name in (*state.suspected, *state.dead) for name in running)
+            if state.owed or is_doubted or self.servers.cuts(running):  # A bridge carries gossip, but no hints.
                 return
             if self._is_estranged or self._has_delivered:
                 hints = ", and have handed over their hints" if self._has_delivered and not state.missing else ""

@@ -89,7 +89,7 @@ RING = {
     ),
     "(The sides|<ns>) have found each other again": lambda f, names: all_know(f, names or f.ring.everyone),
     "The sides have found each other again, and have handed over their hints": lambda f: (
-        all_know(f, f.ring.everyone) and not deliverable(f)
+        all_know(f, f.ring.everyone) and not f.hints(targets=f.ring.everyone)
     ),
     "<ns> {is} <why>, and not suspected yet": lambda f, names, why: (
         f.is_absent(names, why) and all(f.believes(name, "alive", [it]) for name in names for it in f.ring_sides[0])

@@ -126,6 +126,15 @@ def test_no_side_speaks_for_the_ring():
     assert "declared dead" not in story_of(hunt)
 
 
+def test_sides_that_a_single_link_joins_have_not_handed_over_their_hints():
+    hunt = Hunt("ring")
+    hunt.do("cut n1 n2 n4 -- n3 n5", then=2_500 * MS)
+    hunt.do("heal n1 -- n3", then=2_500 * MS)
+    assert "found each other" not in story_of(hunt)
+    hunt.do("heal", then=2_000 * MS)
+    assert (hunt.wrong, "found each other again, and have handed over" in story_of(hunt)) == ([], True)
+
+
 def test_brokers_without_a_majority_say_why_nothing_commits():
     hunt = split("broker")
     status = hunt.monitor.status("broker")

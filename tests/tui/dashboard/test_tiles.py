@@ -332,3 +332,8 @@ def test_a_key_does_not_live_on_replicas_that_have_never_got_it(board):
     board.view.chosen = {"ring": "x"}
     board.do("ring: delete x", then=50 * MS)
     assert "x belongs on" in board.text("ring")
+
+
+def test_a_machine_is_labelled_with_all_its_cuts(board):
+    board.do("cut n1 n2", "cut n2 n3")
+    assert "╳ n1 n3" in board.text("machines", (120, 4))

@@ -106,7 +106,7 @@ class LostRecords:
             lost += is_lost
         if lost:
             topic, number = replica.partition.topic, replica.partition.partition
-            cause = f"the new leader of {topic}/{number}, {replica.leader}, lacks {'it' if lost == 1 else 'them'}"
+            cause = f"{replica.leader} took over {topic}/{number} without {'it' if lost == 1 else 'them'}"
             self._harm.lose(lost, cause, replica.leader)
 
 
