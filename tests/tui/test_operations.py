@@ -8,6 +8,7 @@ from algorithms.kv import Get
 from algorithms.machine import Answer, Failed, Invoke, Ok, Record, TimerFired
 from nodes.observation import Turn
 from playground.checks.histories.history import HistoryRecorder
+from playground.runs.scenario import read_scenario
 from playground.runs.statistics import latencies, percentile
 from playground.session.default_cluster import working
 from playground.session.plugin.registry import system_of
@@ -57,3 +58,11 @@ def test_a_service_is_unavailable_while_clients_ask_in_vain(
     found = operations.performance(max(effects) * 1_000)
     assert found.whole.unavailable == sum(each.unavailable for each in found.stretches) == unavailable * 1_000
     assert len(found.stretches) <= MAX_INTERVALS
+
+
+def test_a_request_that_takes_its_usual_time_on_a_slow_network_is_no_outage() -> None:
+    spec = read_scenario('title = "t"\n[cluster.network]\nlatency = "40ms"', "t", "t.toml").spec
+    operations = ScreenLog.of(spec).operations["raft"]
+    for at, effect in ((0, Invoke(1, Get("x"))), (160_000, Answer(1, OK))):
+        operations.observe(Turn(at, "c1", "raft", TimerFired("work"), (effect,)))
+    assert operations.performance(at).whole.unavailable == 0

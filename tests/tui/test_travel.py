@@ -180,3 +180,22 @@ def test_a_loss_has_the_same_line_in_the_story_after_going_back() -> None:
         run.run_to(3 * SECOND)
         assert list(run.monitor.story) == story
     run.close()
+
+
+def test_a_jump_forwards_never_shows_an_earlier_time(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(live, "FEWEST_TURNS", 10**9)
+    first = fresh(Spec(), 1, Pace(1.0), paused=True)
+    first.run_to(400_000)
+    first.patience = 0
+    run = moment(first, 60 * SECOND)
+    assert (run.now, run.rushing_to) == (400_000, 60 * SECOND)
+    run.close()
+
+
+async def test_the_words_about_a_moment_go_when_time_runs_on() -> None:
+    main = main_screen(fresh(Spec(), 1, Pace(1.0), paused=True), Config())
+    async with PlaygroundApp(main).run_test(size=(120, 36)) as pilot:
+        main.console.enter("go 300ms")
+        assert main.controls.status.plain.startswith("now at 0.3")
+        await pilot.press("space")
+        assert not main.controls.status.plain

@@ -17,7 +17,8 @@ from playground.session.events.happening import Happening, Sort
 from playground.session.events.log import EventLog, join
 from playground.session.events.selection import Selection
 from playground.session.events.sentences import is_routine
-from playground.session.spec import ServiceSpec
+from playground.session.spec import ServiceSpec, Spec
+from playground.status.outages import PATIENCE, patience_on
 from tui.capture.happenings import Happenings
 from tui.capture.operations import Operations
 from tui.systems.registry import display_of
@@ -35,7 +36,9 @@ class ScreenLog(EventLog):
     Add it to a world before time 0, with `world.add_observer`. `services` and `clients` are the cluster's.
     """
 
-    def __init__(self, services: Iterable[ServiceSpec], clients: tuple[str, ...] = ()) -> None:
+    def __init__(
+        self, services: Iterable[ServiceSpec], clients: tuple[str, ...] = (), patience: int = PATIENCE
+    ) -> None:
         services = tuple(services)
         super().__init__(services, MAX_LINES)
         self.displays = {each.name: display_of(each.kind) for each in services}
@@ -47,11 +50,16 @@ class ScreenLog(EventLog):
         """Faults and repairs. Among the marks, a long election would push them out."""
         self.last_turns: dict[tuple[str, str], Turn] = {}
         """By node and service."""
-        self.operations = {name: Operations(system) for name, system in self.systems.items()}
+        self.operations = {name: Operations(system, patience) for name, system in self.systems.items()}
         self._clients = clients
         self.previous = self._latest = 0
         """The last instant but one at which anything happened."""
         self._shown: Happenings | None = None
+
+    @classmethod
+    def of(cls, spec: Spec) -> ScreenLog:
+        """The log of a whole cluster. Its outages are those of the tiles and the report."""
+        return cls(spec.services, spec.clients, patience_on(spec.network.latency))
 
     def __call__(self, seen: Observation) -> None:
         if seen.at != self._latest:

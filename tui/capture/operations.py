@@ -17,7 +17,7 @@ from algorithms.units import SECOND
 from nodes.observation import Turn
 from playground.session.plugin.system import System
 from playground.session.timelines import state_of
-from playground.status.outages import Outages
+from playground.status.outages import PATIENCE, Outages
 
 MAX_INTERVALS = 64
 """When a run needs more, each becomes twice as long."""
@@ -50,7 +50,7 @@ class Performance(Struct, frozen=True):
 class Operations:
     """Give `observe` the turns of the clients of one service."""
 
-    def __init__(self, system: System) -> None:
+    def __init__(self, system: System, patience: int = PATIENCE) -> None:
         self._system = system
         self._open: dict[tuple[str, int], tuple[int, Record]] = {}
         """By client and request: when it began, and its command."""
@@ -63,7 +63,7 @@ class Operations:
         """The figures of intervals that are over, by their places and their unavailable times."""
         self._unavailable = [0] * MAX_INTERVALS
         self._reporter = state_of(system)
-        self._outages = Outages()
+        self._outages = Outages(patience)
 
     def observe(self, turn: Turn) -> None:
         for each in (turn.event, *turn.effects):

@@ -142,6 +142,8 @@ class Playback:
     def _pause(self) -> None:
         self.refuse_if_held()
         self.run.paused = not self.run.paused
+        if not self.run.paused:
+            self._voice.say("")  # What was said while time stood, such as "now at 2 s", was about that moment.
         self.go_or_stand()
 
     def refuse_if_held(self) -> None:

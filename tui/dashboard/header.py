@@ -89,7 +89,7 @@ def _health(picture: Picture) -> tuple[Status, str]:
     if all(statuses[each].headline == worst.headline for each in names):
         return worst, f"{who}: {worst.headline}"
     # "Down" would be taken for machines that are down, and some parts of such a service may well work.
-    return worst, f"{who} {'serve no client' if worst.health is Health.DOWN else 'degraded'}"
+    return worst, f"{who} {'unavailable' if worst.health is Health.DOWN else 'degraded'}"
 
 
 def _severity(status: Status) -> int:

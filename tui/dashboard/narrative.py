@@ -9,6 +9,7 @@ from itertools import islice
 from operator import attrgetter
 
 from playground.runs.story.actions import action_lines
+from playground.runs.story.monitor import ADDED
 from playground.session.language import parse
 from playground.session.language.faults import faults_of
 from playground.session.language.sockets import is_socket_line
@@ -39,7 +40,7 @@ def _commands(run: LiveRun) -> Iterator[tuple[Line, int]]:
     """Each with -1 if it precedes the faults of its instant, and else with 1. A new machine has its own line."""
     done = run.session.interventions
     told = {line.at for line in run.monitor.story if not line.service} if done else set()
-    added = [line for line in run.monitor.story if line.text.startswith("Added the machine")] if told else []
+    added = [line for line in run.monitor.story if line.text.startswith(ADDED)] if told else []
     typed = list(islice((each for each in reversed(done[-SEARCHED:]) if not is_socket_line(each.text)), RECENT))
     for place, command in enumerate(typed):
         is_welcome = any(each.at == command.at and each.nodes[0] in command.text.split() for each in added)

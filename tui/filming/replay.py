@@ -39,7 +39,7 @@ class Replay(LiveRun):
     ) -> None:
         """With `start`, it goes on from that keyframe of a live run, and has no other `observers`."""
         if start is None:
-            log = ScreenLog(spec.services, spec.clients)
+            log = ScreenLog.of(spec)
             super().__init__(Session(spec, seed, (*observers, log)), log, AUTOMATIC)
             return
         session, (log, checkers, monitor) = start.restore()

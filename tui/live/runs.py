@@ -44,7 +44,7 @@ LONGEST_START = 10_000_000
 
 def fresh(spec: Spec, seed: int | str, pace: Pace, paused: bool = False, defers_host: bool = False) -> LiveRun:
     """A new cluster at time 0, controlled by the user. One that `defers_host` must `go_to_work` next."""
-    log = ScreenLog(spec.services, spec.clients)
+    log = ScreenLog.of(spec)
     return LiveRun(Session(spec, seed, (log,)), log, pace, paused, defers_host=defers_host)
 
 
@@ -160,6 +160,8 @@ def moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRun:
     Interventions after `at` are repeated when time continues.
     """
     run.note_branch()
+    if at > run.now:
+        run.keep()  # From an older keyframe, a long jump forwards would first show earlier times.
     run.close()
     branches = run.branches
     left = branches.current

@@ -43,7 +43,7 @@ class ServedRun(LiveRun):
     patience = LONGEST_STALL
 
     def __init__(self, scenario: Scenario, binding: Binding) -> None:
-        log = ScreenLog(scenario.spec.services, scenario.spec.clients)
+        log = ScreenLog.of(scenario.spec)
         self.checked_run = Run(scenario, observers=(log,))
         """The same run with all its checks, for the report in the end."""
         super().__init__(self.checked_run.session, log, REAL_TIME)

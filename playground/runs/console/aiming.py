@@ -48,14 +48,14 @@ def _parsed(line: str, names: Names | None) -> Command | None:
 
 
 def _to_the_service(session: Session, command: Command, service: str) -> Command:
-    if service == session.spec.services[0].name:  # It has the first choice anyway.
-        return command
+    is_first = service == session.spec.services[0].name  # It has the first choice of requests anyway.
     match command:
-        case Ask(service=None) if not session.system(service).refuses(command, service):
+        case Ask(service=None) if not is_first and not session.system(service).refuses(command, service):
             return replace(command, service=service)
         case OnNodes("fire" | "postpone", _, (timer, None, *rest)):
-            aimed = replace(command, arguments=(timer, service, *rest))
-            return aimed if _resolved(session, aimed) else command
+            # Also if the named machine lacks it, as a leader does an election timer: another service's was not meant.
+            is_known = any((service, timer) in node.timers for node in session.world.nodes.values())
+            return replace(command, arguments=(timer, service, *rest)) if is_known else command
         case _:
             return command
 

@@ -46,12 +46,14 @@ def carry_out(situation: Situation, line: str, do: Callable[[str], Done]) -> str
     """`do` gives a line to the cluster. Raises its BadInput."""
     session, aimed = situation.session, in_view(situation.session, line, situation.service)
     before = {name: situation.condition(name) for name in session.world.names}
-    void = _void_faults(session.world)
+    void, parted = _void_faults(session.world), [link for link in session.world.network.links() if link.parted]
     done = parse(do(aimed).text)
     typed = read(session, aimed) or done
     if isinstance(done, Ask):
         return "\n".join((_request(situation, done), *_about_request(situation, typed, done, before)))
-    return "\n".join((_fault(situation, typed, done, before, void), *_about_fault(situation, typed, done)))
+    is_replacing = isinstance(done, Partition) and not all(link.parted for link in parted)
+    ended = " This ends the earlier partition." if is_replacing else ""
+    return "\n".join((_fault(situation, typed, done, before, void) + ended, *_about_fault(situation, typed, done)))
 
 
 def answered(session: Session, text: str, is_good: bool) -> str:

@@ -38,6 +38,15 @@ def is_void(fault: Fault, world: World) -> bool:
             return False
 
 
+def ends_partition(fault: Fault, world: World) -> bool:
+    """Whether a partition that is about to strike opens a link of the one that it replaces."""
+    if not isinstance(fault, faults.Partition):
+        return False
+    named = {name for group in fault.groups for name in group}
+    parted = ({link.source, link.target} for link in world.network.links() if link.parted)
+    return any(not ends <= named or any(ends <= set(group) for group in fault.groups) for ends in parted)
+
+
 def continues(earlier: Fault, fault: Fault) -> bool:
     """Whether two faults of one instant belong into one sentence."""
     if isinstance(earlier, LinkFault) and isinstance(fault, LinkFault):

@@ -17,7 +17,7 @@ from nodes.faults import Fault, Kill, LinkFault, Pause, PowerLoss, Restart, Stop
 from nodes.observation import Booted, Crashed, Injected, Observation, Turn, Watch
 from nodes.world import World
 from playground.checks.harm import Harm
-from playground.runs.story.actions import action_line, continues, fired, is_void
+from playground.runs.story.actions import action_line, continues, ends_partition, fired, is_void
 from playground.runs.story.losses import Losses
 from playground.session.load import load_of
 from playground.session.plugin.registry import system_of
@@ -31,7 +31,9 @@ from playground.status.words import fitted, lasting, listed, they
 
 MAX_LINES = 1_000
 
-UNSERVED = "no client is served"
+ADDED = "Added the machine"
+
+OUTAGE = "outage"
 LONG = 3
 """The story tells of an outage that lasts this many times as long as a slow request."""
 
@@ -125,12 +127,16 @@ class Monitor:
 
     def _notice(self, seen: Observation) -> None:
         if type(seen) is Injected and not is_void(seen.fault, self._world):
+            if ends_partition(seen.fault, self._world):
+                self.tell(fired(Line(seen.at, "", "Ended the earlier partition."), self._world.firing))
             self._tell_of(seen.at, seen.fault)
         elif type(seen) is Crashed:
             text = f"{seen.node} crashed: {seen.reason}."
             self.tell(Line(seen.at, "", text, (seen.node,), Health.DOWN, actor="machine"))
         elif type(seen) is Booted and seen.life == 1 and seen.at == self._world.node(seen.node).booted_at > 0:
-            self.tell(Line(seen.at, "", f"Added the machine {seen.node}.", (seen.node,)))
+            is_cut = any(link.blocked for link in self._world.network.links())
+            bridge = " Its links are new, so no cut or partition affects it." if is_cut else ""
+            self.tell(Line(seen.at, "", f"{ADDED} {seen.node}.{bridge}", (seen.node,)))
 
     def _end_command(self) -> None:
         if self._faults and isinstance(self._faults[-1], LinkFault):
@@ -227,12 +233,12 @@ class ServiceMonitor:
     def _tell_outage(self, status: Status) -> None:
         """A long outage has lines of its own, unless the state names its cause."""
         requests = self.requests
-        if self._outage is None and status.headline == UNSERVED and status.stalled >= LONG * requests.outages.patience:
+        if self._outage is None and status.headline == OUTAGE and status.stalled >= LONG * requests.outages.patience:
             self._outage = self._world.now - status.stalled, requests.succeeded
             self.narrator.say(status.sentence, list(requests.waiting(self._world.now)), Health.DOWN)
         elif self._outage is not None and requests.succeeded > self._outage[1]:
             lasted = lasting(self._world.now - self._outage[0])
-            self.narrator.say(f"A request succeeds, after {lasted} in which none did.", is_outcome=True)
+            self.narrator.say(f"A request succeeds, after an outage of {lasted}.", is_outcome=True)
             self._outage = None
 
     def status(self) -> Status:
@@ -286,11 +292,10 @@ class ServiceMonitor:
         if status.health is not Health.OK:
             return status
         if waiting := requests.waiting(now):
-            stuck = sorted(waiting)
-            longest = f"{'up to ' if stuck[1:] else ''}{lasting(max(waiting.values()))}"
-            sentence = f"{they(stuck, 'has', 'have')} waited {longest} for an answer."
-            who = f"{stuck[0]} is" if len(stuck) == 1 else f"{len(stuck)} clients are"
-            return replace(status, health=Health.DEGRADED, headline=f"{who} stuck", sentence=sentence)
+            oldest = max(waiting, key=waiting.__getitem__)  # Its later requests may well get answers.
+            sentence = f"A request of {oldest} has waited {lasting(waiting[oldest])} for its answer."
+            who = f"{oldest} is" if len(waiting) == 1 else f"{len(waiting)} clients are"
+            return replace(status, health=Health.DEGRADED, headline=f"{who} waiting", sentence=sentence)
         if failing := requests.failing(now):
             sentence = f"Requests of {listed(failing)} have just failed or timed out."
             return replace(status, health=Health.DEGRADED, headline="errors or timeouts", sentence=sentence)
@@ -304,18 +309,25 @@ class ServiceMonitor:
         return unserved[0] if any(talk(each, state.leader) for each in self._clients) else ""
 
     def _unserved(self, state: ServiceState, status: Status, stalled: int) -> Status:
-        """The words for an outage of a service whose servers work. They admit a leader that the picture shows."""
+        """The words for an outage of a service whose servers work. They admit a leader that the picture shows, and
+        name the clients, since others may be served by requests that do not count, such as a consumer's polls."""
         leads = f"{state.leader} leads" if state.leader and not state.has_shards else ""
         if self._world.now - self.narrator.last_outcome < min(stalled, LONG * self.requests.outages.patience):
             sentence = f"{leads} now, but the clients have yet to get through." if leads else status.sentence
             return replace(status, headline=RECOVERING, sentence=sentence)
         if status.health is not Health.OK and status.episode:
             return status
-        unserved = self.requests.unserved(self._world.now)
-        if leads and unserved and not state.servers.reached(state.leader, unserved):
-            return replace(status, headline=UNSERVED, sentence=_cut_off(state, unserved))
-        start = f"{leads}, but no" if leads else "No"
-        return replace(status, headline=UNSERVED, sentence=f"{start} request has succeeded for {lasting(stalled)}.")
+        unserved, servers = self.requests.unserved(self._world.now), state.servers
+        if not unserved:
+            sentence = f"The clients' requests have failed for {lasting(stalled)}."
+        elif leads and not servers.reached(state.leader, unserved):
+            sentence = _cut_off(state, unserved)
+        elif not any(servers.reached(each, servers.names) for each in unserved):
+            sentence = f"{they(unserved, 'is', 'are')} cut off from every server that runs."
+        else:
+            who = they(unserved, "has", "have", 3)
+            sentence = f"{f'{leads}, but ' if leads else ''}{who} not been served for {lasting(stalled)}."
+        return replace(status, headline=OUTAGE, sentence=sentence)
 
 
 def _cut_off(state: ServiceState, clients: Sequence[str]) -> str:

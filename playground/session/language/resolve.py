@@ -208,6 +208,8 @@ class Resolution:
         found = next((key for key in named if key[1] == timer), None)
         if found is None:
             names = tuple(dict.fromkeys(name for _, name in named))
+            if any((service, timer) in node.timers for node in self.world.nodes.values()):
+                raise BadInput(f'the timer "{timer}" of {service} is not set on {" or ".join(names_in(command.nodes))}')
             raise BadInput(no_such("timer", str(timer), names, names or ("none",)))
         return replace(command, arguments=(timer, found[0], *extra))
 

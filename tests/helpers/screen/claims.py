@@ -38,11 +38,19 @@ COMMON = {
         f.runs(one) and f.runs(other) and not f.hears(one, other) for one in deaf for other in unheard
     ),
     "No (server|node|broker) is running|no (server|node|broker) runs": lambda f: not f.running,
-    "no client is served": lambda f: f.world.now - f.answered_at >= PATIENCE,
+    "outage": lambda f: f.world.now - f.answered_at >= PATIENCE,
     "errors or timeouts": lambda f: any(f.world.now - at < SECOND for at in f.failed_at.values()),
-    "(<n> is|<#> clients are) stuck": lambda f, name, count: name in f.stuck if name else count <= len(f.stuck),
-    "(<n> leads, but no|No) request has succeeded for <t>": lambda f, name, time: (
-        (not name or f.leads(name)) and f.world.now - f.answered_at >= 0.94 * time
+    "(<n> is|<#> clients are) waiting": lambda f, name, count: name in f.stuck if name else count <= len(f.stuck),
+    "(<n> leads, but )?<ns> {has} not been served for <t>": lambda f, name, clients, time: (
+        (not name or f.leads(name))
+        and f.world.now - f.answered_at >= 0.94 * time
+        and all(each in f.waiting or each in f.failed_at for each in clients)
+    ),
+    "The clients' requests have failed for <t>": lambda f, time: (
+        f.failed_at and f.world.now - f.answered_at >= 0.94 * time
+    ),
+    "<ns> {is} cut off from every server that runs": lambda f, clients: (
+        not any(f.talk(each, name) for each in clients for name in f.running)
     ),
     "<n> is not served": lambda f, name: name in f.waiting or name in f.failed_at,
     "<n> leads, but <ns> cannot reach it": lambda f, name, clients: (
@@ -52,13 +60,13 @@ COMMON = {
         f.leads(name) and not any(f.hears(each, name) for each in clients)
     ),
     "<n> leads now, but the clients have yet to get through": lambda f, name: f.leads(name),
-    "<ns> {has} waited (up to )?<t> for an answer": lambda f, names, time: (
-        set(names) <= set(f.stuck) and f.world.now - min(f.waiting.values()) >= 0.94 * time
+    "A request of <n> has waited <t> for its answer": lambda f, name, time: (
+        name in f.stuck and f.world.now - f.waiting[name] >= 0.94 * time
     ),
     "Requests of <ns> have just failed or timed out": lambda f, names: all(
         f.world.now - f.failed_at[it] < SECOND for it in names
     ),
-    "A request succeeds, after <t> in which none did": lambda f, time: (
+    "A request succeeds, after an outage of <t>": lambda f, time: (
         f.answered_at == f.world.now and f.world.now - f.answered_before >= 0.94 * time
     ),
     "<n> has read stale data: <*>": lambda f, name, _: (

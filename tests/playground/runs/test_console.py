@@ -184,3 +184,16 @@ def test_no_broker_answers_a_write_with_acks_0():
     said(situation, "produce orders x 5 --acks 0")
     text = f"{recorded(situation)[0]}: orders/4 offset unknown (acks 0)"
     assert answered(situation.session, text, True).endswith(" in the broker: orders/4 offset unknown (acks 0)")
+
+
+def test_a_timer_that_the_selected_service_lacks_on_one_machine_is_not_taken_from_another_service():
+    situation = console()
+    leader = situation.session.leader("raft")
+    assert said(situation, f"fire election on {leader}") == f'The timer "election" of raft is not set on {leader}.'
+    assert not recorded(situation)
+
+
+def test_a_partition_says_that_it_ends_the_earlier_one_only_if_a_link_opens():
+    situation = console()
+    lines = ("partition n1 | n2 n3 n4 n5", "partition n1 | n2 | n3 n4 n5", "partition n4 | n1 n2 n3 n5")
+    assert ["ends the earlier partition" in said(situation, each) for each in lines] == [False, False, True]

@@ -129,7 +129,7 @@ def test_the_monitor_and_the_report_measure_the_same_outage(kind):
     assert watched.recovers()
     outage = watched.monitor.services[kind].requests.outages.longest(watched.session.world.now)
     assert longest_outage(watched.history.operations, watched.system) == outage >= last.stalled
-    assert [line.text.split(",")[0] for line in watched.monitor.story if "none did" in line.text] == [
+    assert [line.text.split(",")[0] for line in watched.monitor.story if "outage of" in line.text] == [
         "A request succeeds"
     ]
 
@@ -138,7 +138,7 @@ def test_one_client_that_is_cut_off_is_no_outage():
     watched = Watched("raft")
     watched.session.do("partition c1 | n1 n2 n3 n4 n5")
     *_, last = watched.watch(SECOND)
-    assert (last.health, last.headline, last.stalled) == (Health.DEGRADED, "c1 is stuck", 0)
+    assert (last.health, last.headline, last.stalled) == (Health.DEGRADED, "c1 is waiting", 0)
 
 
 @pytest.mark.parametrize("kind", ["raft", "paxos", "keeper"])
@@ -191,3 +191,10 @@ def test_a_request_that_has_only_just_begun_continues_no_outage_of_before_the_re
     session.do("get y")
     session.run_until(session.world.now + 1)
     assert monitor.status("ring").health is not Health.DOWN
+
+
+def test_an_outage_names_its_clients_and_says_if_they_reach_no_server():
+    watched = Watched("ring")
+    watched.strike(FAULTS["clients alone"])
+    *_, last = watched.watch(SECOND)
+    assert (last.headline, last.sentence) == ("outage", "c1 and c2 are cut off from every server that runs.")

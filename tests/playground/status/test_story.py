@@ -289,3 +289,22 @@ def test_a_dead_broker_that_is_to_get_replicas_does_not_count_as_in_sync():
     after(session, monitor, "kill n6")
     after(session, monitor, "isolate n1", 3 * SECOND)
     assert "All replicas but the new ones are in sync again." in after(session, monitor, "heal", 4 * SECOND)["broker"]
+
+
+@pytest.mark.parametrize(
+    ("second", "is_ended"),
+    [("n1 | n2 | n3 n4 n5", False), ("n2 | n1 n3 n4 n5", True), ("n1 | n2 n3", True), ("n1 n2 | n2 n3 n4 n5", True)],
+)
+def test_a_partition_that_opens_links_tells_that_the_earlier_one_has_ended(second, is_ended):
+    session, monitor = watched(Spec(), 10 * MS)
+    assert len(after(session, monitor, "partition n1 | n2 n3 n4 n5", 0)[""]) == 1
+    assert ("Ended the earlier partition." in after(session, monitor, f"partition {second}", 0)[""]) == is_ended
+
+
+def test_a_machine_that_is_added_during_a_partition_is_said_to_be_outside_it():
+    session, monitor = watched(Spec(services=(service_of("ring"),)), 10 * MS)
+    assert after(session, monitor, "add node n6", 0)[""] == ["Added the machine n6."]
+    session.do("partition n1 n2 | n3 n4 n5 n6")
+    assert after(session, monitor, "add node n7", 0)[""] == [
+        "Added the machine n7. Its links are new, so no cut or partition affects it."
+    ]

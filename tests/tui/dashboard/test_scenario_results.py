@@ -223,7 +223,7 @@ def test_a_shared_run_opens_on_its_result_although_a_client_still_waits():
     with prepared(recording=recorded(load("raft-leader-crash")), make_app=keep) as show:
         show.close()
     with closing(Watched(run=apps[0].main.run)) as board:
-        assert board.run.monitor.status("raft").headline == "c1 is stuck"
+        assert board.run.monitor.status("raft").headline == "c1 is waiting"
         board.run.finale.conclusion = conclude(board.run.finale.ending)
         texts = parts(board)
         assert "✓" in texts[layout.HEADER]
