@@ -43,7 +43,7 @@ from playground.session.session import Session
 from playground.session.timelines import state_of, title_of
 from playground.status.outages import patience_on
 from playground.status.timeline import Timeline
-from playground.status.words import lasting, listed
+from playground.status.words import lasting, listed, they
 
 LOST = ("lost-write", "acknowledged-writes")
 """The checks each of whose findings is a write that was acknowledged and is gone."""
@@ -239,7 +239,7 @@ def _service_notes(figures: Sequence[Figures], said: Gist) -> Iterator[Cell]:
         if each.error and not each.answered and UNSERVED not in said.told:
             yield Cell(f"No request was served by {each.title}: {each.error}.", "waiting")
     if allowed := [each.title for each in figures if each.stale and not each.broken]:
-        yield Cell(f"No check forbids the stale reads: {listed(allowed)} does not promise fresh ones.")
+        yield Cell(f"No check forbids the stale reads: {they(allowed, 'does', 'do')} not promise fresh ones.")
 
 
 def _sentence(clause: str, names: Sequence[str]) -> str:

@@ -184,9 +184,7 @@ def _clients(figures: Sequence[Figures]) -> Gist:
             requests = f"{only.answered:,} of {counted(total + only.overdue, 'request')}"
         return Gist(f"{only.title} answered {requests}", (ANSWERED,) if len(figures) == 1 else ())
     if any(each.answered < _requests(each) for each in asked) and not any(each.leaders.names[1:] for each in asked):
-        return _compared(
-            asked, lambda each: each.answered / _requests(each), _percent, "the share of requests answered"
-        )
+        return _compared(asked, _answered, _percent, "the share of requests answered")
     gist = _compared(asked, lambda each: each.longest_wait, _time, "the longest wait")
     return gist._replace(told=(LONGEST,) if len(figures) == len(asked) <= MOST_COMPARED else ())
 
@@ -199,6 +197,10 @@ def _compared(
     if len(clauses) > MOST_COMPARED:
         return Gist(f"{what} ranged from {clauses[0]} to {clauses[-1]}")
     return Gist(f"{what} was {listed(clauses)}")
+
+
+def _answered(figures: Figures) -> float:
+    return figures.answered / (_requests(figures) + figures.overdue)
 
 
 def _time(microseconds: float) -> str:

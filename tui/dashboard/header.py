@@ -23,6 +23,8 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
     left, verdict = canvas.part(0, 0, end - 2, 1), run.verdict
     x = left.text(1, 0, f"{glyphs.logo} ", colors.gold, bold=True)
     conclusion = picture.conclusion
+    if conclusion is not None and not (run.is_at_the_end or conclusion.harm):
+        conclusion = None  # The run has gone on, and may yet do harm.
     if verdict.violation and conclusion is None:
         left.put(
             x,
@@ -34,7 +36,7 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
     worst, words = _health(picture)
     sign, color = badge(canvas, worst)
     checks = {0: "", 1: "1 check passes"}.get(verdict.watched, f"{verdict.watched} checks pass")
-    if conclusion is not None and (run.is_at_the_end or conclusion.harm):
+    if conclusion is not None and (run.is_at_the_end or not _harm(picture)):
         (words, tone), checks = conclusion.headline, ""
         sign, color = SIGNS[tone], tone_color(canvas, tone)
         words = "see the result below" if picture.view.telling == RESULT else words  # The result says it once.

@@ -11,6 +11,7 @@ from playground.status.words import listed
 from tui.dashboard.picture import Picture, draw_box
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink
+from tui.frame.link_words import disorder
 from tui.frame.topology import Cut, Side, side_label, voting
 from tui.tiles.member import WALL
 
@@ -173,13 +174,12 @@ def _leads(picture: Picture, name: str, service: str) -> bool:
 
 def _remarks(canvas: Canvas, picture: Picture) -> None:
     """Cuts that separate no sides, and other trouble of links, are spelt out in the lower border."""
-    network = picture.run.session.world.network
     remarks = [_cut(each) for each in picture.topology.cuts]
-    links = (link for name in picture.machines for link in network.links_from[name].values())
-    shown = (link for link in links if link.target in picture.machines and link.source != link.target)
-    disturbed = {frozenset((it.source, it.target)) for it in shown if it.is_disturbed and not it.blocked}
+    links = (it for it in picture.run.session.world.network.links() if not it.blocked and it.is_disturbed)
+    disturbed = [it for it in links if it.source in picture.machines and it.target in picture.machines]
     if disturbed:
-        remarks.append(f"{counted(len(disturbed), 'link')} disturbed")
+        count, kinds = len({frozenset((it.source, it.target)) for it in disturbed}), set(map(disorder, disturbed))
+        remarks.append(f"{counted(count, 'link')} disturbed{f': {kinds.pop()}' if len(kinds) == 1 else ''}")
     if len(remarks) == 1 and len(picture.topology.sides) == 1 and not (disturbed or picture.topology.stranded):
         remarks[0] += ", other links work"
     if remarks:

@@ -232,6 +232,7 @@ def _by_intent(situation: Situation, line: str, problem: str) -> str:
     why = f"{intent.why.format_map(choices[0])}." if intent.why else _why(situation, choices[0]["verb"], problem)
     if not intent.why and isinstance(read(situation.session, line), Ask):  # Its words are right.
         why = sentence(problem)
+        obstacles = [each for each in obstacles if each not in why]
     return "\n".join((why, *([*offers][:MOST_OFFERS] or map(sentence, obstacles[:1]))))
 
 

@@ -263,3 +263,14 @@ def test_a_scenario_states_its_point_only_if_nobody_has_interfered(typed):
         board.do(*typed)
         play(board.run)
         assert ("counted once" in conclude(board.run.finale.ending).sentence.text) == (not typed)
+
+
+@pytest.mark.slow
+def test_a_check_that_fails_after_a_good_result_is_shown_and_not_counted_as_passed():
+    scenario = load("raft-leader-crash")
+    with closing(Watched(run=presented(scenario, scenario.seed, Pace(UNLIMITED)))) as board:
+        play(board.run)
+        board.run.finale.conclusion = conclude(board.run.finale.ending)
+        board.do("kill all", "disk all wipe", "restart all", then=400_000)
+        header = board.text(layout.HEADER, (120, 1))
+        assert ("A check failed" in header, "checks pass" in header) == (True, False)

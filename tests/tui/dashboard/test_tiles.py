@@ -337,3 +337,11 @@ def test_a_key_does_not_live_on_replicas_that_have_never_got_it(board):
 def test_a_machine_is_labelled_with_all_its_cuts(board):
     board.do("cut n1 n2", "cut n2 n3")
     assert "╳ n1 n3" in board.text("machines", (120, 4))
+
+
+def test_the_machines_name_the_fault_of_links_if_all_have_the_same():
+    with closing(Watched()) as board:
+        board.do("slow n1 -- n2 n3 20ms")
+        assert "2 links disturbed: +20 ms " in board.text("machines", (120, 4))
+        board.do("lose n4 -> n5 50%")
+        assert "3 links disturbed ─" in board.text("machines", (120, 4))
