@@ -14,7 +14,7 @@ from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import CheckResult
 from playground.status.words import lasting, listed
 
-LOST, STALE, TWICE, MOVED = "acknowledged, then lost", "stale reads", "duplicates", "data moved"
+LOST, STALE, TWICE, MOVED = "acknowledged, then lost", "stale reads", "duplicates", "share of bytes moved"
 ANSWERED, LONGEST = "requests answered", "longest wait"
 """The labels of the figures in the table below the sentence."""
 

@@ -152,10 +152,17 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
 
 
 def _outcomes(story: Sequence[Line]) -> list[tuple[int, Line]]:
-    """Each with a time. One that a step has waited for shares that step's instant, but comes before it."""
-    found, acted = [], -1
+    """Each with a time. One that a step has waited for shares that step's instant, but comes before it.
+
+    One between two faults of the same instant is left out. It would stand under the second, which may have undone it.
+    """
+    found: list[tuple[int, Line]] = []
+    acted = -1
     for line in story:
-        acted = acted if line.service else line.at
+        if not line.service:
+            acted = line.at
+            while found and found[-1][0] == acted:
+                found.pop()
         if line.is_outcome:
             found.append((line.at if line.at == acted else line.at - 1, line))
     return found

@@ -237,8 +237,9 @@ class ServiceMonitor:
             self._outage = self._world.now - status.stalled, requests.succeeded
             self.narrator.say(status.sentence, list(requests.waiting(self._world.now)), Health.DOWN)
         elif self._outage is not None and requests.succeeded > self._outage[1]:
-            lasted = lasting(self._world.now - self._outage[0])
-            self.narrator.say(f"A request succeeds, after an outage of {lasted}.", is_outcome=True)
+            # A first request may have waited for the service to be set up, which is no fault's outcome.
+            lasted, has_served = lasting(self._world.now - self._outage[0]), self._outage[1] > 0
+            self.narrator.say(f"A request succeeds, after an outage of {lasted}.", is_outcome=has_served)
             self._outage = None
 
     def status(self) -> Status:

@@ -78,7 +78,7 @@ def test_the_wait_of_one_client_counts_although_another_is_served():
 
 @pytest.mark.slow
 def test_a_change_of_members_shows_how_much_data_moved():
-    assert row(of("two-designs-ring-and-modulo"), "data moved") == ["15%", "51%"]
+    assert row(of("two-designs-ring-and-modulo"), "share of bytes moved") == ["15%", "51%"]
 
 
 @pytest.mark.slow

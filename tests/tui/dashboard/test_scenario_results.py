@@ -274,3 +274,12 @@ def test_a_check_that_fails_after_a_good_result_is_shown_and_not_counted_as_pass
         board.do("kill all", "disk all wipe", "restart all", then=400_000)
         header = board.text(layout.HEADER, (120, 1))
         assert ("A check failed" in header, "checks pass" in header) == (True, False)
+
+
+def test_no_step_gets_the_outcome_of_a_fault_that_it_undoes_in_the_same_instant():
+    steps = "wait 1s\ncut n1 n2 n3 -- n4 n5\ncut n1 -- n2 n3\ncut n2 -- n3\nwait 10ms\nheal\nkill all\nwait 10ms"
+    scenario = read_scenario(f'title = "t"\nsteps = """{steps}"""', "t", "t")
+    with closing(Watched(run=staged(scenario, 1, Pace(1.0)))) as board:
+        board.do(then=1_100_000)
+        assert any("goes on leading" in each.text and each.is_outcome for each in board.run.monitor.story)
+        assert "again" not in board.text(layout.ABOUT, (120, 20))
