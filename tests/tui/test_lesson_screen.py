@@ -11,7 +11,7 @@ from pathlib import Path
 import msgspec
 import pytest
 from helpers.lesson_texts import AIM, ASK, ELECT, WRITE, source
-from helpers.screen.piloting import click_on
+from helpers.screen.piloting import answer, click_on
 from textual.pilot import Pilot
 
 from playground.teaching.lessons import Stage, names
@@ -25,6 +25,7 @@ from tui.live.lesson import LessonRun, Taught
 from tui.live.pace import Pace
 from tui.screens.lesson import LessonScreen
 from tui.screens.lesson_keys import LessonControl
+from tui.screens.palette import Palette
 
 SIZES = ((80, 24), (120, 36), (200, 60))
 LONG = "".join(f"Sentence {number} is here.\n\n" for number in range(35))
@@ -347,3 +348,15 @@ async def test_the_console_of_a_lesson_knows_wait_and_does_not_offer_the_key_tha
         said = reader.screen.console.plain
         assert "wait TIME" in said
         assert not re.search("There is no command|not for the console|press n", said)
+
+
+async def test_the_console_and_the_palette_offer_only_what_a_lesson_does() -> None:
+    async with reading(Sitting(Course(None, "en"), "first-look")) as reader:
+        for line in ("go", "go start", "mark here", "switch main"):
+            assert "only by pages" in answer(reader.pilot.app, line)
+        lines = [each.line.plain.strip() for each in Palette(reader.screen.controls).entries("")]
+        named = {line.split("  ")[1]: line.split("  ")[0] for line in lines if "  (" in line}
+        assert [named.get(f"({key})") for key in ("n", "b", "X", "<", "enter")] == [
+            "Go on", "Back", "Commands", None, None,
+        ]  # fmt: skip
+        assert not any(line.startswith("Command go ") for line in lines)

@@ -72,6 +72,17 @@ class Situation(NamedTuple):
         """Whether Raft has no leader, and cannot elect one."""
         return not self.state.leader and bool(self.state.why_leaderless)
 
+    def is_sound(self, but: Collection[str] = ()) -> bool:
+        """Whether these machines are down, and nothing else is wrong with a server or a link."""
+        session = self.run.session
+        services = [session.state(name).servers for name in self.run.monitor.services]
+        return (
+            self.topology.is_whole
+            and not any(session.world.node(name).up for name in but)
+            and all(each.runs(name) or name in but for each in services for name in each)
+            and not self.state.servers.are_hindered(session.world.names)
+        )
+
     @property
     def is_calm(self) -> bool:
         """Whether the services that the tour speaks of serve their clients, and have nothing left to work out.
@@ -83,6 +94,8 @@ class Situation(NamedTuple):
 
 
 STUCK = "Raft has no majority that can work together, so it elects nobody and commits nothing."
+WATCH = "Watch what each system does about it."
+"""For a cluster with more faults than the step's own: the tour cannot foresee what comes of them."""
 
 
 def _before_kill(now: Situation) -> str:
@@ -90,33 +103,34 @@ def _before_kill(now: Situation) -> str:
 
 
 def _after_kill(now: Situation) -> str:
-    names = listed(now.nodes)
-    if now.is_stuck:
-        return STUCK
+    names, leader, session = listed(now.nodes), now.state.leader, now.run.session
+    if not now.is_sound(but=now.nodes):
+        return WATCH
     if now.old_leader in now.nodes:
-        if now.state.leader:
-            return f"{now.state.leader} has won, and leads Raft now. The other two tiles take longer to notice."
+        if leader:
+            return f"{leader} has won, and leads Raft now. Watch what the ring and the broker do without {names}."
         return "Watch the timers run out in Raft's tile. The first machine to lose patience asks for votes."
     if now.servers:
-        return f"{names} did not lead Raft, so that causes no election. Watch the other two tiles notice the loss."
-    if any(each.name in now.nodes for each in consumers(now.run.session)):
-        return f"Only the broker misses {names}. Watch the other consumers wait for it, and then rebalance."
-    return f"No server has failed, so nothing has to be repaired. Only the requests of {names} stop."
+        fact = f"Raft still has its leader {leader}, so that causes no election. " if leader == now.old_leader else ""
+        return f"{fact}Watch what the ring and the broker do without {listed(now.servers)}."
+    readers = {each.name for each in consumers(session)}
+    if readers.isdisjoint(now.nodes):
+        return f"No server has failed, so nothing has to be repaired. Only the requests of {names} stop."
+    if readers.issuperset(now.nodes) and any(session.world.node(name).up for name in readers):
+        return f"Only the broker misses {names}. Watch its group of consumers wait, and then rebalance."
+    return WATCH
 
 
 def _before_restart(now: Situation) -> str:
-    node = now.nodes[0]
-    if now.servers and now.is_calm:
-        return f"Like Raft, the ring and the broker have noticed the loss of {node}. Press {{key}} to restart it."
-    return f"{node} is still down. Press {{key}} to restart it."
+    return f"{now.nodes[0]} is still down. Press {{key}} to restart it."
 
 
 def _after_restart(now: Situation) -> str:
-    if now.is_stuck:
-        return STUCK
-    if now.servers:
+    if not now.is_sound():
+        return WATCH
+    if now.servers and set(now.servers) <= set(now.state.voters):
         return f"Watch {listed(now.servers)} catch up on Raft's log, the ring's writes and the broker's records."
-    return f"Watch {listed(now.nodes)} start its work again."
+    return f"Watch {listed(now.nodes)} go back to work."
 
 
 def _before_cut(now: Situation) -> str:
@@ -138,43 +152,36 @@ def _before_cut(now: Situation) -> str:
 def _after_cut(now: Situation) -> str:
     old, topology = now.old_leader, now.topology
     side = next((each for each in topology.sides if old in each.servers), None)
-    if now.is_stuck:
-        return STUCK
+    if topology.is_whole or now.state.servers.are_hindered(now.state.servers.names):
+        return WATCH
     if old and now.state.leader == old:
         return f"Raft's leader {old} still reaches a majority, so nobody is elected. Watch the ring and the broker."
+    if side is None or now.state.has_quorum(side.servers) or not now.state.servers.runs(old):
+        return WATCH
     elects = f"has elected {now.state.leader}" if now.state.leader else "elects a new leader"
-    if side is None or not topology.is_split or now.state.has_quorum(side.servers):
-        return f"The majority {elects}."
-    has_stuck_client = any(
-        name in side.clients for name in now.run.monitor.services[now.state.service].requests.clients
-    )
-    client = ", and the client on its side is stuck" if has_stuck_client else ""
+    client = ", so no client on its side can write to Raft" if side.clients else ""
     return f"The majority {elects}. The old leader cannot commit{client}."
 
 
 def _before_heal(now: Situation) -> str:
+    if now.topology.is_whole:
+        return "This is the past, before the network was cut. Let time run on."
     if not now.state.has_quorum(now.state.servers.names):
         return "Press {key} to heal the network. Raft also needs more machines that run."
     if not now.state.leader:
         return "Raft commits nothing now. Press {key} to heal the network."
-    fact = "In Raft, only the majority makes progress. " if now.topology.is_split else ""
+    fact = "In Raft, only the majority can make progress. " if now.topology.is_split else ""
     return f"{fact}Press {{key}} to heal the network."
 
 
 def _after_heal(now: Situation) -> str:
-    return STUCK if now.is_stuck else "Watch the machines rejoin. Where a Raft log differs, the leader's entries win."
+    return "Watch the machines rejoin. Where a Raft log differs, the leader's entries win." if now.is_sound() else WATCH
 
 
 def _after_growth(now: Situation) -> str:
-    if any(now.run.monitor.status(name).health is Health.DOWN for name in now.run.watched) or now.topology.is_split:
-        return "The new machine gets its share of the data once the services can reach it and agree."
-    return "Watch keys fly to the new machine in the ring, and read what Raft and the broker do with it."
-
-
-def _before_consumer(now: Situation) -> str:
-    has_moved = all(now.run.monitor.status(name).health is Health.OK for name in now.run.watched)
-    fact = "Only the new machine's share of the keys has moved. " if has_moved else ""
-    return f"{fact}Press {{key}} to add a consumer and cause a rebalance."
+    if not now.is_sound():
+        return WATCH
+    return "Watch the new machine get its share of the ring's keys, and read what Raft and the broker do with it."
 
 
 def _before_library(now: Situation) -> str:
@@ -200,9 +207,13 @@ STEPS = (
     Step("cut", _before_cut, _after_cut),
     Step("heal", _before_heal, _after_heal),
     Step("grow", "Press {key} to add a machine.", _after_growth),
-    Step("add_consumer", _before_consumer, "Watch the lines from the broker's partitions to the consumers."),
+    Step(
+        "add_consumer",
+        "Press {key} to add a consumer and cause a rebalance.",
+        "Watch the lines from the broker's partitions to the consumers.",
+    ),
     Step("follow_write", "Press {key} to follow one write.", "Space shows the next step. Esc stops following."),
-    Step("jump_back", "Everything was recorded. Press {key} to go back in time to your last change."),
+    Step("jump_back", "Everything was recorded. Press {key} to go back in time to the last fault or repair."),
     Step("zoom", "The arrows select a machine, and with Shift a tile. Press {key} to zoom into it. Esc leads back."),
     Step("library", _before_library),
 )
@@ -211,7 +222,8 @@ COMMANDS = {
     "kill ": "kill", "restart ": "restart", "partition ": "cut", "isolate ": "cut", "cut ": "cut", "heal": "heal",
     "calm": "heal", "add node": "grow", "add consumer": "add_consumer",
 }  # fmt: skip
-CHANGES = ("kill", "restart", "cut", "heal", "grow", "add_consumer")
+FAULTS = ("kill", "restart", "cut", "heal")
+CHANGES = (*FAULTS, "grow", "add_consumer")
 
 
 def action_of(command: str) -> str:
@@ -257,7 +269,8 @@ class Tour:
         A change that belongs to no coming step ends the present one's watching, since something else goes on now.
         """
         ahead = [place for place in range(self._place, len(STEPS)) if STEPS[place].action == action]
-        if ahead and ahead[0] <= self._place + 2:
+        is_pointless = action == "heal" and self.action == "partition"
+        if ahead and ahead[0] <= self._place + 2 and not is_pointless:
             is_repeated = ahead[0] == self._place and self._since is not None
             known = tuple(name for name in nodes if name in run.session.world.nodes)
             self._nodes = tuple(dict.fromkeys((*self._nodes, *known))) if is_repeated else known or self._nodes
@@ -308,6 +321,8 @@ class Tour:
             return "Raft has no leader that works at the moment. Wait for the election."
         if subject and subject != selected:
             key = f"the arrows until {subject} is selected, then {key}"
+        if self._since is not None and step.action in FAULTS and self._situation(run).is_stuck:
+            return STUCK
         words = step.ask if self._since is None else step.look
         return (words if isinstance(words, str) else words(self._situation(run))).replace("{key}", key)
 

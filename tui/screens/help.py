@@ -33,7 +33,8 @@ class Help(Palette):
         self._controls, self._part = controls, controls.view.about()
         self._taught = taught(controls.keys)
         conclusion = controls.view.still().conclusion
-        if controls.run.verdict.violation or (conclusion is not None and conclusion.harm):
+        has_failed = conclusion is not None and conclusion.harm and any(each.tone == "bad" for each in conclusion.notes)
+        if controls.run.verdict.violation or has_failed:
             self._taught = (Key("violation", "", "", "Why?", "Explain the check that has failed."), *self._taught)
         self._legend = legend_of(controls.screen)
         if controls.config.glyphs == "ascii":

@@ -94,5 +94,6 @@ class Inquiry:
         run = self._controls.run
         run.note_branch()
         if name == run.branches.current.name:
-            raise BadInput('this needs another branch: go back and give a command, or type "setting KEY=VALUE"')
+            how = ': go back and give a command, or type "setting KEY=VALUE"' if run.can_go_back else ""
+            raise BadInput(f"this needs another branch{how or ', and this run cannot have one'}")
         return self._ask("comparing the two runs", lambda answers: answers.comparison(name))

@@ -19,13 +19,19 @@ from playground.teaching.lessons.sheet import sheet
 from tui.config import Config
 from tui.control.controls import Controls
 from tui.dialogs.finder import Entry, has_all
-from tui.input.keys import BY_ACTION, LESSON_KEYS
+from tui.input.keys import LESSON_KEYS, Key
 from tui.live.lesson import LessonRun
 from tui.screens.help import Help
 from tui.screens.lesson_keys import LessonControl
 from tui.screens.main import MainScreen
 
-ONWARD = "Scroll while there is more to read, then go on. During a run, hurry."
+OTHER_MEANINGS = {key.action: (key.label, key.help) for key in LESSON_KEYS} | {
+    "grow": ("Go on", "Scroll while there is more to read, then go on. During a run, hurry."),
+    "tutor": ("Lesson", "Switch between the lesson and the cluster."),
+    "leave": ("Leave", "Leave the lesson."),
+}
+"""By action: its label and its help in a lesson."""
+REFUSED = ("jump_back", "jump_forth", "step_back", "compare", "present", "what_if")
 
 WATCH = 0.5
 """Real seconds between two looks at the file of a lesson that is being written."""
@@ -44,6 +50,7 @@ class LessonScreen(MainScreen):
         self._greeting = greeting
         self.lesson = lesson = LessonControl(self.controls, self.view, run.taught, self._hand_over)
         self.controls.parts += [lesson, lesson.view]
+        self.controls.keys = (*map(_in_a_lesson, self.controls.keys), LESSON_KEYS[3])
         self.tools.irreplaceable = "the lesson needs this cluster"
         self.tools.help = lambda: LessonHelp(self.controls, lesson.player)
 
@@ -82,15 +89,26 @@ class LessonScreen(MainScreen):
         self.app.switch_screen(screen)
 
 
+def _in_a_lesson(key: Key) -> Key:
+    """The key as help and the palette name it here. Enter goes on, so it is no key for anything else."""
+    label, help = OTHER_MEANINGS.get(key.action, (key.label, key.help))
+    shown = key.keys.partition(",")[0] if key.shown == "enter" else key.shown
+    return replace(key, label=label, help=help, shown=shown, is_listed=key.is_listed and key.action not in REFUSED)
+
+
 class LessonHelp(Help):
     """The glossary, before the usual help. A search finds the terms of other pages too."""
 
     def __init__(self, controls: Controls, player: LessonPlayer) -> None:
         super().__init__(controls)
         self._title, self._about = player.say("key-glossary"), player.say("glossary-help")
-        onward = replace(BY_ACTION["grow"], shown=controls.key_names["grow"], label="Go on", help=ONWARD)
-        hidden = ("grow", "zoom", "jump_back")
-        self._taught = (onward, *LESSON_KEYS[1:4], *(key for key in self._taught if key.action not in hidden))
+        own = [
+            key
+            for action in ("grow", "branches", "repeat", "commands")
+            for key in controls.keys
+            if key.action == action
+        ]
+        self._taught = (*own, *(key for key in self._taught if key.action not in ("grow", "zoom", *REFUSED)))
         self._terms = terms_of(controls.run.session.spec)
         self._used = terms_in(
             " ".join(f"{each.label} {each.text}" for part in sheet(player) for each in part), self._terms

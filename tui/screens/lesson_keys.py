@@ -22,6 +22,7 @@ from tui.control.controls import Controls
 from tui.input.keys import LESSON_KEYS
 from tui.live.following import Following
 from tui.live.lesson import LessonRun, Taught
+from tui.screens.palette import TIME_TRAVEL
 from tui.views.dashboard import DashboardView
 from tui.views.lesson import LessonView
 from tui.widgets.keybar import Button
@@ -54,7 +55,7 @@ class LessonControl:
         self._following: tuple[Passage, ...] = ()
         self._changed_at = self._file_time()
         self.was_running, self._deaf_until = False, 0.0
-        controls.console.readers.append(self._read)
+        controls.console.readers.insert(0, self._read)
         controls.console.forms += [each for each in STEPS if is_step(each.example)]
         del controls.console.keys["grow"]  # It turns the page here.
         controls.playback.after_new_pace.append(lambda: self.run.keep_pace())
@@ -297,8 +298,10 @@ class LessonControl:
         self._playback.action_step()
 
     def _read(self, text: str) -> str | None:
-        """The console also takes `page NUMBER`, and steps such as `wait 1s`."""
+        """The console also takes `page NUMBER`, and steps such as `wait 1s`. It has no other way back in time."""
         verb, _, rest = text.partition(" ")
+        if verb in TIME_TRAVEL:
+            return self.words("by-pages")
         if verb == "page":
             self._move(lambda: self.player.turn_to(read_whole(rest.strip()) - 1))
             return self.words("page", self.player.number + 1, len(self.player.lesson.pages))

@@ -11,9 +11,13 @@ from typing import NamedTuple
 from textual.content import Content
 
 from tui.control.controls import Controls
+from tui.dashboard.picture import machines_of
 from tui.dialogs.finder import Entry, Finder, has_all
 from tui.input.completion import console_forms
 from tui.live.pace import LADDER, Pace
+
+TIME_TRAVEL = ("go", "mark", "setting", "switch", "rename", "prune")
+"""The console's verbs that are of no use where a run cannot go back."""
 
 
 class Named(NamedTuple):
@@ -45,7 +49,7 @@ def _everything(controls: Controls) -> Iterator[Named]:
     for service in controls.run.session.spec.services:
         help = f"Select the tile of {service.name}."
         yield Named(f"Look at {service.name}", help, partial(controls.selection.pick_service, service.name))
-    for name in controls.run.session.world.names:
+    for name in machines_of(controls.run.session):
         yield Named(f"Select {name}", f"Let keys act on {name}.", partial(controls.selection.select, name))
     for speed in LADDER:
         pace = Pace(speed)
@@ -53,4 +57,5 @@ def _everything(controls: Controls) -> Iterator[Named]:
     for theme in controls.screen.app.available_themes:
         yield Named(f"Theme {theme}", "Change the colours.", partial(setattr, controls.screen.app, "theme", theme))
     for form in console_forms():
-        yield Named(f"Command {form.form}", f"{form.help}.", partial(controls.console.action_console, form.example))
+        if controls.run.can_go_back or form.verb not in TIME_TRAVEL:
+            yield Named(f"Command {form.form}", f"{form.help}.", partial(controls.console.action_console, form.example))

@@ -49,7 +49,7 @@ def truths(asked: Predict | Quiz, scene: Scene) -> tuple[str, ...]:
 
 def rounded(value: Value) -> str:
     """A value for people, with two decimals at most."""
-    return f"{value:.2f}".rstrip("0").rstrip(".") if isinstance(value, float) else brief(tell(value))
+    return f"{value:.2f}".rstrip("0").rstrip(".") if isinstance(value, float) else brief(tell(value), 160)
 
 
 def option_of(asked: Predict | Quiz, answer: str) -> Option:

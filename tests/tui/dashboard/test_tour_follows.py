@@ -7,7 +7,7 @@ import pytest
 from helpers.screen.boards import Watched
 
 from tui.dashboard.sides import leader_minority, partition_command
-from tui.dashboard.tour import STEPS, TERMS, Tour, action_of
+from tui.dashboard.tour import STEPS, TERMS, WATCH, Tour, action_of
 from tui.input.actions import add_machine
 
 MS, SECOND = 1_000, 1_000_000
@@ -114,4 +114,16 @@ def test_a_bridge_counts_its_links(board):
 
 def test_the_tour_waits_for_the_systems_that_a_zoom_hides(board):
     board.run.watched = ("raft",)
-    assert "other two tiles" in board.user(f"kill {board.leader}", then=500 * MS)
+    assert "has won" in board.user(f"kill {board.leader}", then=500 * MS)
+
+
+@pytest.mark.parametrize("fault", ["isolate n1", "stop ring on n2", "disk n4 full", "lose n1 -- n2 50%"])
+def test_the_tour_foretells_nothing_under_a_fault_that_is_not_its_own(board, fault):
+    board.do(fault)
+    assert board.user("kill n5", MS) == board.user("restart n5", MS) == WATCH
+
+
+def test_healing_a_whole_network_does_not_pass_for_a_partition(board):
+    board.tour.acted("partition", board.run)
+    board.tour.cancelled()
+    assert board.user("heal") == "Press KEY to make a network partition."
