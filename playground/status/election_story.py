@@ -68,10 +68,11 @@ class ElectionNarrator(Narrator):
 
     def _shortage(self, state: ElectionState) -> str:
         """A count among other voters than the story has named last would seem wrong."""
-        told, running = self._members[0], filter(self.servers.runs, state.members)
-        others = [sorted(state.everyone[name].voters) != sorted(told) for name in running]
-        if told and others and all(others) and len(state.quorums) == 1:
-            return f"The servers count on {listed(state.voters, 5)}, and reach too few"
+        told, views = self._members[0], {name: own for name, own in state.everyone.items() if self.servers.runs(name)}
+        if told and len(state.quorums) == 1 and all(sorted(own.voters) != sorted(told) for own in views.values()):
+            for name, own in views.items():
+                if name in own.voters:
+                    return f"{name} reaches too few of the {state.voters_noun} it knows ({', '.join(own.voters)})"
         return state.shortage
 
     def tell_turn(self, turn: Turn) -> None:
@@ -164,7 +165,7 @@ class ElectionNarrator(Narrator):
             again = f"{name} tries {state.term_noun} {own.aim}"
             rivals = state.splitting(self._rounds[-1], name)
             what = f"{listed(rivals)} split the {state.vote_noun}s of" if rivals else "Nobody has won"
-            is_won = any(each.term == self._rounds[-1] for each in self.timeline.elected[-MOST_ROUNDS:])
+            is_won = any(each.term == self._rounds[-1] for each in self.timeline.elected)
             text = f"{again}." if is_won else f"{what} {state.term_noun} {self._rounds[-1]}, so {again}."
             self.say(text, (name,), Health.DOWN)
             self._rounds.append(own.aim)
@@ -185,5 +186,4 @@ class ElectionNarrator(Narrator):
             if name not in self._machines and now - self.world.node(name).booted_at > SETTLING_IN:
                 self._machines.append(name)
                 if name not in (*own.voters, *own.learners):
-                    text = f"{name} has no vote: a new machine stays out until a change of members adds it."
-                    self.say(text, (name,))
+                    self.say(f"{name} {state.outsider}.", (name,))

@@ -49,6 +49,11 @@ class Voter(NamedTuple):
         """The servers that count, as far as this one knows."""
         return self.to_win[0][0] if len(self.to_win) == 1 else _names_in(self.to_win)
 
+    @property
+    def to_work(self) -> Quorums:
+        """What it takes both to win and to commit. Flexible Paxos has two sizes."""
+        return max(self.to_win, self.to_commit, key=lambda each: [needed for _, needed in each])
+
 
 def _names_in(quorums: Quorums) -> tuple[str, ...]:
     return tuple(dict.fromkeys(name for group, _ in quorums for name in group))
@@ -68,6 +73,8 @@ class ElectionState(ServiceState):
     vote_noun: ClassVar[str] = "vote"
     voters_noun: ClassVar[str] = "voters"
     quorum_noun: ClassVar[str] = "majority"
+    outsider: ClassVar[str] = "has no vote until a change of members adds it"
+    """What is said of a server that is no voter."""
 
     @abstractmethod
     def voter(self, machine: Any) -> Voter:
@@ -93,9 +100,9 @@ class ElectionState(ServiceState):
 
     @cached_property
     def eligible(self) -> list[str]:
-        """The voters that reach enough others to be elected."""
+        """The voters that reach enough others to be elected, and then to commit."""
         voters = (name for name, own in self.everyone.items() if name in own.voters)
-        return [name for name in voters if spare(self.everyone[name].to_win, self.reached(name)) >= 0]
+        return [name for name in voters if spare(self.everyone[name].to_work, self.reached(name)) >= 0]
 
     @cached_property
     def quorums(self) -> Quorums:
@@ -198,12 +205,11 @@ class ElectionState(ServiceState):
         if not missing:
             inside = (self.leader, *own.voters, *own.learners)
             if out := [name for name, it in self.members.items() if name not in inside and it.role != "observing"]:
-                rest = they(out, "has no vote without a change of members", "have no vote")
-                return Status(Health.OK, "healthy", f"{leads}; {rest}.")
+                return Status(Health.OK, "healthy", f"{leads}; {they(out, self.outsider, 'have no vote')}.")
             rest = f" and reaches all {len(present)} {self.voters_noun}" if len(present) > 1 else " alone"
             rest = "" if self.servers.are_hindered(present) else rest
             return Status(Health.OK, "healthy", f"{leads}{rest}.")
-        is_tight = min(spare(own.to_commit, present), spare(own.to_win, present)) <= 0
+        is_tight = spare(own.to_work, present) <= 0
         headline = f"no spare {self.vote_noun}" if is_tight else self._electorate.short_absence(missing)
         deposed = [each.node for each in self.leaders if each.node in missing and self.servers.runs(each.node)]
         rest = f"{deposed[0]} still thinks that it leads" if deposed else self._electorate.absence(missing)
@@ -216,7 +222,7 @@ class ElectionState(ServiceState):
             return Status(Health.DOWN, headline, self._campaign(name), "election", due=due)
         old = self.timeline.seat.last
         if old in self.members and self.members[old].leads and first and self.servers.hears(first, old):
-            sentence = f"{old} still leads, but hears no {self.quorum_noun} and commits nothing new."
+            sentence = f"{old} still leads, but no {self.quorum_noun} answers it, so nothing new commits."
             return Status(Health.DOWN, "leader is cut off", sentence, "election")
         is_lost = old in self.voters and old not in self.eligible
         title = "The old leader" if old in self.members and not self.members[old].leads else "The leader"
@@ -276,7 +282,10 @@ class ElectionState(ServiceState):
         if not any(map(self.servers.runs, self.members)):
             return "No server is running"
         missing = self.servers.missing(self.voters)
-        counts = [(sum(name not in missing for name in group), len(group), needed) for group, needed in self.quorums]
+        quorums = next((own.to_work for own in self.everyone.values() if own.to_win == self.quorums), self.quorums)
+        counts = [(sum(name not in missing for name in group), len(group), needed) for group, needed in quorums]
         count, total, needed = min(counts, key=lambda each: each[0] - each[2], default=(0, 0, 1))
         which = "" if len(counts) < 2 else "new " if counts[0] == (count, total, needed) else "old "
+        if not count:
+            return f"No {which}{self.voters_noun.removesuffix('s')} is running"
         return f"Only {count} of {total} {which}{self.voters_noun} can work together, and {are_needed(needed)}"

@@ -19,7 +19,7 @@ from tui.drawing.theme import ink
 from tui.frame.scene import Flight, Scene
 from tui.tiles.election import Campaign, Refusal, tell_election
 from tui.tiles.graph import Graph
-from tui.tiles.logs import Column, Logs, draw_indexes, draw_logs, draw_outline, explain_cells
+from tui.tiles.logs import DIM, Column, Logs, draw_indexes, draw_logs, draw_outline, explain_cells, has_dim_entries
 from tui.tiles.member import with_timers
 from tui.tiles.replicas import DETAILED, ROOMY_GRAPH, draw_list, draw_with_graph
 
@@ -64,7 +64,7 @@ def draw_consensus(canvas: Canvas, scene: Scene, consensus: Consensus) -> None:
     if is_detailed and canvas.height >= wanted + servers + 2 + ROOMY_GRAPH:
         wanted += servers + 2  # For an empty row above each log.
     if not draw_with_graph(canvas, scene, graph, draw_panel, rows, wanted, is_long=True):
-        draw_list(canvas, scene, graph, "log", draw_row)
+        draw_list(canvas, scene, graph, DIM if has_dim_entries(consensus.logs()) else "log", draw_row)
 
 
 def _followed_key(scene: Scene, consensus: Consensus) -> list[Column]:

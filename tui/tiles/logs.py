@@ -25,6 +25,7 @@ IN_TRANSIT = 2
 """So many entries are not final for a moment in any healthy log. Only a longer tail is pointed out."""
 
 COMMIT_POINT = "┃"
+DIM = "dim: not on disk"
 
 SHORT_VALUE, LONG_VALUE = 3, 14
 """The least and the most columns for a value."""
@@ -33,11 +34,14 @@ LEAST_ROOM = 44
 
 
 class Entry(NamedTuple):
-    """An entry with the leader that made it. A final one can no longer be lost, whether its server knows it or not."""
+    """An entry with the leader that made it. A final one can no longer be lost, whether its server knows it or not.
+
+    `is_final` is None if a snapshot has replaced the log that would tell.
+    """
 
     term: int
     author: str
-    is_final: bool
+    is_final: bool | None
     payload: object
 
 
@@ -122,7 +126,7 @@ def _term(log: Log, index: int) -> int | None:
 def _open_tail(log: Log) -> int:
     """The number of entries at the end that are not final."""
     entries = map(log.entry, range(log.last, 0, -1))
-    return sum(1 for _ in takewhile(lambda entry: entry is not None and not entry.is_final, entries))
+    return sum(1 for _ in takewhile(lambda entry: entry is not None and entry.is_final is False, entries))
 
 
 # ---------------------------------------------------------------- rows of cells
@@ -133,13 +137,21 @@ def draw_outline(canvas: Canvas, scene: Scene, logs: Logs) -> None:
     title, term, final, not_final = logs.terms
     point = f"{COMMIT_POINT} {final}"
     headings = [f"{title}  {term[0]}: {term}  {point}", f"{title}  {point}"]
+    if has_dim_entries(logs):
+        headings = [f"{title}  {point}  {DIM}", f"{title}  {DIM}", DIM]
     is_known = not any((entry := log.entry(log.known + 1)) and entry.is_final for log in logs.copies.values())
-    if is_known and any(_open_tail(log) > IN_TRANSIT for log in logs.copies.values()):
+    if is_known and not has_dim_entries(logs) and any(_open_tail(log) > IN_TRANSIT for log in logs.copies.values()):
         headings.insert(0, f"{title}  {final} {COMMIT_POINT} {not_final}")
     canvas.fitted(0, 0, next((each for each in headings if len(each) <= canvas.width), title))
     cells = cache(lambda width: _cells(logs, width, logs.last))
     rows = canvas.part(0, 1, canvas.width, canvas.height)
     draw_rows(rows, scene, lambda row, name: _row(row, scene, logs, name, cells(row.width)))
+
+
+def has_dim_entries(logs: Logs) -> bool:
+    """Whether a row of indexes has an entry that is final, and not on its server's disk."""
+    ends = ((log, log.last - _open_tail(log)) for log in logs.copies.values())
+    return any(log.entry(last_final) and not log.is_on_disk(last_final) for log, last_final in ends)
 
 
 def draw_indexes(row: Canvas, scene: Scene, logs: Logs, name: str) -> None:
@@ -154,9 +166,12 @@ def _row(row: Canvas, scene: Scene, logs: Logs, name: str, cells: Sequence[Cell]
         row.fitted(0, 0, "" if row.width < 12 else "not a member" if log is None else "empty")
         return
     if log.last < cells[0].index:
-        tail, behind = _open_tail(log), logs.last - log.last
-        words = f"({tail} may be lost)" if tail else f"({behind} behind)"  # A bare number is an index.
-        words = words if row.width > len(words) + 8 else f"-{behind}"
+        # A deposed leader can have the longest log, and nobody is behind that.
+        newest = max(logs.copies.values(), key=lambda each: (_term(each, each.last) or 0, each.last))
+        tail, behind = _open_tail(log), newest.last - log.last
+        wordings = [f"({tail} may be lost)"] if tail else []  # A bare number is an index.
+        wordings += [f"({behind} behind)", "(behind)"] if behind > 0 else []
+        words = next((each for each in wordings if len(f"{log.last} {each}") <= row.width), "")
         cells = _cells(logs._replace(copies={name: log}), min(30, row.width - len(words) - 1), log.last)
         row.fitted(cells[-1].x + cells[-1].width + 1, 0, words, row.colors.gold)
     elif log.last < cells[-1].index and _open_tail(log) > IN_TRANSIT:
@@ -192,10 +207,12 @@ def _entry(row: Canvas, scene: Scene, logs: Logs, name: str, cell: Cell, entry: 
         text += " " * (room - cell_len(text))
     if not log.is_on_disk(cell.index) and (cell.has_value or entry.is_final):
         ends, style, meaning = "()", ink(colors.text if is_followed else colors.dim, row.ground), "not on disk yet"
+    elif entry.is_final is None:
+        ends, style, meaning = "  ", ink(colors.text, row.ground), "older than another server's snapshot"
     elif entry.is_final and cell.index <= log.known:
         ends, style, meaning = "  ", _filled(row, color), terms.final
     elif entry.is_final:
-        ends, style, meaning = "  ", _tinted(row, color), f"{terms.final}, but its node has not heard that yet"
+        ends, style, meaning = "  ", _tinted(row, color), f"{terms.final}, but its node does not know that"
     else:
         style = ink(color, row.ground, True) if cell.has_value else ink(colors.text, colors.line, underline=True)
         ends, meaning = "[]", f"{terms.open}: it may be lost"
@@ -301,5 +318,5 @@ def explain_cells(flow: Flow, terms: Terms) -> None:
     flow.key("[x]", strong, terms.open)
     if flow.rows_left > 3 and canvas.width < 96:
         flow.line()
-    flow.key(" x ", _tinted(canvas, color), f"{terms.final}, node not told")
+    flow.key(" x ", _tinted(canvas, color), f"{terms.final}, node unaware")
     flow.key("(x)", ink(canvas.colors.dim, canvas.ground), "not on disk yet")

@@ -212,7 +212,8 @@ class Follower:
         self._end_faults()
         if trail.outcome is None:
             return
-        if self._answer.tone != "bad" and self._tracer.is_write and (loss := self._tracer.loss()):
+        has_written = self._answer.tone != "bad" and self._tracer.is_write and trail.outcome != Ok(False)
+        if has_written and (loss := self._tracer.loss()):
             self._retract(loss)
             self.is_over = self.is_lost = True
         else:

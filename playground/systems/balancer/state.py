@@ -69,7 +69,8 @@ class BalancerState(ServiceState):
             health = Health.DOWN if is_alone else Health.DEGRADED
             return Status(health, f"no worker for {name}", f"{name} reaches none of its workers.")
         if unnoticed := [each for each in missing if each not in out]:
-            sentence = f"{name} gets no answer from {listed(unnoticed, 3)}, but still sends jobs there."
+            them = "them" if unnoticed[1:] else "it"
+            sentence = f"{name} gets no answer from {listed(unnoticed, 3)}, but keeps {them} in rotation."
             episode = "health check" if self.settings.health_checks else ""
             return Status(Health.DEGRADED, self.servers.short_absence(missing), sentence, episode)
         if self.is_overloaded(name):

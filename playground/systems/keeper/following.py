@@ -19,7 +19,7 @@ from nodes.observation import Turn
 from nodes.world import World
 from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Tracer, Trail, shown
-from playground.systems.keeper.lookup import carried
+from playground.systems.keeper.lookup import carried, zxid_words
 from playground.systems.replicated.quorum_write import Logs, QuorumWrite
 
 Write = Create | SetData | Delete | SetAcl | Multi
@@ -88,8 +88,7 @@ class ZabLogs(Logs):
         return self._state(node).voters
 
     def name(self, place: int) -> str:
-        zxid = zxid_of(place)
-        return f"transaction {zxid.epoch}_{zxid.counter}"
+        return f"transaction {zxid_words(zxid_of(place))}"
 
 
 def _label(command: Write) -> str:

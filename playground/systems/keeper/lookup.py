@@ -15,6 +15,7 @@ from algorithms.keeper.tree.paths import child_of
 from algorithms.keeper.tree.znode import Znode
 from algorithms.keeper.view import KeeperClientView
 from algorithms.keeper.zab import messages as zab
+from algorithms.keeper.zxid import Zxid
 from algorithms.machine import Record
 from nodes.world import World
 from playground.checks import calls
@@ -86,3 +87,8 @@ def carried(message: Record) -> Record | None:
             inner = inner.message
         else:
             return inner
+
+
+def zxid_words(zxid: Zxid) -> str:
+    """`5_2a`: epoch and counter in hexadecimal, without leading zeros."""
+    return f"{zxid.epoch:x}_{zxid.counter:x}"

@@ -34,6 +34,7 @@ class KeeperState(ElectionState):
     refusals = (*(error.name for error in ANSWERS), "fenced")
     timer = "zab silence"
     term_noun, quorum_noun = "epoch", "quorum"
+    outsider = "is an observer, which has no vote"
 
     @classmethod
     def member(cls, machine: Any) -> Member | None:

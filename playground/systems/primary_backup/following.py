@@ -15,7 +15,7 @@ from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Tracer, Trail, sends, shown
 from playground.status.story import cites
 from playground.status.words import listed, they
-from playground.systems.replicated.following import Tries, effect_of, holds, label_of
+from playground.systems.replicated.following import Tries, effect_of, holds, label_of, noun_of
 
 
 class PrimaryTracer(Tracer):
@@ -25,7 +25,7 @@ class PrimaryTracer(Tracer):
         super().__init__(trail)
         self._command, self._tries = command, Tries(trail, "primary")
         self.key, self.label, self.is_write = command.key, label_of(command), not isinstance(command, kv.Get)
-        self._identity = ("", 0)
+        self._noun, self._identity = noun_of(command), ("", 0)
         self._holders: dict[str, int] = {}
         """By server: the first version of its state that had the write."""
         self._order = (0, "", 0)
@@ -53,7 +53,7 @@ class PrimaryTracer(Tracer):
         if machine.patience:  # A machine that was added later takes no part.
             self._servers = sorted((node, *machine.others))
         if cites(turn, rules.TAKE_OVER):
-            lacks = " It does not have the write." if self._holders and node not in self._holders else ""
+            lacks = f" It does not have the {self._noun}." if self._holders and node not in self._holders else ""
             self.trail.tell(f"{node} hears no primary, and takes over.{lacks}", node, tone="bad" if lacks else "plain")
         self._look_at_state(turn, machine)
         for _, response in sends(turn, ClientResponse):
@@ -66,16 +66,16 @@ class PrimaryTracer(Tracer):
             self._order = max(self._order, machine.state.order)
         if has_it and node not in self._holders:
             self._holders[node] = machine.state.version
-            text = f"{node} gets the primary's state with the write, and saves it."
+            text = f"{node} gets the primary's state with the {self._noun}, and saves it."
             if machine.is_primary:
                 text = f"{node} {effect_of(self._command)} at once, and saves its state."
             self.trail.tell_write(turn, text)
         elif node in self._holders and not has_it:
             del self._holders[node]
             lost = "" if self._holders else " No server has it now."
-            text = f"{node} adopts the new primary's state, and drops the write."
+            text = f"{node} adopts the new primary's state, and drops the {self._noun}."
             if type(turn.event) is Started:
-                text = f"{node} is back without the write: its disk has not kept it."
+                text = f"{node} is back without the {self._noun}: its disk has not kept it."
             self.trail.tell(text + lost, node, tone="bad")
 
     def _answers(self, node: str, response: ClientResponse) -> None:
@@ -84,15 +84,21 @@ class PrimaryTracer(Tracer):
             return
         backups, holders = self.trail.machine(node).backups, filter(None, map(self.trail.machine, self.holders()))
         is_alone = self.is_write and all(each.is_primary for each in holders)  # A dead predecessor is no backup.
+        noun = self._noun
         if not self.is_write:
             text = f"{node} answers from its own state: {holds(self.key, response.value)}."
         elif is_alone:
-            text = f"{node} answers although no backup has the write. If {node} fails now, the write can be lost."
+            text = f"{node} answers although no backup has the {noun}. If {node} fails now, the {noun} can be lost."
         elif silent := [name for name, each in backups.items() if each.version < self._holders.get(node, 0)]:
             text = f"{node} answers without waiting for {listed(silent)}."
         else:
-            text = f"{they(sorted(backups), 'has', 'have')} saved the write too, so {node} answers."
+            text = f"{they(sorted(backups), 'has', 'have')} saved the {noun} too, so {node} answers."
         self.trail.tell_once(("answers", node), text, node, tone="waiting" if is_alone else "plain")
+        for rival in () if self.is_write else self._leading():
+            value = self.trail.machine(rival).state_machine.store.apply(self._command)
+            if rival != node and not kv.same(value, response.value):
+                text = f"{rival} acts as primary too, and there {holds(self.key, value)}."
+                self.trail.tell_once("rival", text, rival, tone="bad")
 
     def carried(self, source: str, target: str, message: Record) -> str | None:
         if isinstance(message, StateUpdate) and target not in self._holders and self._has_it(message):
@@ -114,6 +120,8 @@ class PrimaryTracer(Tracer):
         return [name for name in self._servers if name not in self.holders()]
 
     def assurance(self) -> Tone:
+        if self.trail.outcome == Ok(False):
+            return "plain"
         return "waiting" if self._lacking() or len(self._servers) < 2 else "good"
 
     def loss(self) -> str:
@@ -132,7 +140,7 @@ class PrimaryTracer(Tracer):
 
     def unfinished(self) -> str:
         lacking = self._lacking()
-        return f"{they(lacking, 'lacks', 'lack')} the write." if self._holders and lacking else ""
+        return f"{they(lacking, 'lacks', 'lack')} the {self._noun}." if self._holders and lacking else ""
 
 
 class PrimaryFollowing(Following):

@@ -67,15 +67,15 @@ class Tries:
             return False
         return (inner.client_id, inner.sequence) in self._identities
 
-    def take(self, turn: Turn, leaders: Sequence[str]) -> None:
+    def take(self, turn: Turn, leaders: list[str]) -> None:
         trail, event, target = self._trail, turn.event, self._new_try(turn)
         client = trail.client
         if type(event) is Received and isinstance(event.message, ClientResponse) and self.is_ours(event.message):
             gives_up = any(type(each) is Answer and each.request_id == trail.request_id for each in turn.effects)
             if event.message.status == "not_leader" and trail.outcome is None and not gives_up:
-                self._turned_away(event.source, target)
+                self._turned_away(event.source, event.message.leader_hint, target)
         elif target and not self._server:
-            known = f"the {self._role}, {target}" if target in leaders else target
+            known = f"the {self._role}, {target}" if [target] == leaders else target
             trail.tell(f"{client} sends the {self._noun} to {known}.", client, target)
         elif target and type(event) is TimerFired and not self._was_refused:
             silence = f"{client} has no answer from {self._server} after {lasting(turn.at - self._sent_at)}"
@@ -95,14 +95,15 @@ class Tries:
                 return effect.target
         return ""
 
-    def _turned_away(self, server: str, target: str) -> None:
-        client, role = self._trail.client, self._role
+    def _turned_away(self, server: str, hint: str | None, target: str) -> None:
+        """The client may know better than the hint, or may not follow it. A late refusal changes nothing."""
+        client = self._trail.client
+        refusal = f"{server} is not the {self._role}, and {f'points to {hint}' if hint else 'knows of none'}."
         if target:
-            text = f"{server} is not the {role} and points to {target}, so {client} asks {target}."
-            self._trail.tell_once(("redirected", target), text, client, server)
-        else:
+            self._trail.tell_once(("redirected", target), f"{refusal} So {client} asks {target}.", client, server)
+        elif server == self._server:
             self._was_refused = True
-            text = f"{server} is not the {role}, and knows of none. {client} waits a little, and keeps trying."
+            text = f"{refusal} {client} waits a little, and keeps trying."
             self._trail.tell_once("no leader", text, client, server, tone="waiting")
 
     def carried(self, message: Record, label: str) -> str | None:
@@ -251,7 +252,7 @@ class ReadTracer(Tracer):
         elif rules.LEASE_READ.id in cited:
             text = f"{node} holds a lease, so it answers from its store without asking the others: {found}."
         else:
-            text = f"A majority has confirmed that {node} still leads, so it answers from its store: {found}."
+            text = f"Enough servers have confirmed that {node} still leads, so it answers from its store: {found}."
         self._leader = ""
         self.trail.tell_once(("answers", node), text, node)
         if self._logs.committed(node) < index and not kv.same(value, newest):

@@ -212,7 +212,7 @@ class QuorumWrite:
                 text = f"{node} has caught up, and applies {self._logs.name(self.place)} too."
                 self._trail.tell_once(("applied", node), text, node)
             else:
-                heard = f"{they(others, 'has', 'have', 5)} heard of the commit from the leader"
+                heard = f"{they(others, 'has', 'have', 5)} learned of the commit"
                 self._trail.tell_once("applied", f"{heard}, and applied the {self._noun} too.", *others)
 
     def _behind(self) -> list[str]:

@@ -124,8 +124,11 @@ ELECTIONS = {
     ),
     "<n> needs a {majority} of the old {voters}, and one of the new": lambda f, name: f.halves(name)[1:],
     "<n> no longer has a vote and steps down": lambda f, name: not f.leads(name) and name not in f.voters_of(name),
-    "The servers count on <ns>, and reach too few(, so nothing new commits)?": lambda f, names: (
-        sorted(names) == f.voters and not any(map(f.has_majority, f.running))
+    "<n> reaches too few of the {voters} it knows .<ns>.(, so nothing new commits)?": lambda f, name, names: (
+        sorted(names) == f.voters_of(name) and f.runs(name) and not any(map(f.has_majority, f.running))
+    ),
+    "No (old |new )?(voter|acceptor) is running(, so nothing new commits)?": lambda f: any(
+        not any(map(f.runs, half)) for name in f.up for half in (f.voters, *f.halves(name))
     ),
     "no {majority}": lambda f: not any(map(f.has_majority, f.running)),
     "no leader|Nobody leads|leader is (cut off|paused)|election, {term} <#>": lambda f, _: f.is_leaderless,
@@ -139,7 +142,7 @@ ELECTIONS = {
     "<#> are behind": lambda f, count: count < len(f.running),
     "<ns> {is} behind": lambda f, names: all(map(f.runs, names)),
     "<n> still thinks that it leads": lambda f, name: f.leads(name) and f.runs(name),
-    "<n> still leads, but hears no {majority} and commits nothing new": lambda f, name: (
+    "<n> still leads, but no {majority} answers it, so nothing new commits": lambda f, name: (
         f.leads(name) and f.is_leaderless
     ),
     "The leader <n> is cut off from the {majority}, so nothing new commits": lambda f, name: (
@@ -188,7 +191,8 @@ ELECTIONS = {
     ),
     "<n> drops the transactions that the new leader has never seen": lambda f, name: f.turn.node == name,
     "The session of <n> expires, and with it its locks and ephemeral znodes": lambda f, _: f.works(f.turn.node),
-    "<ns> {has} no vote(: a new machine stays out until a change of members adds it| without a change of members)?": (
-        lambda f, names: not set(names) & set(f.voters)
+    "<ns> {has} no vote( until a change of members adds it)?": lambda f, names: (
+        not set(names) & set(f.voters) and f.service != "keeper"
     ),
+    "<n> is an observer, which has no vote": lambda f, name: f.service == "keeper" and name not in f.voters,
 }

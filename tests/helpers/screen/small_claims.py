@@ -88,7 +88,7 @@ def queues(f):
 BALANCER = {
     "no balancer|No balancer is running, so no request reaches a worker": lambda f: not router(f),
     "(no worker for )?<n>( reaches none of its workers)?": lambda f, name: not f.reach(name, f.machine(name).pool),
-    "<n> gets no answer from <ns>, but still sends jobs there": lambda f, name, names: (
+    "<n> gets no answer from <ns>, but keeps (it|them) in rotation": lambda f, name, names: (
         not f.reach(name, names) and not any(out(f, name, [each]) for each in names)
     ),
     "overloaded|Requests arrive faster than the workers finish them": lambda f: (

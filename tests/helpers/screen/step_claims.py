@@ -90,10 +90,12 @@ def may_lose(f, source, target, why):
     return link.loss if "loses packets" in why else link.limit if "queue" in why else not f.hears(target, source)
 
 
+def sent_to(w):
+    return {each.target for each in w.f.turn.effects if type(each) is Send and w.token in repr(each.message)}
+
+
 def logs_it(w, name, targets):
-    turn = w.f.turn
-    sent = {each.target for each in turn.effects if type(each) is Send and w.token in repr(each.message)}
-    is_sent = turn.node != name or {*(targets or ())} <= sent
+    is_sent = w.f.turn.node != name or {*(targets or ())} <= sent_to(w)
     return is_sent and ((w.holds(name) and w.f.leads(name)) or not w.f.world.node(name).up)
 
 
@@ -123,6 +125,7 @@ STEPS = {
     "<n> is (not the (leader|primary)|a replica),? and (points to <*>|knows of none)": lambda w, name, _: (
         w.f.heard[w.f.turn.node].get(name) == w.f.world.now or (w.f.turn.node == name and not w.f.leads(name))
     ),
+    "So <n> asks <n>": lambda w, client, name: w.f.turn.node == client and name in sent_to(w),
     "<n> waits a little, and keeps trying|<n> has no connection, so the <*>": lambda w, *_: w.outcome is None,
     # Replicated logs.
     "<n> (appends the write to its log as|logs the write as|proposes the write for) {entry}(, and sends it to <ns>)?": (
@@ -157,7 +160,7 @@ STEPS = {
         lambda w, name, *_: w.lacks(name) or w.f.service != "ring"  # A retry may have brought another copy.
     ),
     "No (server|broker) has (the write|it) now": lambda w: not w.copies,
-    "<ns> {has} heard of the commit from the leader, and applied the write too": lambda w, names: w.holds(*names),
+    "<ns> {has} learned of the commit, and applied the write too": lambda w, names: w.holds(*names),
     "<n> (has caught up, and applies {entry} too|hears of the commit, applies the write, and only then answers)": has,
     "<ns> {has} the write, uncommitted": lambda w, names: w.holds(*names),
     "Only servers that are down may have the write, uncommitted": lambda w: w.lacks(*w.f.up),
@@ -177,3 +180,4 @@ STEPS = {
     ),
     "<n> ((gets <*> from <n>|has waited)(,| and) )?(writes to its disk|sends <*> to <ns>)(( and|,) sends .*)?": acts,
 }
+STEPS = {pattern.replace("{entry}", "{entry}[0-9a-f]*"): check for pattern, check in STEPS.items()}  # A zxid is in hex.

@@ -1,11 +1,14 @@
 """Elections and followed writes when servers run and reach each other, and yet something is in their way."""
 
 import pytest
-from helpers.screen.hunting import MS, Hunt
+from helpers.screen.hunting import MS, Hunt, spec_of
+from msgspec.structs import replace
 
+from playground.runs.following.follower import Follower
 from playground.runs.run import Run
 from playground.runs.scenario import load
 from playground.runs.story.monitor import Monitor
+from playground.session.session import Session
 
 
 def after(*commands, then=0, kind="raft", **settings):
@@ -68,7 +71,7 @@ def test_a_paused_client_does_not_wait_for_the_service():
 
 
 def test_servers_that_have_missed_a_change_of_members_are_not_counted_as_the_new_members():
-    assert "The servers count on n1, n2 and n3, and reach too few" in story_of_scenario("paxos-reconfiguration")
+    assert " reaches too few of the acceptors it knows (n1, n2, n3), so " in story_of_scenario("paxos-reconfiguration")
 
 
 def test_two_votes_against_two_are_split():
@@ -120,3 +123,25 @@ def test_clients_whose_answers_are_lost_still_reach_the_leader():
 
 def test_a_leader_sends_no_new_entry_to_a_server_that_is_far_behind():
     assert "and sends it to n1, n4 and n5." in followed(after("kill n2", then=1_500))[0]
+
+
+def test_a_leader_that_wins_with_two_and_needs_four_to_commit_is_not_cut_off():
+    hunt = Hunt("paxos", phase_1_quorum=2, phase_2_quorum=4)
+    hunt.do("kill n1 n2")
+    assert hunt.monitor.status("paxos").sentence == "Only 3 of 5 acceptors can work together, and 4 are needed."
+
+
+def test_voters_that_are_all_down_are_not_counted():
+    hunt = after("members n1 n2 n3", then=100, kind="paxos")
+    hunt.do("kill n1 n2 n3")
+    assert (hunt.wrong, hunt.monitor.status("paxos").sentence) == ([], "No acceptor is running.")
+
+
+def test_a_server_that_names_a_leader_knows_of_one_even_if_the_client_stays():
+    spec = spec_of("raft", ())
+    service = replace(spec.services[0], client=replace(spec.services[0].client, stick_to="n1"))
+    session = Session(replace(spec, services=(service,)), 1)
+    session.run_until(300 * MS)
+    follower = Follower(session, session.do("put x 1").request_id)
+    session.run_until(320 * MS)
+    assert follower.steps[1].text.startswith("n1 is not the leader, and points to n3. app1 waits a little")

@@ -94,7 +94,7 @@ def test_a_join_says_how_many_copies_move_and_what_the_machine_is_to_the_others(
         "The keys are on 6 nodes now; 161 copies have moved. Without a ring (node = hash mod 6), 370 would have.",
     ]
     assert told["broker"] == ["n6 is a broker now. It gets existing partitions only on request."]
-    assert told["raft"] == ["n6 has no vote: a new machine stays out until a change of members adds it."]
+    assert told["raft"] == ["n6 has no vote until a change of members adds it."]
 
 
 @pytest.mark.slow

@@ -6,6 +6,7 @@ from helpers.screen.boards import Watched
 from helpers.screen.hunting import MS, Hunt, spec_of
 
 from algorithms.keeper.rules import SESSION_EXPIRED
+from algorithms.keeper.zxid import zxid_of
 from nodes.observation import Turn, Watch
 from playground.status.story import cites
 
@@ -144,3 +145,28 @@ def test_a_watch_that_a_client_has_left_behind_on_a_paused_server_is_not_drawn()
         board.do(f"pause {board.run.session.world.view('app1', 'keeper').server}", then=1_500 * MS)
         board.do("set /w 2 on app1", then=200 * MS)
         assert ('"2"' in row(), "watches" in row()) == (True, False)
+
+
+def test_a_followed_transaction_has_the_name_that_the_picture_gives_it():
+    hunt = Hunt("keeper")
+    hunt.do(*(f"create /p{each}" for each in range(10)), then=50 * MS)
+    hunt.follow()
+    hunt.run(50 * MS)
+    counter = zxid_of(hunt.follower.followed().index).counter
+    assert (hunt.wrong, counter > 9, f"as transaction 1_{counter:x}, " in steps_of(hunt)) == ([], True, True)
+
+
+def test_a_read_from_one_of_two_primaries_that_disagree_gets_no_tick():
+    hunt = Hunt("primary_backup")
+    hunt.do("partition n1 c1 | n2 n3 n4 n5 c2", then=1_000 * MS)
+    hunt.do("put x 5 on c2", then=500 * MS)
+    hunt.follow("get x on c1")
+    hunt.run(50 * MS)
+    assert (hunt.follower.steps[-1].tone, "primary too, and there x is 5." in steps_of(hunt)) == ("bad", True)
+
+
+def test_a_compare_and_set_that_changes_nothing_is_no_write_at_a_primary():
+    hunt = Hunt("primary_backup")
+    hunt.follow("cas {} 1 2")
+    hunt.run(50 * MS)
+    assert (hunt.follower.steps[-1].tone, "write" in steps_of(hunt)) == ("plain", False)

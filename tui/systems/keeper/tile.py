@@ -11,13 +11,14 @@ from algorithms.keeper.zab.log import Log
 from algorithms.keeper.zxid import Zxid
 from algorithms.machine import counted
 from playground.io.escaping import visible
+from playground.systems.keeper.lookup import zxid_words
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink
 from tui.frame.scene import Flight, Scene
 from tui.systems.keeper.ensemble import ABANDONED, UNAWARE, Ensemble, Queue, Session, take_ensemble
-from tui.systems.keeper.words import txn_words, zxid_words
+from tui.systems.keeper.words import txn_words
 from tui.systems.keeper.znodes import draw_tree, tell_stat
 from tui.tiles.election import voting
 from tui.tiles.graph import Graph, Spoke, draw_strip
@@ -117,7 +118,7 @@ def _panel(canvas: Canvas, scene: Scene, ensemble: Ensemble) -> None:
     wanted = len(sessions) + len(queues) + (6 if height > 14 else 0)
     if ensemble.shown:
         zxid = zxid_words(ensemble.views[ensemble.shown].last_committed)
-        canvas.explain(zxid, canvas.colors.dim, "a zxid: the epoch of a transaction, and its number in that epoch")
+        canvas.explain(zxid, canvas.colors.dim, "a zxid: a transaction's epoch and its number in that, in hexadecimal")
     y = draw_tree(canvas.part(0, 0, width, max(height - wanted, height * 3 // 5)), ensemble, chosen)
     if height - y > wanted or height > 14:
         y += 1

@@ -9,9 +9,8 @@ from algorithms.keeper import commands, forwarding, txns
 from algorithms.keeper import messages as keeper
 from algorithms.keeper.errors import Error
 from algorithms.keeper.zab import messages as zab
-from algorithms.keeper.zxid import Zxid
 from algorithms.machine import Record, counted
-from playground.systems.keeper.lookup import carried
+from playground.systems.keeper.lookup import carried, zxid_words
 from tui.systems.display import Label
 from tui.systems.keeper.messages import KINDS, QUIET, is_quiet_keeper, keeper_kind
 
@@ -25,11 +24,6 @@ MIN_DIGITS = 4
 
 LONGEST = 24
 """The maximum length of a path within a sentence."""
-
-
-def zxid_words(zxid: Zxid) -> str:
-    """`5_2a`: epoch and counter in hexadecimal, without leading zeros."""
-    return f"{zxid.epoch:x}_{zxid.counter:x}"
 
 
 def session_words(session_id: int) -> str:

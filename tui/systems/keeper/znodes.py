@@ -11,13 +11,14 @@ from algorithms.keeper.tree.paths import ROOT, child_of, name_of
 from algorithms.keeper.tree.znode import Znode
 from algorithms.machine import counted
 from playground.io.escaping import visible
+from playground.systems.keeper.lookup import zxid_words
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.glyphs import Kind
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
 from tui.systems.keeper.ensemble import Ensemble
-from tui.systems.keeper.words import DIGITS, is_sequential, short_name, zxid_words
+from tui.systems.keeper.words import DIGITS, is_sequential, short_name
 
 MOST_ZNODES = 500
 """The user can select so many znodes in turn."""

@@ -68,8 +68,10 @@ def logs_of(scene: Scene, states: Mapping[str, State]) -> Logs:
         )
         return max(ballots.values(), default=0) >= surest.quorums_for(slot).phase_2
 
-    def is_chosen(proposal: Proposal) -> bool:
+    def is_chosen(proposal: Proposal) -> bool | None:
         slot = proposal.slot
+        if any(slot <= each.base for each in stored.values()):
+            return None
         accepted = {name: each.accepted[slot] for name, each in stored.items() if slot in each.accepted}
         if slot > committed and slot not in decided and not has_quorum(slot, accepted):
             return False

@@ -86,7 +86,9 @@ def logs_of(scene: Scene, states: Mapping[str, State]) -> Logs:
                 return None
             witness = surest if surest and index <= states[surest].commit_index else newest
             agrees = (stored[witness].at(index) or found).term == found.term
-            is_final = index <= known or (index <= committed and agrees)
+            is_final: bool | None = index <= known or (index <= committed and agrees)
+            if known < index <= stored[witness].base:
+                is_final = None
             return Entry(found.term, authors.get(found.term, ""), is_final, found.payload)
 
         return Log(cache(entry), own.last, own.base, known, lambda index: index < writing or name not in states)
@@ -149,10 +151,15 @@ def _voters(state: State) -> set[str]:
 
 
 def _tally(state: State) -> Tally:
-    voters = _voters(state)
-    needed = max(len(half) // 2 + 1 for half in (state.configuration.voters, state.configuration.old_voters))
+    """While the members change, a vote from one group does not make up for one that the other lacks."""
+    voters, granted, halves = (
+        _voters(state),
+        backers(state),
+        (state.configuration.voters, state.configuration.old_voters),
+    )
+    needed = max(len(half) // 2 + 1 + sum(name not in half for name in granted) for half in halves if half)
     refused = tuple(name for name, vote in state.votes.items() if not vote and name in voters)
-    return Tally(backers(state), refused, len(voters), needed)
+    return Tally(granted, refused, len(voters), needed)
 
 
 def _campaign(scene: Scene, state: State) -> Campaign:

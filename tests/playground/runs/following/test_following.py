@@ -98,7 +98,7 @@ def test_a_write_that_only_a_deposed_leader_has_is_dropped():
 
 @pytest.mark.parametrize(
     ("reads", "words"),
-    [("read_index", "A majority has confirmed"), ("lease", "holds a lease"), ("log", "commits entry")],
+    [("read_index", "Enough servers have confirmed"), ("lease", "holds a lease"), ("log", "commits entry")],
 )
 def test_a_read_tells_why_its_answer_is_fresh_and_shows_it(reads, words):
     session = started("raft", reads=reads)

@@ -1,0 +1,46 @@
+"""What a row of log entries says in a small tile."""
+
+import re
+from contextlib import closing
+
+import pytest
+from helpers.screen.boards import Watched
+from helpers.screen.hunting import MS, spec_of
+
+SMALL, SHORT = (40, 20), (40, 11)
+
+
+def watched(kind="raft", **settings):
+    """n3 leads Raft, and n4 Paxos."""
+    return closing(Watched(spec_of(kind, tuple(settings.items()))))
+
+
+def test_dim_entries_are_explained_while_there_are_any():
+    with watched() as board:
+        assert "dim" not in board.text("raft", SMALL)
+        board.do("disk n1 full", then=300 * MS)
+        assert all("dim: not on disk" in board.text("raft", size) for size in (SMALL, SHORT))
+
+
+def test_a_short_row_says_in_words_how_far_its_log_is_behind():
+    with watched() as board:
+        board.do("kill n2", then=1_000 * MS)
+        behind = board.run.session.world.machine("n3", "raft").state.log.last_index - 1
+        assert re.search(rf"n2 down +1 \({behind} behind\)", board.text("raft", SHORT))
+
+
+def test_nobody_is_behind_the_long_log_of_a_deposed_leader():
+    with watched(check_quorum=False) as board:
+        board.do("partition n3 app1 app2 c1 c2 c3 | n1 n2 n4 n5", *(f"put x {each}" for each in range(20)))
+        board.do(then=400 * MS)
+        text = board.text("raft", SMALL)
+        assert ("old leader" in text, "behind" in text) == (True, False)
+
+
+@pytest.mark.parametrize(("kind", "old", "keep"), [("raft", "n3", "keep_entries"), ("paxos", "n4", "keep_slots")])
+def test_a_dead_leaders_last_entry_does_not_become_final_when_the_others_take_a_snapshot(kind, old, keep):
+    with watched(kind, snapshot_after=4, **{keep: 1}) as board:
+        board.do(f"cut {old} -> *", "put x 1", then=10 * MS)
+        board.do(f"kill {old}", then=1_500 * MS)
+        meanings = " ".join(board.canvas(kind, SMALL).marks.legend)
+        assert "older than another server's snapshot" in meanings
