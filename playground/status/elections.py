@@ -10,7 +10,7 @@ from typing import Any, ClassVar, NamedTuple
 from playground.io import wording
 from playground.status.servers import Servers
 from playground.status.state import Leader, ServiceState
-from playground.status.values import Health, Status
+from playground.status.values import HEADLINE, Health, Status
 from playground.status.words import are_needed, lasting, they
 
 Quorums = tuple[tuple[tuple[str, ...], int], ...]
@@ -133,7 +133,7 @@ class ElectionState(ServiceState):
 
     @cached_property
     def behind(self) -> tuple[str, ...]:
-        """The voters that the leader reaches, and that do not follow it or lack what was committed a while ago.
+        """The voters that the leader reaches, and that lack what was committed a while ago.
 
         Some follower always lacks the very latest entry, and all learn of a commit only with the next message.
         """
@@ -141,13 +141,11 @@ class ElectionState(ServiceState):
             return ()
         timeline = self.timeline
         goal = min(timeline.progress_before(timeline.patience).get("", 0), self.everyone[self.leader].committed)
-        is_known = self.world.now - timeline.seat.since >= timeline.patience
         found = []
         for name in self.reached(self.leader):
             own = self.everyone[name]
             has = own.committed if own.stored is None or name in timeline.behind else max(own.stored, own.committed)
-            is_astray = is_known and own.leader != self.leader and own.role != CANDIDATE
-            if name != self.leader and (has < goal or is_astray):
+            if name != self.leader and has < goal:
                 found.append(name)
         return tuple(found)
 
@@ -193,10 +191,13 @@ class ElectionState(ServiceState):
         missing = [name for name in own.voters if name not in present]
         if full := self.servers.full_disks(present):
             return Status(Health.DEGRADED, "disk full", f"{leads}; {full}.")
-        if self.behind:
-            who = they(self.behind, "is", "are")
-            headline = f"{who} behind" if len(self.behind) < 3 else f"{len(self.behind)} are behind"
-            return Status(Health.DEGRADED, headline, f"{leads}; {who} behind.", "repair")
+        is_known = self.world.now - self.timeline.seat.since >= self.timeline.patience
+        others = (name for name in present if self.everyone[name].role not in (CANDIDATE, LEADER))
+        astray = [name for name in others if is_known and self.everyone[name].leader != self.leader]
+        if names := self.behind or astray:
+            who, what = they(names, "is", "are"), "behind" if self.behind else "not following"
+            headline = f"{who} {what}" if len(f"{who} {what}") <= HEADLINE else f"{len(names)} are {what}"
+            return Status(Health.DEGRADED, headline, f"{leads}; {who} {what}.", "repair")
         if len(own.to_win) > 1:
             health = Health.DEGRADED if missing else Health.OK
             return Status(health, "changing members", f"{leads} and changes the members.", "change of members")

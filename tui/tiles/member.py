@@ -74,7 +74,7 @@ def leaders(canvas: Canvas, state: ServiceState, word: str = "leader") -> dict[s
     """The servers that believe that they lead. One is wrong if another was elected later."""
     crown, found = canvas.look.glyphs.roles[Role.LEADER], {}
     for each in state.leaders:
-        member = Member(each.node, word, crown, "a leader", loud=True)
+        member = Member(each.node, word, crown, f"a {word}", loud=True)
         if each.term < state.leaders[0].term:
             member = member._replace(caption=f"old {word}", ill=True)
         elif not each.works and state.servers.runs(each.node):
@@ -204,6 +204,8 @@ def draw_rows(canvas: Canvas, scene: Scene, draw: Callable[[Canvas, str], None])
 
 def draw_state(row: Canvas, member: Member) -> None:
     """Fill a short row with the member's remark, role or timer."""
+    if row.machines[member.name].paused:
+        member = Member(member.name, "paused", member.sign, member.meaning, ill=True)
     if member.remark and not member.tally:
         wordings = (member.remark, member.remark.split(maxsplit=1)[-1])
         remark = next((each for each in wordings if len(each) < row.width), member.remark)

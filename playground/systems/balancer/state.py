@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from functools import cached_property
 from typing import TYPE_CHECKING
 
@@ -36,15 +37,16 @@ class BalancerState(ServiceState):
     def out_of_rotation(self, balancer: Balancer) -> list[str]:
         return [name for name, missed in balancer.pool.items() if missed > self.settings.unhealthy_after]
 
-    def queues(self, name: str) -> dict[str, int]:
-        """The jobs at each worker in reach. The balancer's count has those on slow links, and none that timed out."""
-        workers = self.servers.reached(name, self.balancers[name].pool)
+    def queues(self, workers: Iterable[str]) -> dict[str, int]:
+        """The jobs at each that is up. The balancer's count has those on slow links, and none that timed out."""
         machines = {each: self.world.machine(each, self.service) for each in workers}
         return {each: len(it.queue) for each, it in machines.items() if isinstance(it, Worker)}
 
-    def is_overloaded(self, name: str) -> bool:
-        queues = self.queues(name)
-        return sum(queues.values()) >= OVERLOAD * max(1, len(queues))
+    def backlog(self, name: str) -> str:
+        """A sentence if the workers that this balancer reaches are overloaded; otherwise empty."""
+        queues = self.queues(self.servers.reached(name, self.balancers[name].pool))
+        busy = [each for each, jobs in queues.items() if jobs >= OVERLOAD]
+        return f"Requests pile up at {listed(busy)}." if busy and sum(queues.values()) >= OVERLOAD * len(queues) else ""
 
     @property
     def status(self) -> Status:
@@ -73,9 +75,8 @@ class BalancerState(ServiceState):
             sentence = f"{name} gets no answer from {listed(unnoticed, 3)}, but keeps {them} in rotation."
             episode = "health check" if self.settings.health_checks else ""
             return Status(Health.DEGRADED, self.servers.short_absence(missing), sentence, episode)
-        if self.is_overloaded(name):
-            busy = sum(jobs >= OVERLOAD for jobs in self.queues(name).values())
-            return Status(Health.DEGRADED, "overloaded", f"Requests pile up at {counted(busy, 'worker')}.")
+        if backlog := self.backlog(name):
+            return Status(Health.DEGRADED, "overloaded", backlog)
         if out:
             headline = f"{len(balancer.pool) - len(out)} of {len(balancer.pool)} workers"
             return Status(Health.DEGRADED, headline, f"{they(out, 'is', 'are', 3)} out of rotation.")

@@ -68,9 +68,9 @@ class BalancerNarrator(Narrator):
         if back := [each for each in self._out if each in balancer.pool and each not in out]:
             self.say(f"{name} takes {listed(back)} back into rotation.", (name, *back), is_outcome=True)
         self._out = out
-        if not self._is_overloaded and state.is_overloaded(name):
-            self.say("Requests arrive faster than the workers finish them.", (name,), Health.DEGRADED)
+        if not self._is_overloaded and (backlog := state.backlog(name)):
+            self.say(backlog, (name,), Health.DEGRADED)
             self._is_overloaded = True
-        elif self._is_overloaded and (queues := state.queues(name)) and sum(queues.values()) <= len(queues):
+        elif self._is_overloaded and (queues := state.queues(balancer.pool)) and sum(queues.values()) <= len(queues):
             self.say("The backlog is gone.", (name,), is_outcome=True)
             self._is_overloaded = False

@@ -268,7 +268,4 @@ class QuorumWrite:
             who = they(up, "has", "have") if up else "Only servers that are down may have"
             return f"{who} the {self._noun}, uncommitted. A leader may yet commit or drop it."
         behind = self._behind()
-        if not behind:
-            return ""
-        who = they(behind, "has", "have")
-        return f"{who} not applied the {self._noun}. A server catches up once a leader reaches it."
+        return f"{they(behind, 'has', 'have')} not applied the {self._noun} yet." if behind else ""

@@ -139,8 +139,16 @@ ELECTIONS = {
     "disk full": lambda f: any(f.world.node(name).disk.full for name in f.running),
     "<ns> (has a full disk|have full disks)": are_full,
     "<ns> (has a full disk|have full disks), so nothing new commits": lack_room,
-    "<#> are behind": lambda f, count: count < len(f.running),
-    "<ns> {is} behind": lambda f, names: all(map(f.runs, names)),
+    "<#> are (behind|not following)": lambda f, count: count < len(f.running),
+    "<ns> {is} behind": lambda f, names: all(
+        f.runs(name) and f.committed(name) < max(map(f.committed, f.up)) for name in names
+    ),
+    "<ns> {is} not following": lambda f, names: (
+        not any(
+            f.works(f.state(name).leader or name) and getattr(f.state(name), "phase", "broadcast") == "broadcast"
+            for name in names
+        )
+    ),
     "<n> still thinks that it leads": lambda f, name: f.leads(name) and f.runs(name),
     "<n> still leads, but no {majority} answers it, so nothing new commits": lambda f, name: (
         f.leads(name) and f.is_leaderless

@@ -91,11 +91,9 @@ BALANCER = {
     "<n> gets no answer from <ns>, but keeps (it|them) in rotation": lambda f, name, names: (
         not f.reach(name, names) and not any(out(f, name, [each]) for each in names)
     ),
-    "overloaded|Requests arrive faster than the workers finish them": lambda f: (
-        sum(queues(f)) >= 5 * len(queues(f)) > 0
-    ),
-    "Requests pile up at <#> workers?": lambda f, count: count == sum(jobs >= 5 for jobs in queues(f)) > 0,
-    "The backlog is gone": lambda f: sum(queues(f)) <= len(queues(f)),
+    "overloaded": lambda f: sum(queues(f)) >= 5 * len(queues(f)) > 0,
+    "Requests pile up at <ns>": lambda f, names: all(len(f.machine(name).queue) >= 5 for name in names),
+    "The backlog is gone": lambda f: sum(len(getattr(f.machine(name), "queue", ())) for name in f.up) < len(f.up),
     "<#> of <#> workers": lambda f, count, _: (
         count == sum(not out(f, router(f), [it]) for it in f.machine(router(f)).pool)
     ),

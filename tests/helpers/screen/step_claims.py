@@ -165,8 +165,8 @@ STEPS = {
     "<ns> {has} the write, uncommitted": lambda w, names: w.holds(*names),
     "Only servers that are down may have the write, uncommitted": lambda w: w.lacks(*w.f.up),
     "<n> hears of the commit, applies the write, but cannot write to its disk": lambda w, name: w.holds(name),
-    "A leader may yet commit or drop it|A server catches up once a leader reaches it": anything,
-    "<ns> {has} not applied the write": lambda w, names: all(
+    "A leader may yet commit or drop it": anything,
+    "<ns> {has} not applied the write yet": lambda w, names: all(
         name not in w.f.up or w.token not in repr(w.f.machine(name).view()) or w.f.service == "paxos" for name in names
     ),
     """<n>'s watch on <*> fires: <n> tells it "<*>\"""": lambda w, _, path, name, event: (

@@ -145,3 +145,9 @@ def test_a_server_that_names_a_leader_knows_of_one_even_if_the_client_stays():
     follower = Follower(session, session.do("put x 1").request_id)
     session.run_until(320 * MS)
     assert follower.steps[1].text.startswith("n1 is not the leader, and points to n3. app1 waits a little")
+
+
+def test_a_follower_that_times_out_with_the_whole_log_is_not_behind():
+    hunt = after("fire election on n2")
+    hunt.run(1)
+    assert (hunt.wrong, hunt.monitor.status("raft").sentence) == ([], "n3 leads term 1; n2 is not following.")

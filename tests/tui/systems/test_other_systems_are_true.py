@@ -80,13 +80,13 @@ def test_jobs_for_workers_that_are_gone_are_no_overload():
     hunt = Hunt("balancer")
     hunt.do("isolate n1", *["get a"] * 8, then=450 * MS)
     assert "out of rotation" in story_of(hunt)
-    assert "faster" not in story_of(hunt)
+    assert "pile up" not in story_of(hunt)
 
 
 def test_a_burst_of_requests_is_an_overload():
     hunt = Hunt("balancer")
     hunt.do(*["get a"] * 60, then=10 * MS)
-    assert sentence_of(hunt) == "Requests pile up at 4 workers."
+    assert sentence_of(hunt) == "Requests pile up at n2, n3, n4 and n5."
 
 
 def test_the_first_balancer_does_not_speak_for_the_second():

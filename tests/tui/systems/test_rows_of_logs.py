@@ -44,3 +44,9 @@ def test_a_dead_leaders_last_entry_does_not_become_final_when_the_others_take_a_
         board.do(f"kill {old}", then=1_500 * MS)
         meanings = " ".join(board.canvas(kind, SMALL).marks.legend)
         assert "older than another server's snapshot" in meanings
+
+
+def test_a_short_row_says_that_its_server_is_paused():
+    with watched() as board:
+        board.do("pause n1")
+        assert "n1 paused  " in board.text("raft", SHORT)

@@ -24,7 +24,7 @@ Views = Mapping[str, PrimaryBackupView]
 
 def draw_tile(canvas: Canvas, scene: Scene) -> None:
     """Draw one service. With two primaries, the values on which they disagree are marked."""
-    views, primaries = scene.lately(canvas, lambda: (_views(scene), leaders(canvas, scene.state)))
+    views, primaries = scene.lately(canvas, lambda: (_views(scene), leaders(canvas, scene.state, "primary")))
     spokes = [Spoke(name, view.primary) for name, view in views.items() if view.primary in primaries]
     graph = Graph([_member(canvas, views, primaries, name) for name in scene.moment.servers], spokes, client_words)
 

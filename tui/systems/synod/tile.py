@@ -64,7 +64,7 @@ def _member(canvas: Canvas, views: Mapping[str, SynodView], name: str) -> Member
         member = candidate(
             canvas, name, f"{len(granted)}/{tally.voters} {'promises' if is_first else 'accepts'}", tally
         )
-        return member._replace(badge=str(view.ballot))
+        return member._replace(badge=str(view.ballot), meaning="a proposer")
     if view.chosen is not None:
         return Member(name, f"knows {clip(visible(view.chosen), 8)}", loud=True)
     return Member(name, "backs off" if view.phase == "waiting" else "acceptor")
