@@ -69,6 +69,10 @@ class Administration:
         self._operations: dict[int, Operation] = {}
         self._hint = ""
 
+    @property
+    def commands(self) -> list[Record]:
+        return [each.command for each in self._operations.values()]
+
     def begin(self, request_id: int, command: Record) -> None:
         timeout = command.wait if isinstance(command, ReassignWhenReady) else self._session.settings.default_api_timeout
         self._operations[request_id] = Operation(request_id, command, self._session.now + timeout)

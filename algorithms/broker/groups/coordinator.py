@@ -5,6 +5,7 @@ Everything a coordinator knows is in its log. Its successor reads that, and cont
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import assert_never
 
 from algorithms.broker import rules
@@ -52,21 +53,26 @@ ClassicRequest = HeartbeatRequest | JoinGroupRequest | SyncGroupRequest | LeaveG
 
 def elected(state: State, partition: TopicPartition, leader_epoch: int) -> None:
     """This broker leads the partition now: rebuild its groups from the log."""
-    groups: dict[str, Group] = {}
-    state.groups.coordinated[partition] = groups
     replica = state.replicas[partition]
+    state.groups.coordinated[partition] = groups = stored_in(state, replica.log.batches)
     if replica.high_watermark < replica.log.end_offset:
         state.groups.read_up_to[partition] = replica.log.end_offset
-    for batch in replica.log.batches:
+    if groups:
+        state.explain(rules.COORDINATE, groups=tuple(groups), partition=partition, leader_epoch=leader_epoch)
+    _set_timer(state)
+
+
+def stored_in(state: State, batches: Iterable[RecordBatch]) -> dict[str, Group]:
+    """The groups that this log holds. It changes nothing in the broker."""
+    groups: dict[str, Group] = {}
+    for batch in batches:
         if batch.control:
             for group in groups.values():
                 offsets.end_transaction(group, batch.producer_id, batch.control == "COMMIT")
         else:
             for record in batch.records:
                 _replay(state, groups, batch, record)
-    if groups:
-        state.explain(rules.COORDINATE, groups=tuple(groups), partition=partition, leader_epoch=leader_epoch)
-    _set_timer(state)
+    return groups
 
 
 def _replay(state: State, groups: dict[str, Group], batch: RecordBatch, record: KeyValue) -> None:

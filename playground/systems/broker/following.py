@@ -46,6 +46,8 @@ class Readers:
         """By consumer that has got the record: its group."""
         self.committed: dict[str, None] = {}
         """The groups that are past the record."""
+        self._first = self._subscribers()
+        """Those that read the topic when the record was sent. They are still expected while they are down."""
         self._commits: dict[tuple[str, int], tuple[str, int]] = {}
         """By client and correlation id: the group and the offset of each commit that covers the record."""
 
@@ -89,10 +91,13 @@ class Readers:
 
     def expected(self) -> list[str]:
         """The groups, and the consumers outside any, that read the topic and have yet to get the record."""
-        views = [self._trail.machine(name).view() for name in self._trail.running(BrokerClient)]
-        reading = [each for each in views if any(own.partition.topic == self._command.topic for own in each.consumed)]
         served = {*self.groups, *self.committed, *filter(None, self.groups.values())}
-        return [name for name in dict.fromkeys(each.group or each.name for each in reading) if name not in served]
+        return [name for name in dict.fromkeys((*self._first, *self._subscribers())) if name not in served]
+
+    def _subscribers(self) -> list[str]:
+        """In a rebalance a consumer has no partition, and will read the record all the same."""
+        consumers = ((name, self._trail.machine(name).consumer) for name in self._trail.running(BrokerClient))
+        return [it.group or name for name, it in consumers if it.state_word and self._command.topic in it.topics]
 
     def uncommitted(self) -> list[str]:
         """The groups that have got the record, and are not past it."""
@@ -186,7 +191,8 @@ class ProduceTracer(Tracer):
 
     def _look_for_refusal(self, source: str, message: Record) -> None:
         if (error := self._error_in(message)) is not Error.NONE:
-            self.trail.tell_once(("error", error), f"{source} answers: {error.value}.", source, tone="waiting")
+            words = error.value.replace("nothing was", "this retry was not") if len(self._tries) > 1 else error.value
+            self.trail.tell_once(("error", error), f"{source} answers: {words}.", source, tone="waiting")
 
     def carried(self, source: str, target: str, message: Record) -> str | None:
         copies = self._copies

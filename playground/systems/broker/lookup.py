@@ -14,8 +14,10 @@ from algorithms.broker.image import Image
 from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.messages import MetadataQuorum
 from algorithms.broker.metadata import PartitionRecord
+from algorithms.broker.records import RecordBatch
 from algorithms.broker.replica import Replica
 from algorithms.broker.state import State
+from algorithms.broker.storage import LOG
 from algorithms.broker.topics import INTERNAL, TRANSACTIONS_TOPIC, TopicPartition
 from algorithms.broker.transactions.transaction import Transaction
 from algorithms.broker.view import BrokerClientView
@@ -92,6 +94,13 @@ def leading_replicas(world: World, service: str, topic: str) -> dict[TopicPartit
             return None
         found[record.partition] = replica
     return found
+
+
+def saved_batches(world: World, service: str, name: str, partition: TopicPartition) -> list[RecordBatch]:
+    """The partition's log as the node would find it on its disk."""
+    journals = world.node(name).disk.saved(service).journals if name in world.nodes else ()
+    records = next((each.records for each in journals if each.name == f"{LOG}{partition}"), ())
+    return [each for each in records if isinstance(each, RecordBatch)]
 
 
 def has_diverging_follower(world: World, service: str) -> bool:

@@ -44,11 +44,24 @@ def lagging(record):
     return {*record.replicas} - {*record.in_sync_replicas, *record.adding}
 
 
+def leads_on(f, name, record):
+    """The metadata name no leader, and this broker has all that it needs to commit."""
+    own = f.replica(name, record.partition) if not record.leader and f.runs(name) else None
+    in_sync = own.leading.in_sync_replicas if own and own.leading else ()
+    least = in_sync and min(len(record.replicas), f.state(name).min_in_sync(record.partition.topic))
+    return bool(in_sync) and len(in_sync) >= least and all(f.talk(name, each) for each in in_sync)
+
+
+def is_stuck(f, record):
+    is_zombie = any(leads_on(f, name, record) for name in record.replicas)
+    return not is_zombie and (not f.can_commit(record) or is_short(f, record))
+
+
 def counts_stuck(holds):
     """A headline counts every partition that takes no safe write, and what it says holds of each."""
 
     def check(f, count, total):
-        found = [each for each in f.partitions() if not f.can_commit(each) or is_short(f, each)]
+        found = [each for each in f.partitions() if is_stuck(f, each)]
         return (count, total) == (len(found), len(f.partitions())) and all(holds(f, each) for each in found)
 
     return check
@@ -122,6 +135,11 @@ def is_assigned(f, group, name, text):
     return ([] if text == "nothing" else [each.partition for each in named(f, text)]) in map(sorted, owned)
 
 
+def counts_shares(f, name, busy, partitions, idle):
+    sizes = ([len(each.assignment) for each in group.members.values()] for group in groups(f, name))
+    return (busy + (idle or 0), partitions, idle or 0) in [(len(it), sum(it), it.count(0)) for it in sizes]
+
+
 def own_logs(f):
     return [each for key, each in f.image.partitions.items() if key.topic == "__consumer_offsets"]
 
@@ -182,7 +200,7 @@ BROKER = {
         f.works(f.turn.node) and any(type(each) is Note and each.rule == "broker.kip-106" for each in f.turn.effects)
     ),
     "The brokers elect <n> as their controller": lambda f, name: f.works(name),
-    "<ns> {is} <why>( from <ns>)?, so nothing commits in <*> until (the|a new) controller acts": (
+    "<ns> {is} <why>( from <ns>)?, so nothing commits in <*> (until (the|a new) controller acts|for now)": (
         lambda f, names, why, whence, ps: f.is_absent(names, why, whence) and stuck(f, ps)
     ),
     "<n> {misses} <ns>, so commits in <*> wait": lambda f, name, names, ps: (
@@ -191,7 +209,13 @@ BROKER = {
     "<n> {misses} <n>, which is not in sync": lambda f, leader, name: (
         not f.talk(leader, name) and any(it.leader == leader and name in lagging(it) for it in f.partitions())
     ),
-    "No in-sync replica can lead <*> now": lambda f, ps: each_of(f, ps, lambda it: not f.is_led(it)),
+    "No in-sync replica can lead <*> now": lambda f, ps: each_of(
+        f, ps, lambda it: not f.is_led(it) and is_stuck(f, it)
+    ),
+    "<n> is fenced, but still acts as the leader of <*>": lambda f, name, ps: (
+        f.image.brokers[name].is_fenced and each_of(f, ps, lambda it: leads_on(f, name, it))
+    ),
+    "a leader is fenced": lambda f: any(leads_on(f, name, it) for it in f.partitions() for name in it.replicas),
     "<ns> {has} restarted, and must register before leading": lambda f, names: all(
         f.state(it).is_fenced for it in names
     ),
@@ -277,9 +301,7 @@ BROKER = {
     "(The group <*> is stable: )?<n> reads <*>": lambda f, group, name, ps: (
         f.runs(name) and is_assigned(f, group, name, ps)
     ),
-    "The group <*> is stable: <#> consumers? (read|get)s? <#> partitions?": lambda f, name, *counts: (
-        counts in [(len(it.members), sum(len(m.assignment) for m in it.members.values())) for it in groups(f, name)]
-    ),
+    "The group <*> is stable: <#> consumers? (read|get)s? <#> partitions?(, and <#> {is} idle)?": counts_shares,
     "The group <*> waits for <*> to join again": is_awaited,
     "The group <*> waits a moment for more members": lambda f, name: any(
         it.state == PREPARING and time_left(f, broker, it.join_opens) > -100_000 for broker, it in coordinated(f, name)
@@ -305,7 +327,7 @@ BROKER = {
     "<n> {misses} <n>, the leader of <*>": lambda f, name, leader, ps: (
         f.runs(name) and not f.talk(name, leader) and each_of(f, ps, lambda it: it.leader == leader)
     ),
-    "<n> still takes <n> for the leader of <*>, and gets nothing new": lambda f, name, old, ps: each_of(
+    "<n> still takes <n> for the leader of <*>, and gets no new records": lambda f, name, old, ps: each_of(
         f, ps, lambda it: f.machine(name).session.leader(it.partition) == old != it.leader
     ),
     "<n> waits to join <*>": lambda f, name, _: f.runs(name) and f.machine(name).consumer.state_word != "stable",

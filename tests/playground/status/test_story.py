@@ -152,7 +152,7 @@ def test_a_consumer_that_is_cut_off_does_not_keep_its_group_rebalancing():
     ("fault", "cause"),
     [
         ("cut c1 -- n1", "c1 cannot reach n1, the leader of p0."),
-        ("isolate n5", "c2 still takes n5 for the leader of p4, and gets nothing new."),
+        ("isolate n5", "c2 still takes n5 for the leader of p4, and gets no new records."),
     ],
 )
 def test_a_group_that_falls_behind_is_told_with_the_cause(fault, cause):

@@ -163,6 +163,11 @@ WITHOUT_EXEMPTION = {
         "no-stalled-reader",
         "c2 has been at offset 0",
     ),
+    "broker-consumer-behind-a-thin-link": (
+        ("broker.checks.stalled_readers:Readers._is_apart", "is_thin or ", ""),
+        "no-stalled-reader",
+        "c2 has been at offset 0",
+    ),
     "keeper-two-snapshots-in-one-turn": (
         ("keeper.checks.servers:ServerRules._moved", "*saved,", "*(),"),
         "total-order",

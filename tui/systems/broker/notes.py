@@ -33,11 +33,11 @@ MOST_ROWS, NARROWEST = 6, 30
 """A narrower picture has no room for the targets, and leaves its rows to the partitions."""
 
 
-def waiting_of(group: Group, partitions: int) -> list[tuple[str, str]]:
+def waiting_of(group: Group, partitions: int) -> list[tuple[Sequence[str], str]]:
     """The consumers that the table has no place for, with the reason."""
     idle = [each.name for each in group.readers if not each.partitions and len(group.readers) > partitions]
     why = "joining" if group.is_rebalancing else "idle: no partition left"
-    return [(" ".join(names), words) for names, words in ((idle, why), (group.outsiders, "outside the group")) if names]
+    return [(names, words) for names, words in ((idle, why), (group.outsiders, "outside the group")) if names]
 
 
 def draw_notes(
@@ -46,7 +46,8 @@ def draw_notes(
 ) -> None:  # fmt: skip
     """Fill the rows from the top, with the most important first."""
     flow, colors = Flow(canvas), canvas.colors
-    for names, why in waiting_of(groups[0], len(partitions)) if groups else ():
+    for waiting, why in waiting_of(groups[0], len(partitions)) if groups else ():
+        names = " ".join(f"{it} (down)" if it in state.world.nodes and not canvas.is_up(it) else it for it in waiting)
         flow.line().say(f"{names} {why if len(names + why) < canvas.width else why.partition(':')[0]}", colors.gold)
     named = [each for each in groups if each.name]
     for group in named[:1]:

@@ -22,7 +22,7 @@ class Partition(NamedTuple):
     needs: int
     """The in-sync replicas without which it refuses writes with acks=all."""
     trouble: tuple[str, ...]
-    """Why it takes no writes, in ever fewer words; empty if it does."""
+    """Why writers cannot rely on it, in ever fewer words; empty if they can."""
     is_led: bool
     """Whether the broker that the metadata name acts as the leader. Only then does it wear the crown."""
 
@@ -55,7 +55,9 @@ def _partition(state: BrokerState, record: PartitionRecord) -> Partition:
     needs = state.needed(record)
     trouble: tuple[str, ...] = ()
     is_led = state.acts_as_leader(record)
-    if not is_led:  # A new leader hears of it a moment after the controller's decision.
+    if zombie := state.zombies.get(key):
+        trouble = (f"{zombie} leads on, but is fenced", f"{zombie} leads on", "fenced")
+    elif not is_led:  # A new leader hears of it a moment after the controller's decision.
         is_new = state.servers.runs(leader) and leader not in state.restarting
         trouble = (f"{leader} takes over", "new leader", "new") if is_new else ("no leader", "stuck")
     elif not state.servers.runs(leader):

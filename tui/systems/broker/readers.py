@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from algorithms.broker.groups.group import REBALANCING, Member
 from algorithms.broker.messages.consumer_group import ConsumerMember, partitions_of
+from algorithms.broker.messages.group import CommittedOffset
 from algorithms.broker.topics import TopicPartition
 from algorithms.broker.view import BrokerClientView
 from playground.io.escaping import visible
@@ -84,21 +85,24 @@ def groups_of(scene: Scene, state: BrokerState) -> list[Group]:
     """All groups, that of the selected consumer first."""
     consumers = {name: view for name, view in clients_of(scene).items() if view.consumer_state}
     selected = [consumers[scene.selected].group] if scene.selected in consumers else []
-    names = dict.fromkeys((*selected, *sorted(state.groups), *(each.group for each in consumers.values())))
-    return [
-        _group(scene, state, name, {client: view for client, view in consumers.items() if view.group == name})
-        for name in names
-    ]
+    stored = {name: each.offsets for name, each in state.uncoordinated().items()}
+    names = dict.fromkeys((*selected, *sorted((*state.groups, *stored)), *(each.group for each in consumers.values())))
+    return [_group(scene, state, name, consumers, stored.get(name, {})) for name in names]
 
 
-def _group(scene: Scene, state: BrokerState, name: str, consumers: Mapping[str, BrokerClientView]) -> Group:
-    known = state.groups.get(name)
+def _group(
+    scene: Scene, state: BrokerState, name: str, views: Mapping[str, BrokerClientView],
+    stored: Mapping[TopicPartition, CommittedOffset],
+) -> Group:  # fmt: skip
+    """`stored` has the offsets in the group's log, while no coordinator has them."""
+    known, consumers = state.groups.get(name), {client: view for client, view in views.items() if view.group == name}
     readers = {client: _reader(scene, view) for client, view in consumers.items()}
     former: tuple[Reader, ...] = ()
     if known is None:
         consumed = [each for view in consumers.values() for each in view.consumed]
-        positions = {each.partition: each.position for each in consumed if each.position >= 0}
-        committed, outsiders = {each.partition: each.committed for each in consumed if each.committed >= 0}, []
+        committed, outsiders = {key: each.offset for key, each in stored.items()}, []
+        positions = committed | {each.partition: each.position for each in consumed if each.position >= 0}
+        committed |= {each.partition: each.committed for each in consumed if each.committed >= 0}
     else:
         members = known.group.members.values()
         lives = [Reader(_name_of(each, members), each.assignment, plan=each.consumer) for each in members]
@@ -116,7 +120,11 @@ def _reader(scene: Scene, view: BrokerClientView) -> Reader:
     partitions = tuple(each.partition for each in view.consumed)
     gained = scene.log.gained if isinstance(scene.log, BrokerLog) else {}
     is_new = any(scene.time.age(gained.get((view.name, each), -1)) < NEW for each in partitions)
-    return Reader(view.name, partitions, view.consumer_state in ("joining", "syncing"), is_new)
+    return Reader(view.name, partitions, is_joining(view), is_new)
+
+
+def is_joining(view: BrokerClientView) -> bool:
+    return view.consumer_state in ("joining", "syncing")
 
 
 def _name_of(member: Member, members: Iterable[Member]) -> str:

@@ -8,7 +8,6 @@ from itertools import product
 from typing import NamedTuple
 
 from algorithms.broker.records import RecordBatch
-from algorithms.broker.storage import LOG
 from playground.systems.broker.state.service import BrokerState
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink, mix
@@ -90,20 +89,14 @@ def draw_logs(canvas: Canvas, scene: Scene, state: BrokerState, partition: Parti
         if name in remarks:
             row.fitted(1, 0, remarks[name].remark, remarks[name].remark_color(row), bold=True)
         else:
-            _standing(row, partition, copies, name, "" if state.servers.runs(name) else state.servers.trouble(name))
+            trouble = "" if state.servers.runs(name) else state.servers.trouble(name)
+            _standing(row, partition, copies, name, "fenced" if state.zombies.get(partition.key) == name else trouble)
     _markers(canvas.part(0, len(names) + 1, canvas.width, canvas.height), axis, _places(canvas, partition, groups))
 
 
 def _copy(state: BrokerState, partition: Partition, name: str) -> Copy:
-    """From the broker's memory, or from its disk if it is down."""
-    broker = state.states.get(name)
-    if broker is not None and partition.key in broker.replicas:
-        log = broker.replicas[partition.key].log
-        return Copy(log.batches, log.end_offset)
-    journals = state.world.node(name).disk.saved(state.service).journals if name in state.world.nodes else ()
-    records = next((each.records for each in journals if each.name == f"{LOG}{partition.key}"), ())
-    batches = [each for each in records if isinstance(each, RecordBatch)]
-    return Copy(batches, batches[-1].next_offset if batches else 0)
+    batches = state.batches(partition.key, name)
+    return Copy(batches, state.end_of(partition.key, name) or (batches[-1].next_offset if batches else 0))
 
 
 def _followed_offset(scene: Scene, partition: Partition) -> int | None:

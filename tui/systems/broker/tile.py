@@ -12,7 +12,7 @@ from tui.drawing.flow import Flow
 from tui.frame.scene import Flight, Scene
 from tui.systems.broker.notes import draw_notes, rows_of_members, waiting_of
 from tui.systems.broker.partitions import Partition, partitions_of
-from tui.systems.broker.readers import NOBODY, Group, clients_of, groups_of
+from tui.systems.broker.readers import NOBODY, Group, clients_of, groups_of, is_joining
 from tui.systems.broker.replica_logs import draw_logs, rows_of_logs
 from tui.systems.broker.table import draw_table
 from tui.tiles.graph import Graph, draw_graph, draw_strip, fits
@@ -60,7 +60,7 @@ def _take(canvas: Canvas, scene: Scene) -> tuple[int, Graph]:
     state, clients = _state(scene), []
     for name, view in clients_of(scene).items():
         if view.consumer_state:
-            clients.append(Member(name, "reads" if view.consumed else "idle"))
+            clients.append(Member(name, "reads" if view.consumed else "joins" if is_joining(view) else "idle"))
         elif view.produced_records or view.in_flight or view.buffered:
             clients.append(Member(name, "writes"))
     members = [_member(canvas, state, name) for name in scene.moment.servers]

@@ -22,6 +22,8 @@ NAMES = (STALLED,)
 GUARANTEES = {STALLED: "no consumer stopped reading while there were records to read"}
 LOST = 0.5
 """A link that loses more than this share of its packets counts as broken."""
+THIN = 1_024
+"""So does one that carries fewer bytes a second, or queues fewer: a consumer does not ask for less in a fetch."""
 FETCHES = ("FetchRequest", "FetchResponse")
 REAL_PATIENCE = 60 * SECOND
 """Kafka's default.api.timeout.ms. The settings of a real consumer are not known."""
@@ -75,12 +77,13 @@ class Readers:
                 yield _Place(name, node, asked.partition, asked.fetch_offset, committed, REAL_PATIENCE)
 
     def _is_apart(self, client: str, replica: Replica) -> bool:
-        """Whether a pause or a broken link keeps the client from fetching from the partition's leader."""
+        """Whether a pause, or a broken or thin link, keeps the client from fetching from the partition's leader."""
         link = self._world.network.link
         ways = [link(client, replica.leader), link(replica.leader, client)]
         ways += [own for way in ways for kind, own in way.kinds.items() if kind in FETCHES]
         is_paused = self._world.node(client).paused or self._world.node(replica.leader).paused
-        return is_paused or any(way.undelivered > LOST for way in ways)
+        is_thin = any(way.limit and min(way.limit, way.queue) < THIN for way in ways)
+        return is_paused or is_thin or any(way.undelivered > LOST for way in ways)
 
     def _found(self, place: _Place, replica: Replica, waited: int) -> None:
         partition, leader = replica.partition, replica.leader

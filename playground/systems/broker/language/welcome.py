@@ -9,9 +9,13 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 
+from msgspec.structs import replace
+
+from algorithms.broker.commands import ReassignWhenReady
+from algorithms.broker.image import Image
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.topics import INTERNAL, TopicPartition
-from algorithms.machine import counted
+from nodes.agenda import Question
 from nodes.world import World
 from playground.session.language.values import Ask, Named
 from playground.session.language.write import write
@@ -55,10 +59,23 @@ def fair_share(
     return plan
 
 
+def _as_asked(world: World, service: str, image: Image) -> list[PartitionRecord]:
+    """The users' partitions, with the moves that wait for an earlier newcomer. A second plan would undo those."""
+    queued = (*(item for _, _, item in world.agenda.heap), *(it for node in world.nodes.values() for it in node.inbox))
+    asked = [item.command for item in queued if type(item) is Question and item.service == service]
+    asked += [command for each in lookup.clients(world, service).values() for command in each.administration.commands]
+    targets = {each.partition: each.replicas for each in asked if isinstance(each, ReassignWhenReady)}
+    return [
+        replace(each, replicas=targets[key], adding=targets[key]) if key in targets else each
+        for key, each in image.partitions.items()
+        if key.topic not in INTERNAL
+    ]
+
+
 def welcome(world: World, service: str, node: str) -> Welcome:
     """The reassignments. Each is throttled to take about a second."""
     image = lookup.newest_image(world, service)
-    partitions = [each for each in image.partitions.values() if each.partition.topic not in INTERNAL] if image else []
+    partitions = _as_asked(world, service, image) if image is not None else []
     plan = fair_share(partitions, image.active_brokers(), node) if image is not None else {}
     if not plan:
         return Welcome(f"{node} registers as a broker. No partition can move to it now, but new topics will use it.")
@@ -67,8 +84,5 @@ def welcome(world: World, service: str, node: str) -> Welcome:
         leader = lookup.leading_replica(world, service, partition)
         throttle = max(SLOWEST, round(leader.log.size if leader is not None else 0, -3))
         commands.append(write(Ask(Reassign(partition, tuple(map(Named, replicas)), throttle, WAIT), None, service)))
-    moved = counted(len(plan), "partition")
-    sentence = (
-        f"Kafka does not move partitions to a new broker by itself, so the playground reassigns {moved} to {node}."
-    )
-    return Welcome(sentence, tuple(commands))
+    asks = f"the playground asks to move {len(plan)} to {node}"
+    return Welcome(f"Kafka does not move partitions to a new broker by itself, so {asks}.", tuple(commands))

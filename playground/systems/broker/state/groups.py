@@ -22,6 +22,8 @@ LAG, CAUGHT_UP = 1_500_000, 500_000
 written that long ago (us). With one limit, the health would flicker."""
 FEW = 5
 """So many unread records are no backlog. An open transaction alone holds back a few."""
+TOGETHER = 50_000
+"""Sessions that end within this time share a countdown (us)."""
 CANNOT_REBALANCE = "The group {} cannot rebalance: its log lacks in-sync replicas."
 
 
@@ -55,13 +57,14 @@ class GroupState:
 
     @property
     def is_telling(self) -> bool:
-        """Whether a member of the consumer protocol is about to hear of partitions that it was just given."""
+        """Whether a member is about to hear of partitions that it was just given."""
         servers, group = self._servers, self.group
-        for member in group.members.values() if group.consumer is not None else ():
+        for member in group.members.values():
             client = client_of(servers.world, member.client, servers.service)
             if client is None or client.consumer.member_id != member.member_id or member.client in self.absent:
                 continue
-            if client.consumer.partition_count < len(member.assignment):
+            is_short = group.consumer is not None and client.consumer.partition_count < len(member.assignment)
+            if is_short or client.consumer.state_word == "syncing":
                 return True
         return False
 
@@ -108,7 +111,8 @@ class GroupState:
             ends = min(each.deadline for each in expiring)
             due = world.now + clock.duration(left) if (left := ends - clock.read(world.now)) > 0 else 0
             when = f"in {lasting(due - world.now)}" if due else "soon"
-            sentence = f"{servers.absence(absent)}; the group notices that {when}."
+            first = sorted({each.client: None for each in expiring if each.deadline - ends <= TOGETHER})
+            sentence = f"{servers.absence(first)}; the group notices that {when}."
             return Status(Health.DEGRADED, servers.short_absence(absent), sentence, "rebalance", due=due)
         if self.group.state in REBALANCING:
             sentence = _phase(self.group, self._called)
@@ -140,7 +144,7 @@ class GroupState:
             for key in sorted(filter(self._lag_in, member.assignment), key=self._lag_in, reverse=True):
                 leader, asked = leaders.get(key), client.session.leader(key)
                 if leader and asked not in ("", leader) and not servers.talk(asked, leader):  # Or it would redirect.
-                    return f"{name} still takes {asked} for the leader of {names([key])}, and gets nothing new."
+                    return f"{name} still takes {asked} for the leader of {names([key])}, and gets no new records."
                 if leader and not servers.talk(name, leader):
                     return f"{servers.gap(name, leader)}, the leader of {names([key])}."
         return ""

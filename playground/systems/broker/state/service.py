@@ -7,16 +7,19 @@ from functools import cached_property
 from typing import Any
 
 from algorithms.broker.discovery import GROUP, partition_of
+from algorithms.broker.groups.coordinator import stored_in
+from algorithms.broker.groups.group import Group
 from algorithms.broker.image import Image
 from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.metadata import PartitionRecord
+from algorithms.broker.records import RecordBatch
 from algorithms.broker.state import State
-from algorithms.broker.topics import INTERNAL, TopicPartition
+from algorithms.broker.topics import INTERNAL, OFFSETS_TOPIC, TopicPartition
 from algorithms.machine import counted
 from playground.status.state import Leader, Member, Past, ServiceState
 from playground.status.values import Health, Status
 from playground.status.words import lasting, listed, they
-from playground.systems.broker.lookup import brokers, client_of, controllers
+from playground.systems.broker.lookup import brokers, client_of, controllers, saved_batches
 from playground.systems.broker.state.brokers import Brokers
 from playground.systems.broker.state.groups import GroupState
 from playground.systems.broker.state.settling import unrest
@@ -144,6 +147,16 @@ class BrokerState(ServiceState):
             if group.members or group.generation
         }
 
+    def uncoordinated(self) -> dict[str, Group]:
+        """The groups that have no coordinator, as the next one will read them from their log."""
+        found: dict[str, Group] = {}
+        for record in self.image.of_topic(OFFSETS_TOPIC):
+            if self.states and not self.acts_as_leader(record):
+                logs = (self.batches(record.partition, name) for name in record.in_sync_replicas)
+                log = max(filter(None, logs), key=lambda each: each[-1].next_offset, default=())
+                found |= stored_in(next(iter(self.states.values())), log)
+        return {name: group for name, group in found.items() if group.generation}
+
     @cached_property
     def consumers(self) -> dict[str, tuple[str, str]]:
         """The state and the group of each client that wants to read in a group."""
@@ -175,11 +188,28 @@ class BrokerState(ServiceState):
         named = sorted({each.leader: None for each in self.partitions if each.leader in self.states})
         return [name for name in named if self.states[name].incarnation != self.image.brokers[name].incarnation]
 
+    @cached_property
+    def zombies(self) -> dict[TopicPartition, str]:
+        """By partition without a leader in the metadata: a fenced one that still commits, with its own followers."""
+        return {
+            each.partition: name
+            for each in self.partitions
+            for name in (() if each.leader else each.replicas)
+            if name in self.states and (own := self.states[name].leading(each.partition)) and own.leading
+            if len(in_sync := own.leading.in_sync_replicas) >= self.needed(each)
+            and len(self.servers.reached(name, in_sync)) == len(in_sync)
+        }
+
+    def zombie_sentence(self, keys: Sequence[TopicPartition]) -> str:
+        """It names the first of these `zombies`."""
+        name = self.zombies[keys[0]]
+        led = self.names(key for key in keys if self.zombies[key] == name)
+        return f"{name} is fenced, but still acts as the leader of {led}."
+
     def leaderless(self) -> list[PartitionRecord]:
         """The partitions that have no leader, or one that does not run or has restarted."""
-        return [
-            each for each in self.partitions if not self.servers.runs(each.leader) or each.leader in self.restarting
-        ]
+        found = (each for each in self.partitions if each.partition not in self.zombies)
+        return [each for each in found if not self.servers.runs(each.leader) or each.leader in self.restarting]
 
     def awaited(self, record: PartitionRecord) -> list[str]:
         """The in-sync replicas that the partition's leader cannot talk to. Nothing commits until they are dropped."""
@@ -188,7 +218,9 @@ class BrokerState(ServiceState):
     def blocked(self) -> list[PartitionRecord]:
         """The partitions that are leaderless, or wait for a replica that is out of reach."""
         leaderless = {each.partition for each in self.leaderless()}
-        return [each for each in self.partitions if each.partition in leaderless or self.awaited(each)]
+        return [
+            each for each in self.partitions if each.partition in leaderless or (each.leader and self.awaited(each))
+        ]
 
     def under_replicated(self) -> list[PartitionRecord]:
         """The partitions that lack an in-sync replica, apart from those that a reassignment adds."""
@@ -210,7 +242,8 @@ class BrokerState(ServiceState):
 
     def too_few(self) -> list[PartitionRecord]:
         """The partitions that refuse writes with acks=all, because too few of their replicas are in sync."""
-        return [each for each in self.under_replicated() if len(each.in_sync_replicas) < self.needed(each)]
+        thin = (each for each in self.under_replicated() if each.partition not in self.zombies)
+        return [each for each in thin if len(each.in_sync_replicas) < self.needed(each)]
 
     def needed(self, record: PartitionRecord) -> int:
         """The in-sync replicas without which the partition refuses writes with acks=all."""
@@ -235,6 +268,12 @@ class BrokerState(ServiceState):
         """The end of this broker's log of the partition; 0 if it has none."""
         replica = self.states[broker].replicas.get(partition) if broker in self.states else None
         return replica.log.end_offset if replica is not None else 0
+
+    def batches(self, partition: TopicPartition, broker: str) -> Sequence[RecordBatch]:
+        """This broker's log of the partition: from its memory, or from its disk if it is down."""
+        if broker in self.states and partition in self.states[broker].replicas:
+            return self.states[broker].replicas[partition].log.batches
+        return saved_batches(self.world, self.service, broker, partition)
 
     def names(self, partitions: Iterable[TopicPartition]) -> str:
         """`p2 and p4` while there is one topic, else `orders/2 and orders/4`; `7 partitions` if that gets long."""
@@ -341,6 +380,8 @@ class BrokerState(ServiceState):
                 sentence = "Safe writes and the rebalance need more in-sync replicas."
             episode = "repair" if any(name not in self.gone for name in self.out_of_sync(short)) else ""
             return Status(self._health, self._stuck_headline, sentence, episode)
+        if self.zombies:
+            return Status(Health.DEGRADED, "a leader is fenced", self.zombie_sentence([*self.zombies]))
         return None
 
     def _stranded_producer(self) -> Status | None:
@@ -371,7 +412,7 @@ class BrokerState(ServiceState):
             if not group and self._lacks_coordinator(name):
                 sentence = f"The group {name} has no coordinator: its own log has no leader."
                 return Status(Health.DEGRADED, "no coordinator", sentence)
-            if word == "syncing":
+            if word == "syncing" and group and client in group.members:
                 sentence = f"The members of {name} receive their partitions."
                 return Status(Health.DEGRADED, "group rebalances", sentence, "rebalance")
             if word != "stable":

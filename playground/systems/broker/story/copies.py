@@ -7,12 +7,12 @@ from collections.abc import Sequence
 from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.records import KeyValue, RecordBatch
 from algorithms.broker.replica import Replica
-from algorithms.broker.storage import LOG
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Append, Started
 from nodes.observation import Turn
 from playground.session.plugin.following import Trail, shown
 from playground.status.words import listed, they
+from playground.systems.broker.lookup import saved_batches
 from playground.systems.broker.state.brokers import Brokers
 
 ALL = -1
@@ -100,8 +100,7 @@ class Copies:
             if self._disks.get(node) == mark:
                 continue
             self._disks[node] = mark
-            logs = (each for each in disk.saved(self._trail.service).journals if each.name == f"{LOG}{self.partition}")
-            if not self.is_in([each for log in logs for each in log.records if isinstance(each, RecordBatch)]):
+            if not self.is_in(saved_batches(self._trail.world, self._trail.service, node, self.partition)):
                 self._drop(node, "its replica is deleted" if self._trail.machine(node) else NOT_KEPT)
 
     def _drop(self, node: str, why: str) -> None:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections import Counter
+
 from algorithms.broker import rules
 from algorithms.broker.groups.group import COMPLETING, EMPTY, STABLE, Group
 from algorithms.broker.messages.consumer_group import ConsumerGroup, partitions_of
@@ -31,6 +33,8 @@ class GroupAccount:
         """The leader epoch in which the coordinator has read the group from its log."""
         self.members: dict[str, int] = {}
         """By client: when its session ends, on the coordinator's clock."""
+        self.lives: Counter[str] = Counter()
+        """By client: how often it is a member. One that has restarted is two, until its old session ends."""
         self.absent: list[str] = []
         self.generation = 0
         """The last one that was stable."""
@@ -61,7 +65,8 @@ class GroupNarrator:
             if known.coordinator != coordinator and group.members:
                 self._say(f"{coordinator} takes over as the coordinator of {group.name}.", (coordinator,))
             if known.epoch != each.home.leader_epoch:
-                known.members = _sessions(group)  # It has them from its log, so nobody has joined or left.
+                # It has them from its log, so nobody has joined or left.
+                known.members, known.lives = _sessions(group), Counter(each.members)
             known.coordinator, known.epoch = coordinator, each.home.leader_epoch
             self._tell_lag(state, each, known)
             self._tell_absent(state, group, known)
@@ -96,8 +101,8 @@ class GroupNarrator:
         known.absent = absent
 
     def _tell_members(self, group: Group, known: GroupAccount, turn: Turn | None, now: int) -> None:
-        members = _sessions(group)
-        joined = [name for name in members if name not in known.members]
+        members, lives = _sessions(group), Counter(each.client for each in group.members.values())
+        joined, known.lives = sorted(lives - known.lives), lives
         left = [name for name in known.members if name not in members]
         # A session that ends during a rebalance leaves no note.
         silent = [name for name in left if known.members[name] <= now]
@@ -141,7 +146,7 @@ class GroupNarrator:
             self._say(text, (*by, *owners), Health.DEGRADED, is_outcome=True)
         known.is_assigning = group.state == COMPLETING
         is_new = group.state == STABLE and group.generation > known.generation
-        if is_new and (("syncing", group.name) in state.consumers.values() or state.groups[group.name].is_telling):
+        if is_new and state.groups[group.name].is_telling:
             self._narrator.is_expecting = not known.absent
         elif is_new:
             known.generation = group.generation
@@ -171,5 +176,7 @@ def _shares(state: BrokerState, group: Group) -> str:
     shares = [f"{each.client} {verb}s {state.names(each.assignment) or 'nothing'}" for each in members]
     if len(text := "; ".join(shares)) <= 60 and " partitions" not in text:
         return text
-    readers = f"one consumer {verb}s" if len(members) == 1 else f"{len(members)} consumers {verb}"
-    return f"{readers} {counted(len(group.assigned()), 'partition')}"
+    busy = sum(bool(each.assignment) for each in members)
+    readers = f"one consumer {verb}s" if busy == 1 else f"{busy} consumers {verb}"
+    idle = f", and {len(members) - busy} {'is' if len(members) == busy + 1 else 'are'} idle" if members[busy:] else ""
+    return f"{readers} {counted(len(group.assigned()), 'partition')}{idle}"

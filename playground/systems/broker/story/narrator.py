@@ -58,8 +58,8 @@ class BrokerNarrator(Narrator):
         """The brokers of which the last word is that they have fallen behind."""
         self._moved: dict[TopicPartition, PartitionRecord] = {}
         """The partitions of the present reassignment, as they last were while they moved."""
-        self._moving_since: int | None = None
-        """When a reassignment began that has not been told."""
+        self._untold: dict[TopicPartition, int] = {}
+        """Since when each of them has moved, until that is told."""
 
     def episode_of(self, packet: Arrival, payload: Record) -> str:
         """A decision of the controller travels in the same messages as its heartbeats."""
@@ -88,8 +88,9 @@ class BrokerNarrator(Narrator):
         new = [name for name in state.unfenced if name not in self._gone]
         stuck = [each for each in state.blocked() if any(name in each.in_sync_replicas for name in new)] if new else []
         if stuck and any(map(state.reaches_majority, state.states)):
-            until = "the controller acts" if state.leader else "a new controller acts"
-            text = f"{state.servers.absence(new)}, so nothing commits in {state.listed(stuck)} until {until}."
+            is_curable = all(len({*each.in_sync_replicas} - {*state.gone}) >= state.needed(each) for each in stuck)
+            until = f"until {'the' if state.leader else 'a new'} controller acts" if is_curable else "for now"
+            text = f"{state.servers.absence(new)}, so nothing commits in {state.listed(stuck)} {until}."
             self.say(text, new, Health.DEGRADED)
         self._gone = state.gone
 
@@ -144,11 +145,13 @@ class BrokerNarrator(Narrator):
             if all(each.partition in self._moved for each in led) and is_return:
                 text = f"Leadership moves with the replicas: {text}"
             elif is_return:
-                text = f"The controller goes back to the preferred leaders: {text}"
-            elif not state.leaderless() and not any(each.leader in state.gone for each in state.partitions):
+                text = f"The controller switches to the preferred leaders: {text}"
+            elif not state.leaderless() and all(each.leader not in ("", *state.gone) for each in state.partitions):
                 text += ", so every partition is led"
             self.say(f"{text}.", (*by, *(each.leader for each in led)), is_outcome=True)
-        if lost := [each for each in changed if not each.leader]:
+        if unaware := [each.partition for each in changed if each.partition in state.zombies]:
+            self.say(state.zombie_sentence(unaware), by, Health.DEGRADED, is_outcome=True)
+        if lost := [each for each in changed if not each.leader and each.partition not in unaware]:
             self.say(f"No in-sync replica can lead {state.listed(lost)} now.", by, Health.DOWN, is_outcome=True)
         if state.image.offset:
             self._leaders = {each.partition: each.leader for each in state.partitions}
@@ -172,12 +175,12 @@ class BrokerNarrator(Narrator):
 
     def _tell_reassignment(self, state: BrokerState, by: tuple[str, ...]) -> None:
         moving, now = state.moving(), self.world.now
-        if moving and not self._moved:
-            self._moving_since = now
+        self._untold |= {each.partition: now for each in moving if each.partition not in self._moved}
         self._moved |= {each.partition: each for each in moving}
         moved = list(self._moved.values())
-        if self._moving_since is not None and (not moving or now - self._moving_since >= GATHERING):
-            self._moving_since, takers, what = None, _takers(moved), state.listed(moved)
+        if self._untold and (not moving or now - min(self._untold.values()) >= GATHERING):
+            new = [self._moved[key] for key in self._untold]
+            self._untold, takers, what = {}, _takers(new), state.listed(new)
             task = f"copy {what} to {listed(takers)}" if takers else f"take replicas away from {what}"
             self.say(f"A reassignment asks the brokers to {task}.", (*by, *takers), Health.DEGRADED)
         if moved and not moving:

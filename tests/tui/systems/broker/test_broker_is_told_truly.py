@@ -12,6 +12,8 @@ from helpers.screen.boards import Watched
 from helpers.screen.hunting import MS, Hunt, spec_of
 from msgspec.structs import replace
 
+from tui.input.actions import add_machine
+
 TO_P3 = "follow produce orders {} v --partition 3"
 
 
@@ -45,6 +47,7 @@ def slow(*values):
         (("kill n4", 900, "isolate app1", 300), "a producer waits: app1 cannot reach n"),
         (("cut n2 -> c1", 50), "c1 cannot hear n2, the coordinator of billing."),
         (("restart c2", 500), "The group billing waits for the old c2 to join again."),
+        (("kill c1", 600, "kill c2", 50), "c1 and c2 down: c1 is down; the group notices that in 5"),
         slow(("cut n3 -- n2", "reassign orders/2 n2 n3 n5", 1_900), "The reassignment waits, as n2 cannot reach n3."),
         slow(("kill n4 n5", 2_000), "2 of 6 below minimum: Safe writes and the rebalance need"),
     ],
@@ -58,6 +61,10 @@ def test_the_status_names_what_holds_the_service_back(actions, words):
     ("actions", "words"),
     [
         (("disk n4 full", 300), "n4 is out of disk space, so nothing commits in"),
+        (("kill n2 n3", 50), "so nothing commits in p0, p1, p2, p4 and p5 for now."),
+        (("restart c2", 100), "c2 joins the group billing, which rebalances."),
+        ((*["add consumer"] * 5, 400), "6 consumers read 6 partitions, and 1 is idle."),
+        slow(("partition n1 n2 c1 | n3 n4 n5 c2", 3_500), "The group billing is stable: c2 reads p0, p1, p2, p3"),
         slow(("partition n1 n2 n3 | n3 n4 n5", 2_600), "c2 still takes n5 for the leader of p4"),
         slow(("cut n4 -> n5", "cut n2 -> n3", 1_700, "heal n5", 900), "n5 is no longer out of sync."),
         slow(("kill c1", 500, "kill c2", "add consumer", 1_500), "The coordinator has not heard c1 for too long"),
@@ -77,6 +84,7 @@ def test_the_story_gives_the_true_cause_and_effect(actions, words):
     [
         (("disk n4 full", TO_P3, 50, "calm", 50), "n4 gets the record, but its disk .* n4 appends the record"),
         ((TO_P3, 20, "kill n5", "disk n5 wipe", 20), "n5 drops the record: its disk had not kept it."),
+        slow(("kill c2", TO_P3, 2_500), "billing has not read it. .*Consumer c1 of the group billing fetches"),
         (("pause c2", TO_P3, 20, "reassign orders/3 n4 n1", 200), "n5 drops the record: its replica is deleted."),
     ],
 )
@@ -123,3 +131,30 @@ def test_a_deposed_leader_drops_its_copy_although_the_new_leader_has_the_retry()
     text = " ".join(each.text for each in after("isolate n4", TO_P3, 2_500, "heal", 1_000).follower.steps)
     assert "It is in 2 copies" in text
     assert "n4 drops the record: it must fetch the leader's copy." in text
+
+
+@pytest.mark.slow
+def test_a_fenced_leader_that_keeps_its_followers_is_not_said_to_commit_nothing():
+    hunt = after("isolate n3", 900, "partition n1 n2 n3 | n4 n5 app1", "heal n3 -- n1 n2", 1_200)
+    assert "n4 is fenced, but still acts as the leader of p2." in [each.text for each in hunt.monitor.story]
+    assert [each.partition.partition for each in hunt.session.state("broker").blocked()] == []
+
+
+def test_a_group_without_consumers_stays_in_the_tile_while_it_has_no_coordinator():
+    with closing(Watched(spec_of("broker", ()))) as board:
+        board.do("remove consumer", "remove consumer", then=200 * MS)
+        board.do("kill n2", then=50 * MS)
+        text = board.text("broker", (40, 16))
+        assert "group billing: no coordinator" in text
+        assert "╌? no reader" in text
+
+
+@pytest.mark.slow
+def test_machines_that_are_added_at_once_get_different_partitions_and_each_move_is_announced():
+    with closing(Watched()) as board:
+        board.do(*add_machine(board.run.session).commands)
+        board.do(*add_machine(board.run.session).commands, then=1_000 * MS)
+        partitions = board.run.session.state("broker").partitions
+        assert [sum(name in each.replicas for each in partitions) for name in ("n6", "n7")] == [3, 3]
+        asked = " ".join(each.text for each in board.run.monitor.story if "asks the brokers" in each.text)
+        assert len(re.findall(r"p\d", asked)) == 6
