@@ -232,7 +232,7 @@ def action_of(command: str) -> str:
 
 
 class Tour:
-    """Follows the leader of `service`. `keys` are the keys' names by action."""
+    """Follows the leader of `service`, or Raft's if that is another system. `keys` are the keys' names by action."""
 
     def __init__(self, service: str, keys: Mapping[str, str]) -> None:
         self._service = service
@@ -260,7 +260,7 @@ class Tour:
     def subject(self, run: LiveRun) -> str:
         """The node that must be selected for the present step; empty if any will do."""
         if self.action == "kill":
-            return run.session.state(self._service).leader
+            return self._situation(run).state.leader
         return self._nodes[0] if self.action == "restart" else ""
 
     def acted(self, action: str, run: LiveRun, *nodes: str, at: int | None = None) -> None:
@@ -305,7 +305,8 @@ class Tour:
         return run.now - since >= AT_LEAST and (now.is_calm or (now.is_stuck and run.now - since >= 3 * AT_LEAST))
 
     def _situation(self, run: LiveRun) -> Situation:
-        timeline = run.session.timelines[self._service]
+        rafts = [each.name for each in run.session.spec.services if each.kind == "raft"]
+        timeline = run.session.timelines[self._service if self._service in rafts or not rafts else rafts[0]]
         before = (each.node for each in reversed(timeline.leaderships) if each.since < (self._since or 0))
         return Situation(run, timeline.state(), self._nodes, next(before, ""), self.across, self.beyond)
 
