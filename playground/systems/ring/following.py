@@ -25,6 +25,11 @@ def values_of(versions: Versions) -> str:
     return listed([shown(each) for each in live_values(versions)]) or "nothing"
 
 
+def content_of(versions: Versions) -> str:
+    """As `values_of`, for what a node has. A client is not told of a tombstone."""
+    return listed(["a tombstone" if each.deleted else shown(each.value) for each in versions.siblings]) or "nothing"
+
+
 class RingTracer(Tracer):
     """What reads and writes share: the client's tries, and the coordinator's way to the replicas."""
 
@@ -41,8 +46,8 @@ class RingTracer(Tracer):
         self._heard: dict[str, None] = {}
         self._earlier: dict[tuple[str, int], dict[str, None]] = {}
         """Who has answered each operation. The coordinator of an earlier try may still succeed."""
-        self._asked: dict[tuple[str, int], tuple[str, ...]] = {}
-        """Whom each operation has asked at first: a stand-in in place of a replica that seems to be down."""
+        self._asked: dict[tuple[str, int], list[tuple[str, ...]]] = {}
+        """Whom each operation has asked at first, and then whom it has turned to after waiting for those in vain."""
         self._is_answered = False
         self._sent_at = 0
 
@@ -82,17 +87,22 @@ class RingTracer(Tracer):
         """A coordinator begins a new operation for each try, and whenever the ring changes."""
         state = self._state(node)
         operation = next((each for each in state.operations.values() if each.request == self._request), None)
-        if operation is None or self.trail.has_told(("operation", node, operation.number)):
+        if operation is None:
+            return
+        if rounds := self._asked.get((node, operation.number)):
+            if more := tuple(name for name in operation.asked if not any(name in each for each in rounds)):
+                rounds.append(more)
+                self.trail.tell(f"{node} has too few answers in time, so it turns to {listed(more)}.", node, *more)
             return
         self._operation, self._wanted = (node, operation.number), operation.wanted
         self._heard, self._is_answered = self._earlier.setdefault(self._operation, {}), False
-        self._asked[self._operation] = tuple(operation.asked)
+        self._asked[self._operation] = [tuple(operation.asked)]
         self._place(node, state, operation.owners)
         letter, asked = "W" if self.is_write else "R", listed(list(operation.asked), 5)
         action = f"sends the write to {asked}" if self.is_write else f"asks {asked}"
         whom = "the key's old replicas, and as many of its new ones," if operation.next_owners else "them"
         text = f"{node} {action}, and waits for {letter}={operation.wanted} of {whom} to answer."
-        self.trail.tell_once(("operation", node, operation.number), text, node)
+        self.trail.tell(text, node)
 
     def _return_to_earlier(self, turn: Turn) -> None:
         """The story goes on with whichever coordinator acts, so that it never counts the answers to another one."""
@@ -156,7 +166,7 @@ class RingTracer(Tracer):
         return f" That is {len(self._heard)} of {'W' if self.is_write else 'R'}={self._wanted}."
 
     def _without(self) -> str:
-        silent = [each for each in self._asked.get(self._operation, ()) if each not in self._heard]
+        silent = [each for each in self._asked.get(self._operation, [()])[-1] if each not in self._heard]
         return f" without waiting for {listed(silent)}" if silent else ""
 
     def carried(self, source: str, target: str, message: Record) -> str | None:
@@ -227,7 +237,8 @@ class WriteTracer(RingTracer):
             text = f"{node} has a version that wins over this write, and keeps that one."
             self.trail.tell_once("loses", text, node, tone="waiting")
         elif len(versions.siblings) > 1:
-            text = f"{node} has a version that the writer had not seen, and keeps both: {values_of(versions)}."
+            kept = f"{'all' if versions.siblings[2:] else 'both'}: {content_of(versions)}"
+            text = f"{node} has a version that the writer had not seen, and keeps {kept}."
             self.trail.tell_once("siblings", text, node, tone="waiting")
 
     def _arrival(self, node: str, source: str, message: Record) -> str:
@@ -294,8 +305,9 @@ class WriteTracer(RingTracer):
     def _remark(self, node: str) -> Remark:
         if self.trail.is_syncing(node):
             return Remark(node, "writing to disk", "waiting")
-        if node in self._holders:
-            return Remark(node, f"{self.label} on disk", "good")
+        if node in self._holders and isinstance(self._request, WriteRequest):
+            is_kept = self._request.version in self._state(node).storage.get(self.key).siblings
+            return Remark(node, f"{self.label} on disk", "good") if is_kept else Remark(node, "overwritten")
         if node in self._hints:
             return Remark(node, f"hint for {listed(self._hints[node])}", "waiting")
         if node in self.replicas:
@@ -344,7 +356,7 @@ class ReadTracer(RingTracer):
         if reply is not None and isinstance(reply[1], Fetched) and reply[0] not in self._heard:
             self._heard[reply[0]] = None
             if self._is_waiting() or any(self._is_response(each) for _, each in sends(turn, RingResponse)):
-                text = f"{reply[0]} has {values_of(reply[1].versions)}.{self._count()}"
+                text = f"{reply[0]} has {content_of(reply[1].versions)}.{self._count()}"
                 self.trail.tell(text, reply[0], turn.node)
         elif reply is not None and isinstance(reply[1], Stored):
             self._repairing.pop(reply[0], None)
@@ -359,7 +371,7 @@ class ReadTracer(RingTracer):
     def _look_for_repair(self, turn: Turn, source: str, message: Record) -> None:
         if isinstance(message, Store) and (source, message.operation) == self._operation:
             del self._repairing[turn.node]
-            held = values_of(self._state(turn.node).storage.get(self.key))
+            held = content_of(self._state(turn.node).storage.get(self.key))
             self.trail.tell_write(turn, f"{turn.node} takes the repair, and now has {held}.")
 
     def _succeeds(self, node: str, response: RingResponse) -> None:
@@ -390,7 +402,7 @@ class ReadTracer(RingTracer):
 
     def remarks(self) -> Sequence[Remark]:
         running = [name for name in self.replicas if self.trail.machine(name)]
-        return [Remark(name, f"has {values_of(self._state(name).storage.get(self.key))}") for name in running]
+        return [Remark(name, f"has {content_of(self._state(name).storage.get(self.key))}") for name in running]
 
     def unfinished(self) -> str:
         node, number = self._operation

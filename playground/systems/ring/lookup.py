@@ -1,16 +1,21 @@
 """Looks up a ring's machines: its table, and the location of its data.
 
-If servers have different tables, the newest counts. The data of servers that are down is ignored, because no client can
-read it.
+If servers have different tables, the newest counts. Only `store_of` looks at the data of a server that is down, because
+no client can read it.
 """
 
 from __future__ import annotations
 
+from collections.abc import Collection, Mapping
+from functools import reduce
+from typing import NamedTuple
+
 from algorithms import kv
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.state import State
+from algorithms.ring.storage import PREFIX
 from algorithms.ring.table import Ring
-from algorithms.ring.versions import Version, Versions, join, live_values
+from algorithms.ring.versions import NOTHING, Version, Versions, is_deleted, join, live_values
 from nodes.world import World
 from playground.checks import calls
 from playground.systems.ring.checks.reading import told
@@ -37,6 +42,36 @@ def table(world: World, service: str) -> Ring | None:
     """The newest table of all running servers."""
     state = newest(world, service)
     return state.ring if state else None
+
+
+class Store(NamedTuple):
+    """The keys of one node, and those of them that are tombstones."""
+
+    keys: Mapping[str, Versions]
+    tombstones: Collection[str]
+
+    @property
+    def copies(self) -> Collection[str]:
+        """The keys of which it has a value."""
+        return {key: None for key in self.keys if key not in self.tombstones} if self.tombstones else self.keys
+
+
+def store_of(world: World, service: str, node: str) -> Store:
+    """What the node has, or would find on its disk if it started."""
+    if isinstance(machine := world.machine(node, service), RingMachine):
+        return Store(machine.state.storage.keys, machine.state.tombstones.since)
+    cells = (each for each in world.node(node).disk.saved(service).cells if each.name.startswith(PREFIX))
+    keys = {each.name.removeprefix(PREFIX): each.value for each in cells if isinstance(each.value, Versions)}
+    return Store(keys, {key: None for key, versions in keys.items() if is_deleted(versions)})
+
+
+def deleted_keys(stores: Collection[Store], last_write_wins: bool) -> set[str]:
+    """The keys whose every value some tombstone has replaced, even if a node has not learnt that yet."""
+
+    def together(key: str) -> Versions:
+        return reduce(lambda a, b: join(a, b, last_write_wins), (each.keys.get(key, NOTHING) for each in stores))
+
+    return {key for key in {key for each in stores for key in each.tombstones} if is_deleted(together(key))}
 
 
 def holders(world: World, service: str, key: str) -> dict[str, Versions]:

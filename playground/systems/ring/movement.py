@@ -74,6 +74,11 @@ def shares_of(ring: HashRing) -> Mapping[str, float]:
     return shares
 
 
+def copies_of(count: int) -> str:
+    """`1 copy`, `720 copies`."""
+    return "1 copy" if count == 1 else f"{count:,} copies"
+
+
 def numbered(before: Sequence[str], now: Sequence[str]) -> tuple[str, ...]:
     """The members with new ones at the end, as servers are usually numbered."""
     return (*(each for each in before if each in now), *(each for each in now if each not in before))

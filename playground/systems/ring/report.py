@@ -159,8 +159,9 @@ def holdings(world: World, service: str, before: Holdings | None) -> RingHolding
         for name, (keys, size) in loads.items()
     )
     fullest = peak([size for name, (_, size) in loads.items() if name in weights])
+    which = "all" if {*weights} <= {*nodes} else "the online"
     now.lines = (
-        f"all copies of the {counted(len(places), 'key')} take {write_bytes(total)}; "
+        f"{which} copies of the {counted(len(places), 'key')} take {write_bytes(total)}; "
         f"the fullest node holds {fullest:.2f} times the mean",
     )
     if isinstance(before, RingHoldings):

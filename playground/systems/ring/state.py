@@ -26,8 +26,8 @@ from playground.status.servers import SPLIT
 from playground.status.state import Member, Past, ServiceState
 from playground.status.values import SENTENCE, Health, Status
 from playground.status.words import lasting, listed, they
-from playground.systems.ring.lookup import alive, servers, table
-from playground.systems.ring.movement import Change, movement
+from playground.systems.ring.lookup import Store, alive, deleted_keys, servers, store_of, table
+from playground.systems.ring.movement import Change, copies_of, movement
 
 if TYPE_CHECKING:
     from playground.session.plugin.running import Running
@@ -103,16 +103,20 @@ class RingState(ServiceState):
         if not isinstance(change, Change) or change.after != self.ring.goal:
             return 0, 0
         moves = change.movement.moves
-        return sum(self._has(name, key) for key, name in moves) if self.ring.coming else len(moves), len(moves)
+        if not self.ring.coming:
+            return len(moves), len(moves)
+        return sum(name in self.stores and key in self.stores[name].keys for key, name in moves), len(moves)
 
-    def _has(self, name: str, key: str) -> bool:
-        if name in self.states:
-            return key in self.states[name].storage.keys
-        return name in self.world.nodes and (self.service, KEY_CELL + key) in self.world.node(name).disk.durable.cells
+    @cached_property
+    def stores(self) -> dict[str, Store]:
+        """Those of the members, also if they are down, and of the other servers that are up."""
+        names = (name for name in self.world.names if name in self.states or name in self.ring.everyone)
+        return {name: store_of(self.world, self.service, name) for name in names}
 
     def change(self) -> Change:
         """What the coming members lack of the present keys. It hashes every key."""
-        keys = {key: None for each in self.states.values() for key in each.storage.keys}
+        deleted = deleted_keys(self.stores.values(), self.settings.conflicts == "last_write_wins")
+        keys = {key: None for each in self.stores.values() for key in each.keys if key not in deleted}
         before, after = self.ring.members, self.ring.coming
         return Change(before, after, movement(keys, before, after, self.settings))
 
@@ -274,13 +278,14 @@ class RingState(ServiceState):
 
     def _rebalance(self) -> Status:
         (arrived, total), servers, ring = self.copies, self.servers, self.ring
-        count = f"{arrived:,} of {total:,} copies {'has' if arrived == 1 else 'have'} arrived"
+        count = f"{arrived:,} of {copies_of(total)} {'has' if 1 in (arrived, total) else 'have'} arrived"
         full, idle = servers.full(ring.everyone), [name for name in self.missing if not servers.runs(name)]
         if full or idle:
             held = {name for each in self.states.values() if each.ring == ring for name in each.transition.held}
             awaited = {*gains(ring.members, ring.coming, self.settings)} - held
             voters = {*ring.names} - {*full, *idle}
-            is_stuck = self.settings.membership == "agreed" and 2 * len(voters) <= len(ring.names)
+            is_blocked = 2 * len(voters) <= len(ring.names) or self._lacks_sources(idle)
+            is_stuck = self.settings.membership == "agreed" and is_blocked
             why = servers.full_disks(full) if awaited & {*full} or not idle else servers.absence(idle)
             sentence = f"{count}; {why}." if total else f"{why}."
             if is_stuck or awaited & {*full, *idle}:
@@ -292,6 +297,16 @@ class RingState(ServiceState):
             sentence = f"{count}."
         progress = arrived / total if arrived < total else None
         return Status(Health.DEGRADED, "rebalancing", sentence, "rebalance", progress=progress)
+
+    def _lacks_sources(self, idle: list[str]) -> bool:
+        """Whether some range can come neither from the owner that gives it up, nor from N - W + 1 others."""
+        for moving in (each.moving for each in self.states.values() if each.ring == self.ring and each.moving):
+            for unit, is_held, taken in zip(moving.units, moving.held, moving.taken_from, strict=True):
+                sources = [name for name in unit.owners if name in taken or name not in idle]
+                needed = max(1, len(unit.owners) - max(self.settings.w - 1, bool(unit.loser)))
+                if not is_held and unit.loser not in sources and len(sources) < needed:
+                    return True
+        return False
 
 
 @lru_cache(maxsize=4)

@@ -36,6 +36,7 @@ from playground.session.events.service_log import ServiceNotes
 from playground.status.story import Narrator, cites
 from playground.status.values import Health
 from playground.status.words import listed, they
+from playground.systems.ring.movement import copies_of
 from playground.systems.ring.state import KEY_CELL as KEY_CELL
 from playground.systems.ring.state import RingState
 
@@ -179,17 +180,19 @@ class RingNarrator(Narrator):
         if ring.epoch <= before.epoch:
             return
         by = (turn.node,) if turn is not None else ()
+        side = f"On {ring.proposer}'s side: " if state.is_split and self.settings.membership == "gossip" else ""
         if ring.coming:
             change = self.timeline.memory = state.change()  # The picture must show the same figures.
             self._copies, self._by_modulo = change.movement.moved, change.movement.by_modulo
             total = change.movement.copies
             moves = f", so {self._copies:,} of the {total:,} copies of keys must move" if total > 1 else ""
-            self.say(f"{_change(ring, self.settings.placement == 'modulo')}{moves}.", by, Health.DEGRADED)
+            self.say(f"{side}{_change(ring, self.settings.placement == 'modulo')}{moves}.", by, Health.DEGRADED)
         elif before.coming and ring.members == before.members:
             self.say("The change of members is taken back, and the keys stay where they were.", by, is_outcome=True)
         elif before.coming:
-            moved = "1 copy has" if self._copies == 1 else f"{self._copies:,} copies have"
-            text = f"The keys are on {counted(len(ring.members), 'node')} now; {moved} moved."
+            is_spread = all(name in state.stores and state.stores[name].copies for name in ring.names)
+            text = f"The keys are on {counted(len(ring.members), 'node')} now" if is_spread else "The change is done"
+            text = f"{side}{text}; {copies_of(self._copies)} {'has' if self._copies == 1 else 'have'} moved."
             if not self._has_modulo() and self._by_modulo > self._copies and before.names != ring.names:
                 text += f" Without a ring (node = hash mod {len(ring.names)}), {self._by_modulo:,} would have."
             self.say(text, by, is_outcome=True)

@@ -38,7 +38,7 @@ from playground.systems.ring import checks
 from playground.systems.ring.checks.reading import RingReading, answer
 from playground.systems.ring.checks.watcher import RingWatcher
 from playground.systems.ring.faults.kinds import HastyRingFaults, RingFaults
-from playground.systems.ring.lookup import servers, value
+from playground.systems.ring.lookup import servers, store_of, value
 from playground.systems.ring.report import holdings, section_of
 from playground.systems.ring.settings import CLIENT_RANGES, RANGES, VARIABLES, check
 from playground.systems.ring.showing import SHOWING
@@ -128,7 +128,8 @@ class RingInspection(Inspection):
 
     def status(self, world: World, service: str) -> tuple[str, ...]:
         states = servers(world, service).items()
-        return tuple(f"{name}: {len(state.storage)} keys, epoch {state.ring.epoch}" for name, state in states)
+        counts = {name: len(store_of(world, service, name).copies) for name, _ in states}
+        return tuple(f"{name}: {counts[name]} keys, epoch {state.ring.epoch}" for name, state in states)
 
     def keys(self, world: World, service: str) -> Iterable[str]:
         states = servers(world, service).values()

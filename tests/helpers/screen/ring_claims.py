@@ -51,10 +51,13 @@ def some_keys_lack_quorum(f, needed):
 
 
 def cannot_end(f):
-    """A receiver of copies or a majority of the members can save nothing."""
+    """A receiver of copies or a majority of the members can save nothing, or most owners of some range do not run."""
     able = set().union(*writers(f))
     lacks_majority = 2 * len(able & {*f.ring.names}) <= len(f.ring.names)
-    return f.ring.coming and (lacks_majority or any(name not in able for _, name in f.moves()))
+    table = placement(f.ring.members, f.settings)
+    owners = (table.preference_list_at(number, f.settings.n) for number in range(len(table.bounds)))
+    lacks_source = any(sum(map(f.runs, each)) <= f.settings.n - f.settings.w for each in owners)
+    return f.ring.coming and (lacks_majority or lacks_source or any(name not in able for _, name in f.moves()))
 
 
 def are_short(f, count, copies):
@@ -129,10 +132,11 @@ RING = {
     ),
     "rebalance cannot end": cannot_end,
     "<*>, so <#> of the <#> copies of keys must move": joins,
-    "<#> of <#> copies {has} arrived": lambda f, count, total: (count, total) == (f.arrived(), len(f.moves())),
+    "<#> of <#> cop(y|ies) {has} arrived": lambda f, count, total: (count, total) == (f.arrived(), len(f.moves())),
     "All <#> copies have arrived": lambda f, count: count == f.arrived() == len(f.moves()),
     "the nodes complete the change": lambda f: f.ring.coming,
     "The keys are on <#> nodes now": lambda f, count: count == len(f.ring.names) and not f.ring.coming,
+    "The change is done": lambda f: not f.ring.coming,
     "<#> cop(y|ies) {has} moved": lambda f, count: count == len(f.moves()),
     "Without a ring .node = hash mod <#>., <#> would have": lambda f, count, moved: (
         count == len(f.ring.names) and moved > len(f.moves())
@@ -182,6 +186,9 @@ STEPS = {
         tuple(names) == w.f.state(each).hash_ring.homes(w.token, w.f.settings.n) for each in w.f.up
     ),
     "<n> (sends the write to|asks) <ns>, and waits for [WR]=<#> of <*> to answer": asks,
+    "<n> has too few answers in time, so it turns to <ns>": lambda w, name, names: (
+        operation_of(w, name).asked_others and {*names} <= {*operation_of(w, name).silent}
+    ),
     "That is <#> of W=<#>": lambda w, count, needed: count <= w.copies and count < needed == w.f.settings.w,
     "That is <#> of R=<#>": lambda w, count, needed: count <= needed == w.f.settings.r,
     "<ns> {has} confirmed it: W=2 is reached, so <n> answers( without waiting for <ns>)?": lambda w, names, _, rest: (

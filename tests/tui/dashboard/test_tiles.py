@@ -330,8 +330,9 @@ def test_a_server_that_has_restarted_does_not_vote_in_an_election_that_is_over(b
 
 def test_a_key_does_not_live_on_replicas_that_have_never_got_it(board):
     board.view.chosen = {"ring": "x"}
-    board.do("ring: delete x", then=50 * MS)
     assert "x belongs on" in board.text("ring")
+    board.do("ring: delete x", then=50 * MS)
+    assert "x deleted on" in board.text("ring")
 
 
 def test_a_machine_is_labelled_with_all_its_cuts(board):

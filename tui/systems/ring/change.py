@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from playground.systems.ring.movement import copies_of
 from playground.systems.ring.state import RingState
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
@@ -62,6 +63,6 @@ def moved_words(spread: Spread, width: int) -> str:
     """The copies that the latest change moves in all."""
     assert spread.beats is not None, "There is a change."
     movement, verb = spread.beats.movement, "must move" if spread.is_moving else "moved"
-    part = f"{movement.moved:,} cop{'y' if movement.moved == 1 else 'ies'} {verb}"
+    part = f"{copies_of(movement.moved)} {verb}"
     whole = f"{movement.moved:,} of {movement.copies:,} copies {verb}"
     return whole if len(whole) <= width else part

@@ -49,6 +49,8 @@ def file_of(scene: Scene) -> File | None:
     if manifest is None:
         return None
     _, outcome = answers.newest(scene.world, latest.request, client)
+    if isinstance(outcome, FileFound):  # If the latest put has failed, that is an older file.
+        manifest = outcome.manifest
     is_read = isinstance(latest.request, GetFile)
     return File(name, manifest.size, manifest.sha256, len(manifest.chunks), client, is_read, outcome)
 
@@ -134,9 +136,10 @@ def _result(canvas: Canvas, scene: Scene, file: File, states: Mapping[int, str])
     colors, done = canvas.colors, sum(state == "done" for state in states.values())
     if file.outcome is None:
         return f"{'Reading' if file.is_read else 'Writing'}: {done} of {counted(file.chunks, 'chunk')}", colors.gold
+    if isinstance(file.outcome, Failed | Unknown):
+        what = "Not read" if file.is_read else "Not stored" if type(file.outcome) is Failed else "Perhaps not stored"
+        return f"✕ {what}: {file.outcome.reason}", colors.vermilion
     if not file.is_read:
-        if isinstance(file.outcome, Failed | Unknown):
-            return f"✕ Not stored for certain: {file.outcome.reason}", colors.vermilion
         return f"Stored. SHA-256 {file.sha256[:12]}…", colors.text
     if returned(file.name, file.outcome, scene.session)[0]:
         return f"✓ The SHA-256 matches: {file.sha256[:12]}…", colors.mint

@@ -53,11 +53,13 @@ class Replica(Struct, frozen=True):
 
 
 class KeyFace(Struct, frozen=True):
-    """The chosen key: its position, its values on all replicas together, and each replica."""
+    """The chosen key: its position, the number of its values on all nodes together, and each replica."""
 
     key: str
     place: float
-    values: tuple[str, ...]
+    siblings: int
+    verb: str
+    """`lives on` if every replica has a value, `deleted on` if every one has a tombstone, or else `belongs on`."""
     replicas: tuple[Replica, ...]
     coming: tuple[str, ...] = ()
     """The future owners, while ranges are moving; else empty."""

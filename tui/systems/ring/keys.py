@@ -12,7 +12,7 @@ from algorithms.machine import Erase, Record, Save
 from algorithms.placement.ring import HashRing
 from algorithms.ring.hints import Hint
 from algorithms.ring.settings import RingSettings
-from algorithms.ring.versions import NOTHING, Versions, join
+from algorithms.ring.versions import NOTHING, Versions, is_deleted, join, live_values
 from nodes.node import Node
 from playground.systems.ring.story import KEY_CELL
 from tui.systems.ring.frame import Copy, KeyFace, Replica
@@ -106,7 +106,11 @@ def key_face(
     walks = ((ring, signs | dict.fromkeys(stand_ins, "")), (coming, {name: "+" for name in later if name not in homes}))
     stops = [(sign, name, tokens_of(table, at, (name,))[0] / TOP)
              for table, found in walks if table for name, sign in found.items()]  # fmt: skip
-    return KeyFace(key, at / TOP, sibling_words(all_), tuple(replicas), later if later != homes else (), tuple(stops))
+    later, own = later if later != homes else (), [held.get(home, NOTHING) for home in homes]
+    verb = (
+        "lives" if all(map(live_values, own)) and not later else "deleted" if all(map(is_deleted, own)) else "belongs"
+    )
+    return KeyFace(key, at / TOP, len(live_values(all_)), f"{verb} on", tuple(replicas), later, tuple(stops))
 
 
 def tokens_of(ring: HashRing, position: int, homes: tuple[str, ...]) -> tuple[int, ...]:

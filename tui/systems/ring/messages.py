@@ -69,8 +69,8 @@ def ring_words(message: Record) -> str:
             return f"delete {key}" if version.deleted else f"put {key}"
         case ChangeRequest(change=change):
             return command_words(change)
-        case RingResponse(status=status, sequence=sequence):
-            return f"{status} {sequence}"
+        case RingResponse(status=status):
+            return status
         case ClientAck():
             return "is up"
         case Store(key=key, hint_for=hint_for):
@@ -92,7 +92,7 @@ def _range_words(message: Record) -> str:
             return f"compare {counted(len(paths), 'digest')}"
         case Differ(paths=paths, keys=keys):
             differs = counted(len(keys), "key") if keys else counted(len(paths), "digest")
-            return f"{differs} differ" if paths or keys else "all equal"
+            return f"{differs} differ{'s' * (len(keys or paths) == 1)}" if paths or keys else "all equal"
         case FetchKeys(wanted=wanted, keys=keys):
             return f"wants {counted(len(wanted), 'key')}" + (f", brings {len(keys)}" if keys else "")
         case KeysFetched(keys=keys):

@@ -44,20 +44,21 @@ def draw_key_row(canvas: Canvas, face: KeyFace) -> None:
     """The key and its replicas in the last row."""
     colors, y = canvas.colors, canvas.height - 1
     x = canvas.text(0, y, f"{canvas.look.glyphs.chosen} {visible(face.key)[-12:]} ", colors.bright, bold=True)
-    room = canvas.width - x - sum(len(each.node) + 2 + (each.token is None) for each in face.replicas) + 1
-    wordings = ("lives on ", "on ", "") if _place(face) == "lives on" else ("belongs on ", "")
-    x = canvas.text(x, y, next(each for each in wordings if len(each) <= max(0, room * bool(face.values))))
-    for replica in (each for each in face.replicas if each.values or each.copy is not Copy.HINT):
-        if x + len(replica.node) + 1 + (replica.token is None) > canvas.width:
+    has_something = (each for each in face.replicas if each.values or each.copy is not Copy.HINT)
+    replicas = list({(each.node, each.copy): each for each in has_something}.values())  # One sign for a node's hints.
+    room = canvas.width - x - sum(len(each.node) + 2 + len(_plus(face, each)) for each in replicas) + 1
+    wordings = (f"{face.verb} ", "on " * (face.verb == "lives on"), "")
+    x = canvas.text(x, y, next(each for each in wordings if len(each) <= max(0, room)))
+    for replica in replicas:
+        if x + len(replica.node) + 1 + len(_plus(face, replica)) > canvas.width:
             break
-        x = canvas.text(x, y, "+" if replica.token is None and replica.node in face.coming else "", colors.gold)
+        x = canvas.text(x, y, _plus(face, replica), colors.gold)
         x = _sign(canvas, canvas.name(x, y, replica.node), y, replica) + 1
 
 
-def _place(face: KeyFace) -> str:
-    """A key that was deleted, or that some replica has never got, does not live there."""
-    is_held = all({*each.values} - {"deleted"} for each in face.replicas if each.token)
-    return "lives on" if is_held and not face.coming else "belongs on"
+def _plus(face: KeyFace, replica: Replica) -> str:
+    """The sign of a future replica."""
+    return "+" * (replica.token is None and replica.node in face.coming and replica.copy is not Copy.HINT)
 
 
 def _sign(canvas: Canvas, x: int, y: int, replica: Replica) -> int:
@@ -78,15 +79,12 @@ def draw_key(canvas: Canvas, face: KeyFace) -> None:
     """A heading, and a row for each node that has the key, or should have it."""
     colors, names = canvas.colors, max((len(each.node) for each in face.replicas), default=0)
     title = f"{canvas.look.glyphs.chosen} {clip(visible(face.key), max(4, canvas.width - 14))} "
-    siblings = f"{len(face.values)} siblings" if len(face.values) > 1 else _place(face)
-    canvas.fitted(
-        canvas.text(0, 0, title, colors.bright, bold=True), 0, siblings, colors.gold if len(face.values) > 1 else ""
-    )
+    words, color = (f"{face.siblings} siblings", colors.gold) if face.siblings > 1 else (face.verb, "")
+    canvas.fitted(canvas.text(0, 0, title, colors.bright, bold=True), 0, words, color)
     for y, replica in enumerate(face.replicas, 1):
         if replica.token is not None:
             canvas.put(0, y, str(y), ink(colors.ink, canvas.color_of(replica.node), bold=True))
-        elif replica.node in face.coming and replica.copy is not Copy.HINT:
-            canvas.text(0, y, "+", colors.gold, bold=True)
+        canvas.text(0, y, _plus(face, replica), colors.gold, bold=True)
         canvas.name(2, y, replica.node)
         values = visible(" | ".join(replica.values))
         x = _sign(canvas, names + 3, y, replica) + 1

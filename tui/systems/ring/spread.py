@@ -17,8 +17,8 @@ from algorithms.ring.table import Ring, first_ring, placement, position_of
 from playground.session.spec import ServiceSpec
 from playground.status.timeline import Timeline
 from playground.systems.ring.beats import NAMED, Beats
+from playground.systems.ring.lookup import deleted_keys, store_of
 from playground.systems.ring.movement import Change
-from playground.systems.ring.story import KEY_CELL
 from tui.frame.moment import Moment
 from tui.systems.ring.frame import Circle
 from tui.systems.ring.keys import HINT_CELL, TOP, Cells
@@ -38,7 +38,7 @@ class Spread(Struct, frozen=True, eq=False):
     old: HashRing
     new: HashRing
     keys: Mapping[str, float]
-    """The place of each key, as a fraction of a turn."""
+    """The place of each key that is not deleted, as a fraction of a turn."""
     is_sample: bool
     beats: Beats | None
     """The latest change, as the story tells it."""
@@ -47,7 +47,7 @@ class Spread(Struct, frozen=True, eq=False):
     has_rival: bool
     """Whether to say what hash mod n would move. It knows no weights, and a store that uses it speaks for itself."""
     stored: Mapping[str, Collection[str]]
-    """The keys on each node."""
+    """The keys of which each node has a value."""
     idle: Mapping[str, str]
     """The nodes that do not run: `down`, `stopped` or `paused`."""
     hints: Mapping[str, int]
@@ -55,7 +55,7 @@ class Spread(Struct, frozen=True, eq=False):
     """Keys of which some node keeps a hint."""
     believers: tuple[tuple[str, ...], ...]
     """The running nodes, grouped by their table of members. The first group has the one that is shown."""
-    hottest: tuple[tuple[str, int], ...]
+    hottest: tuple[str, ...]
     """The keys with the most requests to their replicas."""
 
     @property
@@ -78,25 +78,25 @@ def take_spread(moment: Moment, spec: ServiceSpec) -> Spread:
     """Read the machines, and the disks of those that are down."""
     settings = spec.settings
     assert isinstance(settings, RingSettings), f"{spec.name} is a ring store with the settings of another kind."
-    stored: dict[str, Collection[str]] = {}
+    timeline = Timeline.of(moment.world, spec.name)
+    stores = {name: store_of(moment.world, spec.name, name) for name in moment.servers}
+    stored = {name: each.copies for name, each in stores.items()}
     hints, rings, requests = {}, {}, Counter[str]()
     for name in moment.servers:
         machine = moment.world.machine(name, spec.name)
         if isinstance(machine, RingMachine):
-            stored[name], rings[name] = machine.state.storage.keys, machine.state.ring
-            view = machine.view()
+            rings[name], view = machine.state.ring, machine.view()
             hints[name] = sum(each.count for each in view.hints)
             error = 1 + (view.reads + view.writes) // COUNTERS  # A count can be too high by so much.
             requests.update({each.key: each.requests for each in view.hottest if each.requests > 2 * error})
         else:
-            cells = list(Cells(moment.world.node(name), spec.name).names())
-            stored[name] = {each.removeprefix(KEY_CELL): None for each in cells if each.startswith(KEY_CELL)}
-            hints[name] = sum(each.startswith(HINT_CELL) for each in cells)
+            hints[name] = sum(each.startswith(HINT_CELL) for each in Cells(moment.world.node(name), spec.name).names())
     saved = (Cells(moment.world.node(name), spec.name).get("ring") for name in moment.servers if not rings)
     ring = newest(rings or {f"{each.epoch}": each for each in saved if isinstance(each, Ring)}, moment.aim.selected)
     ring = ring or first_ring(spec.members or moment.aim.nodes, settings)
-    names = frozenset(key for each in stored.values() for key in islice(each, MOST_KEYS // len(stored)))
-    timeline = Timeline.of(moment.world, spec.name)
+    counted = (each for name, each in stored.items() if name in rings or name in ring.everyone)
+    deleted = deleted_keys(stores.values(), settings.conflicts == "last_write_wins")
+    names = frozenset(key for each in counted for key in islice(each, MOST_KEYS // len(stored))) - deleted
     change, beats, moves = timeline.memory, None, dict[str, list[str]]()
     old, new = placement(ring.members, settings), placement(ring.goal, settings)
     if isinstance(change, Change) and change.after == ring.goal:
@@ -123,7 +123,7 @@ def take_spread(moment: Moment, spec: ServiceSpec) -> Spread:
         hints=hints,
         hinted=hinted,
         believers=tuple(tuple(name for name, own in rings.items() if own == table) for table in tables),
-        hottest=tuple(requests.most_common(3)),
+        hottest=tuple(key for key, _ in requests.most_common(3)),
     )
 
 

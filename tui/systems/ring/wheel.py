@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Mapping
-from itertools import pairwise, product
+from itertools import islice, pairwise, product, tee
 from math import floor, remainder
 from zlib import crc32
 
@@ -14,6 +14,7 @@ from rich.style import Style
 from algorithms.machine import counted
 from algorithms.ring.table import owners_at
 from playground.io.escaping import visible
+from playground.systems.ring.movement import copies_of
 from playground.systems.ring.story import RingLog
 from tui.drawing.canvas import Canvas
 from tui.drawing.dots import Dots, Point, between
@@ -165,15 +166,16 @@ class Wheel:
             ways = (each for each in DETOURS if each[1] <= oval.down / 3)  # Further in, it would belong to no arc.
             points = (oval.point(place + step / 2 / oval.length, side * inset) for step, inset in ways)
             middles = self._in_order(place, (_middle_of(text, each) for each in points), drawn)
-            if number := labels.put(text, style, middles, ("node", node)):
-                drawn[place] = middles[number - 1]
+            tried, offered = tee(middles)
+            if number := labels.put(text, style, offered, ("node", node)):
+                drawn[place] = next(islice(tried, number - 1, None))
                 canvas.explain(text, style, "a token: one of a node's places on the ring (+ is new, - is to go)")
 
-    def _in_order(self, place: float, points: Iterable[Point], drawn: Mapping[float, Point]) -> list[Point]:
+    def _in_order(self, place: float, points: Iterable[Point], drawn: Mapping[float, Point]) -> Iterator[Point]:
         """The points at which a token passes none that is `drawn`, or a key would seem to have another owner."""
         angle = self._oval.angle
         near = [(gap, angle(point)) for other, point in drawn.items() if abs(gap := remainder(place - other, 1)) < 0.2]
-        return [each for each in points if all(gap * remainder(angle(each) - there, 1) > 0 for gap, there in near)]
+        return (each for each in points if all(gap * remainder(angle(each) - there, 1) > 0 for gap, there in near))
 
     def _walk(self, labels: Labels, key: KeyFace) -> None:
         """A line clockwise from the key, with a number where it meets each replica. Close stops make way clockwise."""
@@ -267,13 +269,15 @@ class Wheel:
         if spread.is_moving:
             what = " ".join(spread.beats.subject if spread.beats else ()).strip() or "rebalance"
             count = f"{move.arrived:,} of {move.total:,}"
-            return (what, count, "copies arrived"), (what, f"{count} copies"), (what, count), (what,)
+            counts = (what, count, "copies arrived"), (what, f"{count} copies"), (what, count)
+            return (*counts, (what,)) if move.total else ((what,),)
         count = f"{len(spread.keys):,}{'+' if spread.is_sample else ''}"
         noun, copies = "key" if count == "1" else "keys", min(spread.settings.n, len(self._new.nodes))
         keys, tokens = f"{count} {noun}", counted(len(self._new.bounds), "token")
-        each = f"{copies} cop{'y' if copies == 1 else 'ies'} each"
-        if (held := sum(map(len, spread.stored.values()))) < copies * len(spread.keys):
-            each = f"{held:,} cop{'y' if held == 1 else 'ies'}"
+        held = sum(len(own) for name, own in spread.stored.items() if name not in spread.idle)  # The sum of the bars.
+        each = copies_of(held) + " online" * any(name in spread.idle for name in self._new.nodes)
+        if held == copies * len(spread.keys) > copies:
+            each = f"{copies_of(copies)} each"
         if self._is_crowded:  # Not all tokens are named, so they cannot be counted on the ring.
             return (keys, each, tokens), (keys, tokens), (keys,), (count, noun)
         return (keys, each), (keys,), (count, noun)

@@ -9,6 +9,7 @@ forgotten it.
 from __future__ import annotations
 
 from algorithms.machine import counted
+from algorithms.ring.commands import FILES, file_name, manifest_key
 from algorithms.ring.messages import RingResponse
 from algorithms.ring.versions import Version, Versions
 from playground.checks.findings import Findings
@@ -56,7 +57,12 @@ class Reads:
                 self.found.add(STRICT_READS, _stale(asking, source, versions, strict[0]), nodes, where, at)
 
     def count_if_stale(self, asking: Asking, versions: Versions) -> None:
-        """For the screen, a read is stale whether or not its quorum promises a fresh one."""
+        """For the screen, a read is stale whether or not its quorum promises a fresh one.
+
+        A chunk is no read of the user's. The file's own answer says which of them did not come back.
+        """
+        if asking.key.startswith(FILES) and asking.key != manifest_key(file_name(asking.key)):
+            return
         unknown = (each for each in asking.frontier if not knows(versions.clock, each.dot))
         is_replaced = any(
             each.dot != by.dot and knows(by.clock, each.dot) for by in asking.frontier for each in versions.siblings

@@ -99,7 +99,8 @@ def test_hundreds_of_tokens_are_all_drawn_with_each_nodes_share_and_keys():
         shares = true_shares(servers["n1"].hash_ring)
         assert "320 tokens" in text
         for name, share in shares.items():
-            assert re.search(rf"{name} +(\d+→)?{share:.0%} +[━╸─]+ +{len(servers[name].storage)}\b", text), text
+            held = sum(any(not it.deleted for it in each.siblings) for each in servers[name].storage.keys.values())
+            assert re.search(rf"{name} +(\d+→)?{share:.0%} +[━╸─]+ +{held}\b", text), text
         plain = drawn(board, "ring", (44, 30), look=Look(monochrome=True)).page.plain().splitlines()[:22]
         marks = Counter("".join(re.findall(r"(?<![(\w])\d+(?![)\w]| \w)", "\n".join(plain))))
         assert all(marks[name[-1]] / marks.total() == pytest.approx(shares[name], abs=0.06) for name in shares)

@@ -1,0 +1,111 @@
+"""What the ring says of deleted keys, of copies on nodes that are down, and of files that do not come back."""
+
+from contextlib import closing
+
+import pytest
+from helpers.screen.boards import Watched
+from helpers.screen.hunting import MS, Hunt, spec_of
+from helpers.screen.pictures import LESSON, TILE, text_of
+from msgspec.structs import replace
+
+from algorithms.placement.ring import Member
+from algorithms.ring.table import differences
+
+QUICK = {"preloaded_keys": 20, "transfer_rate": 0}
+
+
+def watched(**settings):
+    """The ring of the first screen, without its workload."""
+    spec = spec_of("ring", tuple({**QUICK, **settings}.items()))
+    return closing(Watched(replace(spec, workload=None)))
+
+
+def state_of(board):
+    return board.run.session.state("ring")
+
+
+def steps_of(hunt):
+    return " ".join(step.text for step in hunt.follower.steps)
+
+
+def test_a_deleted_key_is_neither_a_key_nor_a_copy():
+    with watched() as board:
+        board.do("delete never", "delete k1", then=50 * MS)
+        text, stores = text_of(board, "ring", LESSON), state_of(board).stores
+        assert all(words in text for words in ("19 keys", "3 copies each", "k1 deleted on")), text
+        assert sum(len(each.copies) for each in stores.values()) == 57
+        board.do("add node n6", then=30 * MS)
+        assert state_of(board).change().movement.copies == 57
+
+
+def test_a_key_is_deleted_although_a_replica_that_is_down_still_has_it():
+    with watched() as board:
+        board.do("kill replica(k1, 2)", "delete k1", then=700 * MS)
+        text, states = text_of(board, "ring", TILE), state_of(board).states.values()
+        assert "19 keys" in text
+        assert f"{sum(key != 'k1' for each in states for key in each.storage.keys)} copies online" in text
+
+
+def test_a_value_that_is_the_word_deleted_lives():
+    with watched() as board:
+        board.do("put x deleted", then=50 * MS)
+        assert "x lives on" in text_of(board, "ring", TILE)
+
+
+def test_a_change_counts_the_keys_whose_replicas_are_all_down():
+    with watched(n=1, r=1, w=1) as board:
+        board.do("kill owner(k1)", "add node n6", then=700 * MS)
+        assert state_of(board).timeline.memory.movement.copies == 20
+
+
+def test_a_node_that_was_killed_has_no_copy_that_it_had_erased():
+    with watched() as board:
+        board.do("remove node n2", then=1_200 * MS)
+        assert not state_of(board).stores["n2"].keys
+        board.do("kill n2", "add node n2", then=700 * MS)
+        arrived, total = state_of(board).copies
+        assert arrived == 0 < total
+
+
+def test_a_rebalance_cannot_end_without_enough_owners_of_a_range():
+    hunt = Hunt("ring", preloaded_keys=20)
+    ring, settings = hunt.facts.ring, hunt.facts.settings
+    coming = (*ring.members, Member("n6"))
+    _, before, after = next(iter(differences(ring.members, coming, settings)))
+    (loser,) = {*before} - {*after}
+    hunt.do(f"kill {loser} {next(name for name in before if name != loser)}", then=1_500 * MS)
+    hunt.do("add node n6", then=700 * MS)
+    assert (hunt.monitor.status("ring").headline, hunt.wrong) == ("rebalance cannot end", [])
+
+
+def test_a_coordinator_that_has_waited_in_vain_says_whom_it_turns_to():
+    hunt = Hunt("ring", preloaded_keys=0, probe_interval=60_000 * MS)
+    first, second, _ = hunt.facts.state("n1").homes("zq1z")
+    hunt.do(f"disk {first} {second} slow 2s")
+    hunt.follow()
+    hunt.run(1_000 * MS, until="gets its answer")
+    assert not hunt.wrong
+    assert "has too few answers in time, so it turns to" in steps_of(hunt)
+    assert not any(name in steps_of(hunt).partition("without waiting")[2] for name in (first, second))
+
+
+def test_a_followed_read_tells_a_tombstone_from_nothing():
+    hunt = Hunt("ring", preloaded_keys=0)
+    hunt.do("delete zq1z", then=50 * MS)
+    hunt.follow("get {}")
+    hunt.session.run_until(hunt.world.now + 50 * MS)
+    hunt.follower.look()
+    assert "has a tombstone. That is 2 of R=2." in steps_of(hunt)
+
+
+@pytest.mark.parametrize(("key", "stale"), [("file/f/000000", 0), ("file/f", 1)])
+def test_a_chunk_that_does_not_come_back_is_no_stale_read(key, stale, tmp_path):
+    (tmp_path / "f").write_text("one chunk", encoding="utf-8")
+    with watched(n=1, r=1, w=1, virtual_nodes=8) as board:
+        board.do(f'file put "{tmp_path / "f"}"', then=100 * MS)
+        homes = {each: state_of(board).states["n1"].homes(each) for each in ("file/f", "file/f/000000")}
+        assert len({*homes.values()}) == 2
+        board.do(f"kill {homes[key][0]}", "file get f", then=1_500 * MS)
+        text = board.whole((120, 36))
+        assert ("stale" in text) == stale
+        assert ("✕ Not read: " if stale else "✕ 1 of 1 chunk did not come back.") in text
