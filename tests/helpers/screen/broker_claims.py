@@ -389,11 +389,12 @@ def waits_for(w, names):
 
 
 def lasting_copies(w, count, _):
-    """Of the brokers that have it, those that are down or follow a deposed leader need not count."""
+    """Of the brokers that have it, one that is down or follows a deposed leader counts only while it is in sync."""
     replicas = list(filter(None, map(w.replica, w.f.up)))
     newest = max((each.leader_epoch for each in replicas), default=0)
-    current = sum(w.has(it) and w.replica(it).leader_epoch == newest for it in w.f.up if w.replica(it))
-    return current <= count <= w.copies
+    current = {it for it in w.f.up if w.replica(it) and w.replica(it).leader_epoch == newest}
+    record = w.f.partitions([partition_of_key(w.token, len(w.f.partitions()))])[0]
+    return count == sum(map(w.has, {*current, *record.in_sync_replicas}))
 
 
 STEPS = {
