@@ -64,7 +64,8 @@ def draw_consensus(canvas: Canvas, scene: Scene, consensus: Consensus) -> None:
     if is_detailed and canvas.height >= wanted + servers + 2 + ROOMY_GRAPH:
         wanted += servers + 2  # For an empty row above each log.
     if not draw_with_graph(canvas, scene, graph, draw_panel, rows, wanted, is_long=True):
-        draw_list(canvas, scene, graph, DIM if has_dim_entries(consensus.logs()) else "log", draw_row)
+        dim = DIM if canvas.width >= 35 else "dim: unsaved"
+        draw_list(canvas, scene, graph, dim if has_dim_entries(consensus.logs()) else "log", draw_row)
 
 
 def _followed_key(scene: Scene, consensus: Consensus) -> list[Column]:

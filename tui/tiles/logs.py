@@ -135,12 +135,12 @@ def _open_tail(log: Log) -> int:
 def draw_outline(canvas: Canvas, scene: Scene, logs: Logs) -> None:
     """A heading, and a row of indexes for each server."""
     title, term, final, not_final = logs.terms
-    point = f"{COMMIT_POINT} {final}"
-    headings = [f"{title}  {term[0]}: {term}  {point}", f"{title}  {point}"]
-    if has_dim_entries(logs):
-        headings = [f"{title}  {point}  {DIM}", f"{title}  {DIM}", DIM]
+    point = f"{final} up to {COMMIT_POINT}"
+    headings = [f"{title}  {term[0]}: {term}  {point}", f"{title}  {point}", point]
     is_known = not any((entry := log.entry(log.known + 1)) and entry.is_final for log in logs.copies.values())
-    if is_known and not has_dim_entries(logs) and any(_open_tail(log) > IN_TRANSIT for log in logs.copies.values()):
+    if has_dim_entries(logs):
+        headings = [f"{title}  {point}  {DIM}", f"{point}  {DIM}", DIM]
+    elif is_known and any(_open_tail(log) > IN_TRANSIT for log in logs.copies.values()):
         headings.insert(0, f"{title}  {final} {COMMIT_POINT} {not_final}")
     canvas.fitted(0, 0, next((each for each in headings if len(each) <= canvas.width), title))
     cells = cache(lambda width: _cells(logs, width, logs.last))
