@@ -318,5 +318,5 @@ def explain_cells(flow: Flow, terms: Terms) -> None:
     flow.key("[x]", strong, terms.open)
     if flow.rows_left > 3 and canvas.width < 96:
         flow.line()
-    flow.key(" x ", _tinted(canvas, color), f"{terms.final}, node unaware")
     flow.key("(x)", ink(canvas.colors.dim, canvas.ground), "not on disk yet")
+    flow.key(" x ", _tinted(canvas, color), f"{terms.final}, node unaware")

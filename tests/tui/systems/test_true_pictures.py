@@ -208,7 +208,7 @@ def test_a_client_whose_session_has_ended_behind_its_back_stays_in_the_picture(c
     board.do("lock /l on c1", then=600 * MS)
     assert "does not know" not in text_of(board, "keeper")
     board.do("pause c1", then=2_500 * MS)
-    assert "session c1 has ended, and its client does not know" in text_of(board, "keeper")
+    assert "session c1 has ended (its client does not know)" in text_of(board, "keeper")
 
 
 def test_a_partition_without_a_leader_shows_no_outdated_watermark():

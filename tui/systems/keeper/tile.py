@@ -151,7 +151,7 @@ def _session(row: Canvas, session: Session) -> None:
         row.text(0, 0, "expired", colors.vermilion, bold=True)
         return
     if session.state == UNAWARE:
-        Flow(row).say("has ended,", colors.vermilion, bold=True).say("and its client does not know", colors.gold)
+        Flow(row).say("has ended", colors.vermilion, bold=True).say("(its client does not know)", colors.gold)
         return
     color = colors.dim if session.left is None else colors.mint if left > 0.3 else colors.vermilion
     x = row.bar(0, 0, max(3, min(10, row.width - 7)), left, color)
