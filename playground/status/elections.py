@@ -161,7 +161,7 @@ class ElectionState(ServiceState):
     @property
     def status(self) -> Status:
         if self.lack_of_room:
-            return Status(Health.DOWN, "disk full", f"{self.lack_of_room}, so nothing new commits.")
+            return Status(Health.DOWN, "disk full", f"{self.lack_of_room}, so too few are left to commit.")
         if self.leader:
             return self._led()
         if self.eligible:

@@ -122,3 +122,8 @@ async def test_leaving_a_lesson_from_the_library_returns_to_the_cluster_as_it_wa
         assert (texts(app), app.main.run.now, app.is_running) == (["kill n1"], 1_000_000, True)
         await pilot.press("q")
     assert app.return_value == 0
+
+
+def test_a_title_with_the_words_comes_before_a_description_with_them():
+    first = next(iter(search("a node leaves").values()))[0]
+    assert first.title.startswith("A node leaves")

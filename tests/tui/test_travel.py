@@ -199,3 +199,13 @@ async def test_the_words_about_a_moment_go_when_time_runs_on() -> None:
         assert main.controls.status.plain.startswith("now at 0.3")
         await pilot.press("space")
         assert not main.controls.status.plain
+
+
+def test_a_request_gets_its_answer_after_a_jump_forwards() -> None:
+    first = fresh(Spec(), 1, Pace(1.0), paused=True)
+    first.run_to(400_000)
+    asked = first.do("put x 1").text
+    run = moment(first, SECOND)
+    run.arrive()
+    assert [text for text, _ in run.answers()] == [asked]
+    run.close()

@@ -11,8 +11,9 @@ from collections.abc import Iterable
 from itertools import islice
 
 from algorithms.machine import Record
-from nodes.faults import Kill, PowerLoss, Restart, StopService
+from nodes.faults import Kill, PowerLoss, Restart, StartService, StopService
 from nodes.observation import Crashed, Injected, Lost, Observation, Turn
+from playground.session.events.fault_sentences import fault_words
 from playground.session.events.happening import Happening, Sort
 from playground.session.events.log import EventLog, join
 from playground.session.events.selection import Selection
@@ -46,8 +47,8 @@ class ScreenLog(EventLog):
         self.marks: deque[tuple[int, Sort, str]] = deque(maxlen=MAX_MARKS)
         """Important events: when, of which sort, and in which service (empty for none)."""
         self.lost: deque[Lost] = deque(maxlen=MAX_LOST)
-        self.faults: deque[tuple[int, Sort]] = deque(maxlen=MAX_MARKS)
-        """Faults and repairs. Among the marks, a long election would push them out."""
+        self.faults: deque[tuple[int, Sort, str]] = deque(maxlen=MAX_MARKS)
+        """Faults and repairs, each with the one service that it hits, if any. Elections push them out of `marks`."""
         self.last_turns: dict[tuple[str, str], Turn] = {}
         """By node and service."""
         self.operations = {name: Operations(system, patience) for name, system in self.systems.items()}
@@ -105,7 +106,9 @@ class ScreenLog(EventLog):
             return
         super().add(line)
         if line.loud and not line.service:
-            self.faults.append((line.at, line.sort))
+            fault = self._last_fault
+            is_aimed = isinstance(fault, StopService | StartService) and line.words == fault_words(fault)
+            self.faults.append((line.at, line.sort, getattr(fault, "service", "") if is_aimed else ""))
         if line.loud and (not self.marks or self.marks[-1] != (line.at, line.sort, line.service)):
             self.marks.append((line.at, line.sort, line.service))
 

@@ -75,12 +75,12 @@ class ConsoleControl:
 
     def _situation(self) -> Situation:
         from playground.runs.console.situation import Situation
-        from tui.input.completion import INSTRUMENTS, TRAVEL
+        from tui.input.completion import INSTRUMENTS, TIME_TRAVEL, TRAVEL
 
         run = self._playback.run
         run.settle()
         machines = [name for name in run.session.world.names if name not in idle_clients(run.session)]
-        forms = [each for each in (*TRAVEL, *INSTRUMENTS) if run.can_go_back or each.verb != "go"]
+        forms = [each for each in (*TRAVEL, *INSTRUMENTS) if run.can_go_back or each.verb not in TIME_TRAVEL]
         return Situation(run.session, self._selection.service, machines, run.watched, forms + self.forms, self.keys)
 
     def _help(self, word: str) -> str:

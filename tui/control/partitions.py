@@ -44,6 +44,7 @@ class Partitions:
             return side_label(voting(session, (service, *self._playback.run.watched)), side)
 
         sides = Sides(servers, clients, classic_choices(session, self._selection.node, leader), label)
+        sides.has_cuts = any(link.blocked for link in session.world.network.links())
         self._touring.acted("partition")
         if self._touring.tour is not None and self._touring.tour.action == "cut":
             sides.across = leader_minority(session, leader or servers[0])

@@ -32,7 +32,9 @@ class Touring:
 
     def begin(self) -> bool:
         """Start the tour. Returns False if this cluster lacks something that it shows."""
-        run, service = self._playback.run, self._selection.able("elect")
+        run = self._playback.run
+        # Not the selected one: the tour's words are about the first.
+        service = next((name for name, display in run.log.displays.items() if "elect" in display.actions), "")
         if not (service and self._selection.able("grow") and consumers(run.session)):
             return False
         self.tour, self._commands, self._subject = Tour(service, self._keys), len(run.session.interventions), ""

@@ -89,7 +89,7 @@ def _charts(canvas: Canvas, picture: Picture, performances: Mapping[str, Perform
         x = label + column * (cells + FIGURE)
         canvas.sign(x, 0, chart.title, colors.text, chart.meaning)
         canvas.text(canvas.text(x, 1, "─" * cells, colors.line), 1, " overall")
-        for at, sort in picture.run.log.faults:
+        for at, sort, _ in picture.run.log.faults:
             if sort in FAULTS and at > 0:
                 canvas.text(x + at * cells // (now + 1), 1, FAULTS[sort][0], colors.bright, bold=True)
         for place, performance in enumerate(performances.values()):

@@ -71,8 +71,8 @@ def _lane(lane: Canvas, picture: Picture, service: str, span: int) -> None:
             color, meaning = mix(lane.ground, color, TO_COME), f"{meaning}, after the moment shown"
         lane.explain(sign, color, f"on the timeline: {meaning}")
         x = lane.text(x, 0, sign * count, color)
-    marks = [(at, *FAULTS[sort], colors.dim if at > run.now else colors.bright) for at, sort in seen.faults
-             if sort in FAULTS and at > 0]  # fmt: skip
+    marks = [(at, *FAULTS[sort], colors.dim if at > run.now else colors.bright) for at, sort, whose in seen.faults
+             if sort in FAULTS and at > 0 and whose in ("", service)]  # fmt: skip
     marks += [(at, "!", "data was lost or stale", colors.vermilion) for at in seen.losses[service]]
     if (parting := run.branches.diverges_at) is not None:
         marks.append((parting, "≠", "from here on, this is not the saved run", colors.gold))
@@ -94,7 +94,7 @@ def _cells(seen: Chronicle, service: str, width: int, span: int) -> list[Health 
     changes = seen.lanes[service]
     # Until its first election no service works. That is no outage, unless a fault has come first.
     works = (at for at, health in changes if health is Health.OK)
-    start = min(next(works, seen.until), next((at for at, _ in seen.faults if at > 0), seen.until))
+    start = min(next(works, seen.until), next((at for at, _, _ in seen.faults if at > 0), seen.until))
     for (changed, health), (end, _) in pairwise((*changes, (seen.until + 1, Health.OK))):
         begin = max(start, changed)
         if end <= begin or start == seen.until:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from algorithms.machine import counted
 from playground.session.load import load_of
 from playground.status.servers import hindrance
 from playground.status.words import listed
@@ -130,7 +129,7 @@ def _caption(canvas: Canvas, picture: Picture, name: str, room: int) -> tuple[st
     elif cuts := _cut_from(picture, name):
         options, color = [cuts, "╳"], colors.vermilion
     elif trouble := _trouble(picture, name):
-        options, color = trouble, colors.gold
+        options, color = [*(f"♛ {picture.called(each)}, {trouble[0]}" for each in led[:1]), *trouble], colors.gold
     elif led:
         called = picture.called(led[0])
         options = [
@@ -178,8 +177,11 @@ def _remarks(canvas: Canvas, picture: Picture) -> None:
     links = (it for it in picture.run.session.world.network.links() if not it.blocked and it.is_disturbed)
     disturbed = [it for it in links if it.source in picture.machines and it.target in picture.machines]
     if disturbed:
-        count, kinds = len({frozenset((it.source, it.target)) for it in disturbed}), set(map(disorder, disturbed))
-        remarks.append(f"{counted(count, 'link')} disturbed{f': {kinds.pop()}' if len(kinds) == 1 else ''}")
+        pairs, kinds = {frozenset((it.source, it.target)) for it in disturbed}, set(map(disorder, disturbed))
+        # A tile counts only the links between its servers, so another count is avoided where a name will do.
+        ends = sorted(frozenset.intersection(*pairs))
+        which = f"links of {ends[0]}" if len(ends) == 1 else f"link {' '.join(ends)}" if ends else f"{len(pairs)} links"
+        remarks.append(f"{which} disturbed{f': {kinds.pop()}' if len(kinds) == 1 else ''}")
     if len(remarks) == 1 and len(picture.topology.sides) == 1 and not (disturbed or picture.topology.stranded):
         remarks[0] += ", other links work"
     if remarks:

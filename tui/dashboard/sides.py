@@ -33,6 +33,8 @@ class Sides:
     """The machines of `across` that stand behind a second wall; None if there is no such wall."""
     marked: int = 0
     """The choice that Enter takes while no server is across."""
+    has_cuts: bool = False
+    """Whether links are blocked already. The window does not draw those."""
 
     def move(self, name: str) -> None:
         """Put the machine on the next side, or from the last one on the first."""
@@ -115,7 +117,7 @@ def classic_choices(session: Session, selected: str, leader: str) -> tuple[Choic
         bridge = next(name for name in (*servers[len(servers) // 2 :], *servers) if name != leader)
         rest = [name for name in servers if name != bridge]
         left, right = (" ".join(half) for half in (rest[: len(rest) // 2], rest[len(rest) // 2 :]))
-        found.append(Choice("b", f"Bridge: only {bridge} reaches both {left} and {right}", f"cut {left} -- {right}"))
+        found.append(Choice("b", f"Bridge: cut {left} from {right}, but not from {bridge}", f"cut {left} -- {right}"))
     return tuple(found)
 
 
@@ -136,6 +138,8 @@ def draw_sides(canvas: Canvas, sides: Sides) -> None:
     if sides.is_partition:
         canvas.text(2, 7, "Enter: cut the network here.", colors.gold, bold=True)
         canvas.target(2, 7, 28, "choice", "enter")
+    if sides.has_cuts:
+        canvas.fitted(2, 8, "Earlier cuts are not drawn here. h heals them.", colors.vermilion)
     for y, choice in enumerate(sides.choices, ABOVE):
         is_marked = y - ABOVE == sides.marked and not sides.is_partition
         canvas.text(1, y, canvas.look.glyphs.pointer if is_marked else " ", colors.bright)

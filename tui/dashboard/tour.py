@@ -232,7 +232,7 @@ def action_of(command: str) -> str:
 
 
 class Tour:
-    """Follows the leader of `service`, or Raft's if that is another system. `keys` are the keys' names by action."""
+    """Follows the leader of `service`. `keys` are the keys' names by action."""
 
     def __init__(self, service: str, keys: Mapping[str, str]) -> None:
         self._service = service
@@ -305,8 +305,7 @@ class Tour:
         return run.now - since >= AT_LEAST and (now.is_calm or (now.is_stuck and run.now - since >= 3 * AT_LEAST))
 
     def _situation(self, run: LiveRun) -> Situation:
-        rafts = [each.name for each in run.session.spec.services if each.kind == "raft"]
-        timeline = run.session.timelines[self._service if self._service in rafts or not rafts else rafts[0]]
+        timeline = run.session.timelines[self._service]
         before = (each.node for each in reversed(timeline.leaderships) if each.since < (self._since or 0))
         return Situation(run, timeline.state(), self._nodes, next(before, ""), self.across, self.beyond)
 

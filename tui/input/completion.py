@@ -43,6 +43,9 @@ TRAVEL = (
 """Commands of the screen. They do nothing to the cluster, so they are not part of its language."""
 
 
+TIME_TRAVEL = ("go", "mark", "setting", "switch", "rename", "prune")
+"""The console's verbs that are of no use where a run cannot go back."""
+
 INSTRUMENTS = (
     Form("break", "break when CONDITION", "pause when it becomes true", "break when not up(n1)"),
     Form("break", "break when QUESTION changes", "pause at each new answer", "break when role(n1) changes"),

@@ -39,7 +39,7 @@ class Taught:
 
     def _open(self, spec: Spec, seed: int) -> Session:
         """The log and the checkers must see the earlier pages too, which are played before there is a run."""
-        self.log = ScreenLog(spec.services, spec.clients)
+        self.log = ScreenLog.of(spec)
         session = Session(spec, seed, (self.log,))
         self.watchers = watching(session, None)
         self.monitor = Monitor(session.world, spec, self.watchers)
@@ -143,7 +143,7 @@ class LessonRun(LiveRun):
     def as_of(self, at: int) -> LessonRun:
         """A stand-in for an earlier instant, which is good for taking frames and nothing else."""
         past, session = copy(self), self.session
-        past.log = ScreenLog(session.spec.services, session.spec.clients)
+        past.log = ScreenLog.of(session.spec)
         past.session = Session(session.spec, session.seed, (past.log,))
         past.watchers = watching(past.session, None)
         past.monitor = Monitor(past.session.world, session.spec, past.watchers)

@@ -121,7 +121,8 @@ class LiveRun:
         """Whether it runs to an instant that was asked for, so that nothing on the way stops it."""
         self._due: int | None = None
         """When the story acts next, as it said before the horizon was raised to that instant."""
-        self._open: dict[int, str] = {}
+        self.awaited: dict[int, str] = {}
+        """The user's requests whose answers are yet to be shown, by number."""
         session.world.add_observer(self._count)
         if not defers_host:
             self.pump.run()
@@ -461,7 +462,7 @@ class LiveRun:
         self.settle()
         done = self.session.do(command, where)
         if done.request_id is not None:
-            self._open[done.request_id] = done.text
+            self.awaited[done.request_id] = done.text
         self.settle()
         self._pacer.skip()
         if self.following is not None:
@@ -480,12 +481,12 @@ class LiveRun:
 
     def answers(self) -> list[tuple[str, Record]]:
         """The requests that have ended since the last call, as commands and outcomes."""
-        found = [(number, self.session.outcome(number)) for number in self._open]
+        found = [(number, self.session.outcome(number)) for number in self.awaited]
         return [(self._told(number), outcome) for number, outcome in found if outcome is not None]
 
     def _told(self, number: int) -> str:
         """The command, or for a file that was read back, whether its content is the same."""
-        text = self._open.pop(number)
+        text = self.awaited.pop(number)
         return self.session.remark(number) or text
 
     @property

@@ -179,6 +179,7 @@ def moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRun:
         other = _restored(keyframe, branch, near if NEAR < near - keyframe.at < DIRECT else keyframe.at, run.pace)
     other.branches, other.story = branches, Remembered(other.session, branch)
     other.patience, other.watched, other.actor = run.patience, run.watched, run.actor
+    other.awaited = run.awaited if branch is left and at >= run.now else {}
     other.finale, other.following = run.finale, None if number is None else Following(other.session, number)
     if keyframe is not None and other.now > keyframe.at:
         other.keep()

@@ -19,10 +19,10 @@ from playground.teaching.lessons.player import is_step
 from playground.teaching.lessons.progress import Sitting
 from playground.teaching.lessons.sheet import GAP, Passage, in_english
 from tui.control.controls import Controls
+from tui.input.completion import TIME_TRAVEL
 from tui.input.keys import LESSON_KEYS
 from tui.live.following import Following
 from tui.live.lesson import LessonRun, Taught
-from tui.screens.palette import TIME_TRAVEL
 from tui.views.dashboard import DashboardView
 from tui.views.lesson import LessonView
 from tui.widgets.keybar import Button

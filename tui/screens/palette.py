@@ -13,11 +13,8 @@ from textual.content import Content
 from tui.control.controls import Controls
 from tui.dashboard.picture import machines_of
 from tui.dialogs.finder import Entry, Finder, has_all
-from tui.input.completion import console_forms
+from tui.input.completion import TIME_TRAVEL, console_forms
 from tui.live.pace import LADDER, Pace
-
-TIME_TRAVEL = ("go", "mark", "setting", "switch", "rename", "prune")
-"""The console's verbs that are of no use where a run cannot go back."""
 
 
 class Named(NamedTuple):

@@ -104,7 +104,7 @@ def _shelf(item: Item) -> Heading:
 def search(words: str) -> Shelves:
     """The items that have, for every word, one that begins so, in their text or among the names of their systems.
 
-    Shelves that are named by the words come first, and on a shelf the items that have them in their title.
+    Shelves that are named by the words come first, and then those with an item that has them in its title, which leads.
     """
     wanted = words.lower().split()
     lines = {(each.is_lesson, each.name): each.line for some in FIRST_STEPS.values() for each in some}
@@ -122,7 +122,7 @@ def search(words: str) -> Shelves:
         ]
 
     found = {}
-    for heading in sorted(shelves(), key=lambda each: not has_all(*each)):
+    for heading in shelves():
         items = [
             item
             for item in shelves()[heading]
@@ -131,4 +131,5 @@ def search(words: str) -> Shelves:
         if items:
             in_order = items if has_all(*heading) else sorted(items, key=lambda item: not has_all(*names(item)))
             found[heading] = tuple(in_order)
-    return found
+    order = sorted(found, key=lambda each: (not has_all(*each), not has_all(*names(found[each][0]))))
+    return {heading: found[heading] for heading in order}

@@ -19,13 +19,13 @@ class Chronicle(Struct, frozen=True):
     until: int = 0
     lanes: Mapping[str, Sequence[tuple[int, Health]]] = field(default_factory=dict)
     """`Monitor.lane` of each service."""
-    faults: Sequence[tuple[int, Sort]] = ()
+    faults: Sequence[tuple[int, Sort, str]] = ()
     losses: Mapping[str, Sequence[int]] = field(default_factory=dict)
     """By service: when data turned out to be lost or stale."""
     outcomes: Sequence[Line] = ()
 
     @classmethod
-    def of(cls, monitor: Monitor, faults: Iterable[tuple[int, Sort]], now: int) -> Chronicle:
+    def of(cls, monitor: Monitor, faults: Iterable[tuple[int, Sort, str]], now: int) -> Chronicle:
         """What the monitor has seen. The result does not change when the run goes on."""
         lanes = {name: monitor.lane(name) for name in monitor.services}
         losses = {name: tuple(each.losses.marks) for name, each in monitor.services.items()}

@@ -136,6 +136,8 @@ def _about_fault(situation: Situation, typed: Command, done: Command) -> Iterato
         way = offer(situation, "cut the link between them", f"cut {' '.join(names)}")
         yield f"{listed(names)} still reach each other.{way}"
     down = [name for name in names or situation.machines if not world.node(name).up]
+    for name in down if fault == "restart" else ():
+        yield f"{name} crashed at once: {world.node(name).down_reason}."
     if down and (fault == "heal" or isinstance(done, HealAll)):
         way = offer(situation, f"start {'them' if down[1:] else 'it'}", f"restart {' '.join(down)}")
         yield f"Healing mends only links: {they(down, 'is', 'are', ALL)} still down.{way}"

@@ -278,7 +278,10 @@ class Follower:
         if isinstance(outcome, Failed):
             answer, text = "failed", f"The request fails{after}, and has changed nothing: {outcome.reason}."
         elif isinstance(outcome, Unknown):
-            answer, text = "unknown", f"{client} gives up{after}, and cannot know the outcome: {outcome.reason}."
+            reason = outcome.reason.replace("nothing was", "the last try was not")  # An earlier one may have been.
+            answer, text = "unknown", f"{client} gives up{after}, and cannot know the outcome: {reason}."
+            if not trail.world.node(client).up:
+                text = f"{client} is down, and will never know the outcome."
         else:
             answer, meaning = self._tracer.success(outcome)
             answer = answer or self._plain_answer(outcome)

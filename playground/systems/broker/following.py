@@ -47,7 +47,7 @@ class Readers:
         self.committed: dict[str, None] = {}
         """The groups that are past the record."""
         self._first = self._subscribers()
-        """Those that read the topic when the record was sent. They are still expected while they are down."""
+        """The readers of the topic when the record was sent. They are still expected while they are down."""
         self._commits: dict[tuple[str, int], tuple[str, int]] = {}
         """By client and correlation id: the group and the offset of each commit that covers the record."""
 

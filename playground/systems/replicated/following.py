@@ -56,7 +56,8 @@ class Tries:
         self._trail, self._role = trail, role
         self._noun = noun_of(trail.command)
         self._identities: set[Identity] = set()
-        self._server = ""
+        self._server = self._named = ""
+        """Where the latest try went, and the latest one that a step tells of."""
         self._sent_at = 0
         self._was_refused = False
 
@@ -69,7 +70,7 @@ class Tries:
 
     def take(self, turn: Turn, leaders: list[str]) -> None:
         trail, event, target = self._trail, turn.event, self._new_try(turn)
-        client = trail.client
+        client, told = trail.client, len(trail.steps)
         if type(event) is Received and isinstance(event.message, ClientResponse) and self.is_ours(event.message):
             gives_up = any(type(each) is Answer and each.request_id == trail.request_id for each in turn.effects)
             if event.message.status == "not_leader" and trail.outcome is None and not gives_up:
@@ -83,7 +84,11 @@ class Tries:
                 f"{silence}, so it sends the same {self._noun} {'again' if target == self._server else f'to {target}'}."
             )
             trail.tell_once(("silent", self._server), text, client, tone="waiting")
+        if target in leaders and target != self._named and not trail.steps[told:]:
+            # Most retries go untold. Without this one, the request would seem to pass from server to server.
+            trail.tell_once(("leader", target), f"{client} sends the {self._noun} to {target}.", client, target)
         if target:
+            self._named = target if trail.steps[told:] else self._named
             self._server, self._sent_at, self._was_refused = target, turn.at, False
 
     def _new_try(self, turn: Turn) -> str:

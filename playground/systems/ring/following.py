@@ -92,7 +92,8 @@ class RingTracer(Tracer):
         if rounds := self._asked.get((node, operation.number)):
             if more := tuple(name for name in operation.asked if not any(name in each for each in rounds)):
                 rounds.append(more)
-                self.trail.tell(f"{node} has too few answers in time, so it turns to {listed(more)}.", node, *more)
+                whom = listed(["itself"] * (node in more) + [name for name in more if name != node], 5)
+                self.trail.tell(f"{node} has too few answers in time, so it turns to {whom}.", node, *more)
             return
         self._operation, self._wanted = (node, operation.number), operation.wanted
         self._heard, self._is_answered = self._earlier.setdefault(self._operation, {}), False

@@ -109,7 +109,7 @@ class RingState(ServiceState):
 
     @cached_property
     def stores(self) -> dict[str, Store]:
-        """Those of the members, also if they are down, and of the other servers that are up."""
+        """By name: the members, also if they are down, and the other servers that are up."""
         names = (name for name in self.world.names if name in self.states or name in self.ring.everyone)
         return {name: store_of(self.world, self.service, name) for name in names}
 

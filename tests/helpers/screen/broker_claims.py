@@ -195,7 +195,7 @@ BROKER = {
     "The controller declares <ns> dead (in <t>|soon)": will_fence,
     "The controller <n> {misses} <ns>": lambda f, name, names: f.works(name) and not f.reach(name, names),
     "The controller <n> declares <ns> dead .fenced.: no heartbeat for over <t>": lambda f, name, *_: f.works(name),
-    "The controller hears <n> again, and takes it back": lambda f, name: not f.image.brokers[name].is_fenced,
+    "The controller takes <n> back as a working broker": lambda f, name: not f.image.brokers[name].is_fenced,
     "The controller elects a replica that is not in sync|Any records that it lacks are lost": lambda f: (
         f.works(f.turn.node) and any(type(each) is Note and each.rule == "broker.kip-106" for each in f.turn.effects)
     ),

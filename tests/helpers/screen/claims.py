@@ -138,7 +138,7 @@ ELECTIONS = {
     ),
     "disk full": lambda f: any(f.world.node(name).disk.full for name in f.running),
     "<ns> (has a full disk|have full disks)": are_full,
-    "<ns> (has a full disk|have full disks), so nothing new commits": lack_room,
+    "<ns> (has a full disk|have full disks), so too few are left to commit": lack_room,
     "<#> are (behind|not following)": lambda f, count: count < len(f.running),
     "<ns> {is} behind": lambda f, names: all(
         f.runs(name) and f.committed(name) < max(map(f.committed, f.up)) for name in names

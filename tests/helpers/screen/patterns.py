@@ -29,7 +29,7 @@ PLACEHOLDERS = {
 WORDS = {
     "misses": "cannot (?:reach|hear)",
     "is": "(?:is|are)", "has": "(?:has|have)", "term": "(?:term|ballot|epoch)", "majority": "(?:majority|quorum)",
-    "voters": "(?:voters|acceptors)", "votes": "(?:votes?|promises?)", "entry": r"(?:entry|slot|transaction) [\d_]+",
+    "voters": "(?:voters|acceptors)", "votes": "(?:votes?|promises?)", "entry": r"(?:entry|slot|transaction) [\da-f_]+",
 }  # fmt: skip
 
 

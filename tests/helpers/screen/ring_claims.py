@@ -186,8 +186,11 @@ STEPS = {
         tuple(names) == w.f.state(each).hash_ring.homes(w.token, w.f.settings.n) for each in w.f.up
     ),
     "<n> (sends the write to|asks) <ns>, and waits for [WR]=<#> of <*> to answer": asks,
-    "<n> has too few answers in time, so it turns to <ns>": lambda w, name, names: (
+    "<n> has too few answers in time, so it turns to (itself and |itself, )?<ns>": lambda w, name, names: (
         operation_of(w, name).asked_others and {*names} <= {*operation_of(w, name).silent}
+    ),
+    "<n> has too few answers in time, so it turns to itself": lambda w, name: (
+        operation_of(w, name).asked_others and name in operation_of(w, name).asked
     ),
     "That is <#> of W=<#>": lambda w, count, needed: count <= w.copies and count < needed == w.f.settings.w,
     "That is <#> of R=<#>": lambda w, count, needed: count <= needed == w.f.settings.r,

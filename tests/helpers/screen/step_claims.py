@@ -111,6 +111,9 @@ STEPS = {
         type(w.outcome) is Failed and not w.copies
     ),
     "<n> gives up( after <t>)?, and cannot know the outcome: <*>": lambda w, *_: type(w.outcome) is Unknown,
+    "<n> is down, and will never know the outcome": lambda w, name: (
+        type(w.outcome) is Unknown and not w.f.world.node(name).up
+    ),
     "<n> (was told ok, and the write|takes the write for sent, and it) is lost: <*>": lambda w, _, why: (
         w.has_succeeded and (w.lacks(why.split()[2]) if why.startswith("the") else not w.copies)
     ),
@@ -180,4 +183,3 @@ STEPS = {
     ),
     "<n> ((gets <*> from <n>|has waited)(,| and) )?(writes to its disk|sends <*> to <ns>)(( and|,) sends .*)?": acts,
 }
-STEPS = {pattern.replace("{entry}", "{entry}[0-9a-f]*"): check for pattern, check in STEPS.items()}  # A zxid is in hex.

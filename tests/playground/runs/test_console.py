@@ -197,3 +197,10 @@ def test_a_partition_says_that_it_ends_the_earlier_one_only_if_a_link_opens():
     situation = console()
     lines = ("partition n1 | n2 n3 n4 n5", "partition n1 | n2 | n3 n4 n5", "partition n4 | n1 n2 n3 n5")
     assert ["ends the earlier partition" in said(situation, each) for each in lines] == [False, False, True]
+
+
+def test_a_restart_says_so_if_the_machine_crashes_at_once():
+    situation = console()
+    assert "crashed" not in said(situation, "restart n2")
+    said(situation, "disk n2 unreadable")
+    assert said(situation, "restart n2").endswith("n2 crashed at once: reading the disk failed.")

@@ -30,6 +30,28 @@ async def test_the_first_picture_has_live_tiles_and_the_keys_that_matter(size, t
 
 
 @pytest.mark.slow
+async def test_the_tour_speaks_of_raft_although_paxos_was_selected():
+    app = newcomer()
+    async with app.run_test(size=(200, 60)) as pilot:
+        await pilot.pause()
+        controls, run = app.main.controls, app.main.run
+        run.do(f"stop paxos on {run.session.leader('paxos')}")
+        controls.selection.look_at("paxos")
+        assert controls.touring.begin()
+        assert controls.touring.tour.subject(run) == run.session.state("raft").leader != ""
+
+
+@pytest.mark.slow
+async def test_the_partition_window_admits_earlier_cuts():
+    app = newcomer()
+    async with app.run_test(size=(120, 36)) as pilot:
+        await press(pilot, "escape", "p")
+        assert "Earlier cuts" not in shown(app)
+        await press(pilot, "i", "p")
+        assert "Earlier cuts are not drawn here. h heals them." in shown(app)
+
+
+@pytest.mark.slow
 async def test_the_tour_takes_one_key_a_step_and_waits_for_each_outcome():
     app = newcomer()
     async with app.run_test(size=(120, 36)) as pilot:

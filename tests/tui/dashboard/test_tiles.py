@@ -300,7 +300,7 @@ def test_a_server_with_a_full_disk_is_not_healthy_and_its_entries_are_not_drawn_
     assert "n1 has a full disk." in text
     assert ["(" in row(text, name) for name in ("n1", "n2")] == [True, False]
     board.do("disk n2 n4 full")
-    assert "n1, n2 and n4 have full disks, so nothing new commits." in board.text("raft", (120, 30))
+    assert "n1, n2 and n4 have full disks, so too few are left to commit." in board.text("raft", (120, 30))
 
 
 def clients_word(board, service):
@@ -343,6 +343,14 @@ def test_a_machine_is_labelled_with_all_its_cuts(board):
 def test_the_machines_name_the_fault_of_links_if_all_have_the_same():
     with closing(Watched()) as board:
         board.do("slow n1 -- n2 n3 20ms")
-        assert "2 links disturbed: +20 ms " in board.text("machines", (120, 4))
+        assert "links of n1 disturbed: +20 ms " in board.text("machines", (120, 4))
         board.do("lose n4 -> n5 50%")
         assert "3 links disturbed ─" in board.text("machines", (120, 4))
+
+
+def test_a_stopped_service_is_marked_only_on_its_own_lane():
+    with closing(Watched()) as board:
+        board.do("stop raft on n3", then=200 * MS)
+        assert ["✕" in row for row in board.text("lanes", (120, 3)).splitlines()] == [False, True, False]
+        board.do("kill n4", then=200 * MS)
+        assert ["✕" in row for row in board.text("lanes", (120, 3)).splitlines()] == [True, True, True]

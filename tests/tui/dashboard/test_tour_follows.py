@@ -127,9 +127,3 @@ def test_healing_a_whole_network_does_not_pass_for_a_partition(board):
     board.tour.acted("partition", board.run)
     board.tour.cancelled()
     assert board.user("heal") == "Press KEY to make a network partition."
-
-
-def test_the_tour_speaks_of_raft_although_paxos_was_selected(board):
-    board.do(f"stop paxos on {board.session.leader('paxos')}")
-    assert board.session.state("paxos").leader != board.session.state("raft").leader
-    assert Tour("paxos", KEYS).subject(board.run) == board.session.state("raft").leader

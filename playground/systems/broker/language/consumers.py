@@ -85,5 +85,5 @@ def leaving_consumer(world: World, service: ServiceSpec, named: str | None) -> s
     if name not in known:
         raise BadInput(f"{name} is not a consumer" + (f"; the consumers are {', '.join(known)}" if known else ""))
     if not known[name].up:
-        raise BadInput(f"{name} is down, so it cannot say goodbye; its group drops it at the session timeout")
+        raise BadInput(f"{name} is down, so it cannot say goodbye; only the session timeout ends its membership")
     return name

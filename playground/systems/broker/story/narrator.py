@@ -129,7 +129,7 @@ class BrokerNarrator(Narrator):
                 self._machines.append(name)
                 self.say(f"{name} is a broker now. It gets existing partitions only on request.", (*by, name))
             elif self._fenced.get(name) and not broker.is_fenced:
-                self.say(f"The controller hears {name} again, and takes it back.", (*by, name))
+                self.say(f"The controller takes {name} back as a working broker.", (*by, name))
         self._fenced |= {
             name: each.is_fenced for name, each in state.image.brokers.items() if name in self._fenced or each.is_active
         }

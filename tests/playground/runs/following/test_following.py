@@ -92,7 +92,7 @@ def test_a_write_that_only_a_deposed_leader_has_is_dropped():
     run_to(session, follower, "does not have the write")
     session.do("heal")
     run_to(session, follower)
-    assert_told(follower, "cannot know the outcome", "wins the election", f"{leader} drops entry")
+    assert_told(follower, "app1 is down, and will never know the outcome", "wins the election", f"{leader} drops entry")
     assert (follower.followed().answer, follower.followed().holders, follower.is_over) == ("unknown", (), True)
 
 
@@ -267,3 +267,16 @@ def test_an_acknowledgement_says_whether_the_record_is_on_disk(flush, words):
 def test_only_a_leader_that_has_not_answered_is_said_to_wait(acks, waiting):
     follower = follow(started("broker"), f"produce orders x 5 --acks {acks}")
     assert_told(follower, f"The {waiting} still waits for")
+
+
+def test_the_try_that_reaches_a_new_leader_is_told():
+    session = started("raft")
+    old = session.leader("raft")
+    follower = follow(session, "put x 1", "appends the write")
+    session.do(f"isolate {old}")
+    run_to(session, follower, "gets its answer")
+    new, texts = session.leader("raft"), [each.text for each in follower.steps]
+    before = texts[: next(place for place, text in enumerate(texts) if text.startswith(f"{new} appends"))]
+    tries = [text for text in before if " sends the " in text or " asks " in text]
+    assert new != old
+    assert tries[-1].endswith(f" {new}.")
