@@ -129,7 +129,7 @@ def _caption(canvas: Canvas, picture: Picture, name: str, room: int) -> tuple[st
     elif cuts := _cut_from(picture, name):
         options, color = [cuts, "╳"], colors.vermilion
     elif trouble := _trouble(picture, name):
-        options, color = [*(f"♛ {picture.called(each)}, {trouble[0]}" for each in led[:1]), *trouble], colors.gold
+        options, color = [f"♛ {each}" for each in trouble[:1] if led] + trouble, colors.gold
     elif led:
         called = picture.called(led[0])
         options = [

@@ -42,6 +42,10 @@ class BalancerState(ServiceState):
         machines = {each: self.world.machine(each, self.service) for each in workers}
         return {each: len(it.queue) for each, it in machines.items() if isinstance(it, Worker)}
 
+    def is_drained(self, name: str) -> bool:
+        """Whether no more jobs are left than it has workers that are up. One that has left its pool may have some."""
+        return 0 < len(self.queues(self.balancers[name].pool)) >= sum(self.queues(self.servers).values())
+
     def backlog(self, name: str) -> str:
         """A sentence if the workers that this balancer reaches are overloaded; otherwise empty."""
         queues = self.queues(self.servers.reached(name, self.balancers[name].pool))

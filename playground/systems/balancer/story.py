@@ -71,6 +71,6 @@ class BalancerNarrator(Narrator):
         if not self._is_overloaded and (backlog := state.backlog(name)):
             self.say(backlog, (name,), Health.DEGRADED)
             self._is_overloaded = True
-        elif self._is_overloaded and (queues := state.queues(balancer.pool)) and sum(queues.values()) <= len(queues):
+        elif self._is_overloaded and state.is_drained(name):
             self.say("The backlog is gone.", (name,), is_outcome=True)
             self._is_overloaded = False

@@ -190,8 +190,7 @@ class RingNarrator(Narrator):
         elif before.coming and ring.members == before.members:
             self.say("The change of members is taken back, and the keys stay where they were.", by, is_outcome=True)
         elif before.coming:
-            is_spread = all(name in state.stores and state.stores[name].copies for name in ring.names)
-            text = f"The keys are on {counted(len(ring.members), 'node')} now" if is_spread else "The change is done"
+            text = f"The store has {counted(len(ring.members), 'node')} now"
             text = f"{side}{text}; {copies_of(self._copies)} {'has' if self._copies == 1 else 'have'} moved."
             if not self._has_modulo() and self._by_modulo > self._copies and before.names != ring.names:
                 text += f" Without a ring (node = hash mod {len(ring.names)}), {self._by_modulo:,} would have."

@@ -135,8 +135,7 @@ RING = {
     "<#> of <#> cop(y|ies) {has} arrived": lambda f, count, total: (count, total) == (f.arrived(), len(f.moves())),
     "All <#> copies have arrived": lambda f, count: count == f.arrived() == len(f.moves()),
     "the nodes complete the change": lambda f: f.ring.coming,
-    "The keys are on <#> nodes now": lambda f, count: count == len(f.ring.names) and not f.ring.coming,
-    "The change is done": lambda f: not f.ring.coming,
+    "The store has <#> nodes? now": lambda f, count: count == len(f.ring.names) and not f.ring.coming,
     "<#> cop(y|ies) {has} moved": lambda f, count: count == len(f.moves()),
     "Without a ring .node = hash mod <#>., <#> would have": lambda f, count, moved: (
         count == len(f.ring.names) and moved > len(f.moves())

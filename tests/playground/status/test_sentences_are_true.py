@@ -266,8 +266,8 @@ def test_nobody_stands_in_for_a_node_that_has_left_the_ring():
     hunt = Hunt("ring")
     hunt.do("kill n4", then=1_500 * MS)
     hunt.do("remove node n4", then=4_000 * MS)
-    assert "as hints" not in story_of(hunt).partition("The keys are on 4 nodes now")[2]
-    assert "The keys are on 4 nodes now" in story_of(hunt)
+    assert "as hints" not in story_of(hunt).partition("The store has 4 nodes now")[2]
+    assert "The store has 4 nodes now" in story_of(hunt)
 
 
 def test_no_kill_gets_the_blame_for_what_the_sides_think_of_each_other():

@@ -170,3 +170,13 @@ def test_a_compare_and_set_that_changes_nothing_is_no_write_at_a_primary():
     hunt.follow("cas {} 1 2")
     hunt.run(50 * MS)
     assert (hunt.follower.steps[-1].tone, "write" in steps_of(hunt)) == ("plain", False)
+
+
+def test_a_backlog_is_not_gone_while_a_worker_that_has_left_the_pool_has_it():
+    hunt = Hunt("balancer")
+    hunt.do(*["get a"] * 60, then=10 * MS)
+    hunt.do("pause n5", "members n2 n3 n4", then=1_000 * MS)
+    assert len(hunt.world.machine("n5", "balancer").queue) > 3
+    assert "The backlog is gone." not in story_of(hunt)
+    hunt.do("resume n5", then=1_000 * MS)
+    assert "The backlog is gone." in story_of(hunt)

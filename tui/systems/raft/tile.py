@@ -27,7 +27,7 @@ REASONS: Reasons = {
     rules.UP_TO_DATE: ("newer log", "its log ends in term {term}, the candidate's in {old_term}"),
     rules.LOG_TOO_SHORT: ("longer log", "its log ends at index {index}, the candidate's at {last}"),
     rules.STALE_CANDIDATE: ("in term {term}", "it is in term {term} already"),
-    rules.STICK_TO_ITSELF: ("leads", "it leads"),
+    rules.STICK_TO_ITSELF: ("was leading", "it was leading when asked"),
     rules.STICKINESS: ("heard {leader}", "it has heard {leader} lately"),
     rules.STILL_LEADS: ("heard {leader}", "it has heard {leader} lately"),
     rules.STICK_TO_UNKNOWN: ("heard a leader", "it has heard a leader lately"),

@@ -123,7 +123,7 @@ def _transferred(cell: Canvas, state: str) -> None:
     if state == "done":
         style = ink(mix(cell.ground, colors.text, 0.85), cell.ground)
         cell.put(0, 0, "▆" * cell.width, style)
-        cell.explain("▆", style, "a chunk that the client has written, or has read back")
+        cell.explain("▆", style, "a chunk that the client is done with; a failure shows at the end")
     elif state == "asked":
         cell.sign(0, 0, "▃" * cell.width, colors.gold, "a chunk that the client waits for")
     elif state == "lost":

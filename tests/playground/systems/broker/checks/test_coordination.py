@@ -81,7 +81,7 @@ BUGS = {
     "a later commit of that client, if a late copy": ("groups.offsets:commit", "_is_overtaken(group, request)", "0"),
     "is fenced, if a late copy": ("groups.offsets:commit_in_transaction", "> request.producer_epoch", "> 1_000"),
     "if their transaction aborted": ("groups.offsets:end_transaction", "if committed else ()", ""),
-    "if the open transaction aborts": ("groups.coordinator:elected", 'batch.control == "COMMIT"', "True"),
+    "if the open transaction aborts": ("groups.coordinator:stored_in", 'batch.control == "COMMIT"', "True"),
     "its earlier life arrives": ("client.session:Session.answered", "response.client_id != self.client_id", "False"),
     "its auto commit is due now": ("client.commits:Commits._due", "commit(each.processed)", "commit(each.consumed)"),
     "OffsetFetchRequest times out": ("client.consumer:Consumer.unanswered", "self._needs_offsets = True", "pass"),
