@@ -47,12 +47,12 @@ class ElectionNarrator(Narrator):
         self._tell_step_downs(state, turn)
         if turn is not None:
             self.tell_turn(turn)
-        if state.leader:
+        if not state.leader:
+            self._tell_vacancy(state)
+        elif not self._is_yet_to_be_followed(state):
             self._tell_winner(state)
             self._tell_absent(state)
             self._tell_members(state)
-        else:
-            self._tell_vacancy(state)
         if state.lack_of_room and not self._lacks_room:
             self.say(state.status.sentence, (), Health.DOWN)
         elif self._lacks_room and not state.lack_of_room:
@@ -60,6 +60,15 @@ class ElectionNarrator(Narrator):
         self._lacks_room = bool(state.lack_of_room)
         if turn is not None and turn.node in everyone and everyone[turn.node].role in (ASKING, CANDIDATE):
             self._tell_campaign(state, turn)
+
+    def _is_yet_to_be_followed(self, state: ElectionState) -> bool:
+        """Whether an old leader has only regained its links. It may step down before enough servers follow it."""
+        leader, everyone = state.leader, state.everyone
+        if self._is_led or self._leader_told != (leader, everyone[leader].aim):
+            return False
+        following = [name for name in state.reached(leader) if leader in (name, everyone[name].leader)]
+        self.is_expecting |= (is_early := spare(everyone[leader].to_commit, following) < 0)
+        return is_early
 
     def status(self, state: ElectionState) -> Status:
         if state.leader or state.eligible:
@@ -107,7 +116,7 @@ class ElectionNarrator(Narrator):
             self.say(f"{leader} wins {state.term_noun} {own.aim} with {tally}.", (leader,), is_outcome=True)
             self._away |= {name: None for name in own.voters if not self.servers.talk(leader, name)}
         elif not self._is_led:
-            self.say(f"{leader} reaches a {state.quorum_noun} again and goes on leading.", (leader,), is_outcome=True)
+            self.say(f"{leader} reaches a {state.quorum_noun} again.", (leader,), is_outcome=True)
         self._leader_told, self._is_led, self._has_quorum = (leader, own.aim), True, True
         self._rounds = []
 

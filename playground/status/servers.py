@@ -174,4 +174,5 @@ class Servers:
             return troubles.pop() if len(troubles) == 1 else mixed
         largest = next(iter(self.sides(self.names)), [])
         rest = self._outnumbered(names) or [name for name in largest if name not in names]
-        return f"partly {CUT_OFF}" if any(self.reached(name, rest) for name in names) else CUT_OFF
+        troubles = {f"partly {CUT_OFF}" if self.reached(name, rest) else CUT_OFF for name in names}
+        return troubles.pop() if len(troubles) == 1 else mixed

@@ -44,7 +44,10 @@ class Partitions:
             return side_label(voting(session, (service, *self._playback.run.watched)), side)
 
         sides = Sides(servers, clients, classic_choices(session, self._selection.node, leader), label)
-        sides.has_cuts = any(link.blocked for link in session.world.network.links())
+        if any(link.cut for link in session.world.network.links()):
+            sides.warning = "Earlier cuts are not drawn here. h heals them."
+        elif any(link.parted for link in session.world.network.links()):
+            sides.warning = "There is a partition already. New sides replace it."
         self._touring.acted("partition")
         if self._touring.tour is not None and self._touring.tour.action == "cut":
             sides.across = leader_minority(session, leader or servers[0])

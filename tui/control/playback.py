@@ -13,6 +13,7 @@ from algorithms.machine import Failed, Ok, Record, Unknown
 from playground.io.wording import value_words
 from tui.config import Config
 from tui.control.voice import Voice
+from tui.input.actions import idle_clients
 from tui.input.key_commands import CannotNow
 from tui.live.driver import Driver
 from tui.live.live import LiveRun
@@ -99,7 +100,12 @@ class Playback:
 
     def act(self, command: str) -> None:
         """Carry out the command of a key or menu, and report it."""
-        self._voice.attempt(lambda: self._voice.say(self.run.do(command, "key").text))
+        self._voice.attempt(lambda: self._act(command))
+
+    def _act(self, command: str) -> None:
+        """A partition also names the spare clients, which the screen does not show."""
+        words, spare = self.run.do(command, "key").text.split(" "), idle_clients(self.run.session)
+        self._voice.say(" ".join(word for word in words if words[0] != "partition" or word not in spare))
 
     def report(self) -> None:
         """Tell which requests have ended and which breakpoint was hit. Raises the exception that ended the run."""

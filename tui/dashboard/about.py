@@ -131,6 +131,8 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
     told = captions_so_far(scenario.lines, script, run.session, foreseen)
     times = [ended[each.place] for each in told if each.acts and each.place < len(ended)]
     asked = {each.line: each.request_id for each in script.asked if each.line}
+    # What follows a command of the user's may have come of that.
+    typed = [each.at for place, each in enumerate(run.session.interventions) if place in run.branches.current.typed]
     for caption in told:
         is_done = caption.place < len(ended)
         is_next, has_next = not is_done and not has_next, has_next or not is_done
@@ -143,6 +145,7 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
             entries.append(_Entry(number if caption.acts else 0, text, is_done, is_next, tone))
         if caption.acts and is_done:
             until = times[number] if number < len(times) else run.now + 1
+            until = min([until, *(at for at in typed if at >= times[number - 1])])
             caused = [each for at, each in outcomes if times[number - 1] <= at < until]
             for service in run.monitor.services:
                 own = [each for each in caused if each.service == service]

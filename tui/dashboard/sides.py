@@ -33,8 +33,8 @@ class Sides:
     """The machines of `across` that stand behind a second wall; None if there is no such wall."""
     marked: int = 0
     """The choice that Enter takes while no server is across."""
-    has_cuts: bool = False
-    """Whether links are blocked already. The window does not draw those."""
+    warning: str = ""
+    """About links that are blocked already, which the window does not draw."""
 
     def move(self, name: str) -> None:
         """Put the machine on the next side, or from the last one on the first."""
@@ -138,8 +138,7 @@ def draw_sides(canvas: Canvas, sides: Sides) -> None:
     if sides.is_partition:
         canvas.text(2, 7, "Enter: cut the network here.", colors.gold, bold=True)
         canvas.target(2, 7, 28, "choice", "enter")
-    if sides.has_cuts:
-        canvas.fitted(2, 8, "Earlier cuts are not drawn here. h heals them.", colors.vermilion)
+    canvas.fitted(2, 8, sides.warning, colors.vermilion)
     for y, choice in enumerate(sides.choices, ABOVE):
         is_marked = y - ABOVE == sides.marked and not sides.is_partition
         canvas.text(1, y, canvas.look.glyphs.pointer if is_marked else " ", colors.bright)

@@ -199,7 +199,7 @@ def _row(row: Canvas, scene: Scene, logs: Logs, name: str, cells: Sequence[Cell]
 def _entry(row: Canvas, scene: Scene, logs: Logs, name: str, cell: Cell, entry: Entry) -> None:
     log, colors, followed, terms = logs.copies[name], row.colors, scene.followed, logs.terms
     text, color, room = str(cell.index), _color(row, entry.term, entry.author), cell.width - 2
-    is_followed = followed is not None and followed.index == cell.index and name in followed.holders
+    is_followed = followed is not None and followed.is_at(name, cell.index)
     if followed is not None:
         color = colors.bright if is_followed else mix(row.ground, color, 0.6)
     if cell.has_value:

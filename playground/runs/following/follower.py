@@ -357,6 +357,7 @@ class Follower:
             partition=tracer.partition,
             position=tracer.position,
             replicas=tracer.replicas,
+            places=tuple(tracer.places.items()),
         )
 
 

@@ -65,6 +65,12 @@ class Followed(Record, frozen=True, kw_only=True):
     """The hash of the key, on a ring."""
     replicas: tuple[str, ...] = ()
     """The servers that should store it, if not all do."""
+    places: tuple[tuple[str, tuple[int, ...]], ...] = ()
+    """Each holder with the places at which its log has the write. After a retry, they differ from log to log."""
+
+    def is_at(self, node: str, index: int) -> bool:
+        """Whether this node's log has the write at `Followed.index`, and that is this index."""
+        return index == self.index and node in self.holders and index in dict(self.places).get(node, (index,))
 
     def remark(self, node: str) -> Remark | None:
         """What stands beside this node."""

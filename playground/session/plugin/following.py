@@ -7,7 +7,8 @@ of the wait are told for it (`playground/runs/following`).
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterator, Sequence
+from collections.abc import Hashable, Iterator, Mapping, Sequence
+from types import MappingProxyType
 from typing import Any, TypeVar
 
 from algorithms.machine import Append, Erase, Record, Save, Send, Trim
@@ -111,6 +112,7 @@ class Tracer:
     partition: int | None = None
     position: int | None = None
     replicas: tuple[str, ...] = ()
+    places: Mapping[str, tuple[int, ...]] = MappingProxyType({})
 
     def __init__(self, trail: Trail) -> None:
         self.trail = trail

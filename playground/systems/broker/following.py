@@ -127,7 +127,7 @@ class ProduceTracer(Tracer):
         copies.look_at_disks()
         if isinstance(machine, BrokerMachine):
             copies.take(turn)
-            self.index = copies.offset
+            self.index, self.places = copies.offset, copies.offsets
             known = machine.state.image.partitions.get(copies.partition)
             if known is not None and turn.node == copies.leader:
                 self.replicas = tuple(sorted(known.replicas, key=lambda name: name != known.leader))

@@ -166,7 +166,7 @@ class WriteTracer(Tracer):
             self._logs.tries.take(turn, self._logs.leaders())
         elif isinstance(self.trail.machine(turn.node), self._logs.machine):
             self._write.take(turn)
-            self.index = self._write.place
+            self.index, self.places = self._write.place, self._write.places
 
     def carried(self, source: str, target: str, message: Record) -> str | None:
         logs, write = self._logs, self._write

@@ -72,7 +72,7 @@ class QuorumWrite:
     def __init__(self, logs: Logs, label: str, effect: str, noun: str = "write") -> None:
         self._logs, self._trail = logs, logs.trail
         self._label, self._effect, self._noun = label, effect, noun
-        self._places: dict[str, tuple[int, ...]] = {}
+        self.places: dict[str, tuple[int, ...]] = {}
         """By server that has the write. One that is down keeps its entry, as its disk does."""
         self._leaders = {name: logs.leadership(name) for name in self._trail.running(logs.machine)}
         self._confirmed: Sequence[str] = ()
@@ -94,7 +94,7 @@ class QuorumWrite:
             self._look_at_log(turn)
         if self.is_committed:
             self._look_at_applied(node)
-        elif node in self._places:
+        elif node in self.places:
             self._look_at_quorum(node)
 
     def _look_at_leadership(self, node: str) -> None:
@@ -103,13 +103,13 @@ class QuorumWrite:
         if not now or now == before or (self.is_committed and self._trail.outcome is not None):
             return
         text = f"{node} wins the election, and leads in {now}."
-        if node in self._places:
-            self.leader, self.place, self._confirmed = node, self._places[node][0], ()
+        if node in self.places:
+            self.leader, self.place, self._confirmed = node, self.places[node][0], ()
             fate = f"so the {self._noun} survives" if self.is_committed else "and can still commit it"
             if not self.is_committed and self._logs.deciding(node, self.place) != self.place:
                 fate = "but may commit it only along with an entry of its own term"
             text += f" It has {self._logs.name(self.place)}, {fate}."
-        elif self._places and not self._logs.places(node):  # Paxos may learn of it from the deciding promise.
+        elif self.places and not self._logs.places(node):  # Paxos may learn of it from the deciding promise.
             text += f" Its log does not have the {self._noun}."
         self._trail.tell(text, node)
 
@@ -117,16 +117,16 @@ class QuorumWrite:
 
     def _look_at_log(self, turn: Turn) -> None:
         node = turn.node
-        before, now = self._places.get(node, ()), self._logs.places(node)
+        before, now = self.places.get(node, ()), self._logs.places(node)
         if now == before:
             return
         if now:
-            self._places[node] = now
+            self.places[node] = now
         if new := [each for each in now if each not in before]:
             self._trail.note_write(turn)
             self._gained(turn, new[-1], bool(before))
         elif not now and not (self.is_committed and self._logs.committed(node) >= before[0] == self.place):
-            del self._places[node]
+            del self.places[node]
             self._dropped(turn, before[0])
 
     def _gained(self, turn: Turn, place: int, is_second: bool) -> None:
@@ -157,14 +157,14 @@ class QuorumWrite:
             text = f"{node} drops {name}, although it was committed."
         else:
             text = f"{node} drops {name}, which was never committed: the new leader's log wins."
-        if not self._places:
+        if not self.places:
             text += f" No server has the {self._noun} now."
-        self._trail.tell(text, node, tone="bad" if self.is_committed and not self._places else "waiting")
+        self._trail.tell(text, node, tone="bad" if self.is_committed and not self.places else "waiting")
 
     # ------------------------------------------------------------ quorum and commit
 
     def _look_at_quorum(self, node: str) -> None:
-        logs, place = self._logs, self._places[node][0]
+        logs, place = self._logs, self.places[node][0]
         is_leader = bool(self._leaders[node])
         deciding = logs.deciding(node, place) if is_leader else place
         confirmed = logs.confirmed(node, deciding) if is_leader else ()
@@ -205,7 +205,7 @@ class QuorumWrite:
         if node in self._applied or self._logs.committed(node) < self.place:
             return
         self._applied[node] = None
-        self._places.setdefault(node, (self.place,))  # It may have come in a snapshot.
+        self.places.setdefault(node, (self.place,))  # It may have come in a snapshot.
         if node in self._voters and not any(self._trail.machine(each) for each in self._behind()):
             others = [each for each in self._voters if each in self._applied and each != self.leader]
             if self._trail.has_told("applied") or not others:
@@ -221,7 +221,7 @@ class QuorumWrite:
     # ------------------------------------------------------------ for the tracer
 
     def holders(self) -> tuple[str, ...]:
-        return tuple(self._places)
+        return tuple(self.places)
 
     def guarantee(self) -> str:
         """What the client's answer is worth."""
@@ -231,7 +231,7 @@ class QuorumWrite:
         return f"The write survives the loss of any {spare} of the {len(self._voters)} servers."
 
     def loss(self) -> str:
-        return "no server has it" if self.place is not None and not self._places else ""
+        return "no server has it" if self.place is not None and not self.places else ""
 
     def remarks(self) -> list[Remark]:
         return [self._remark(name) for name in self._trail.running(self._logs.machine) if self.place is not None]
@@ -243,7 +243,7 @@ class QuorumWrite:
             return Remark(node, words, "good" if self.is_committed else "waiting")
         if node in self._applied and self._logs.committed(node) >= (self.place or 0):
             return Remark(node, f"applied {self._label}", "good")
-        if node not in self._places:
+        if node not in self.places:
             return Remark(node, "not yet")
         if self._trail.is_syncing(node):
             return Remark(node, "writing to disk" if self._trail.can_write(node) else "not on disk", "waiting")
@@ -261,10 +261,10 @@ class QuorumWrite:
         return [text for is_open, text in stages if is_open]
 
     def unfinished(self) -> str:
-        if not self._places:
+        if not self.places:
             return ""
         if not self.is_committed:
-            up = sorted(filter(self._trail.machine, self._places))  # A power loss may have taken it from the others.
+            up = sorted(filter(self._trail.machine, self.places))  # A power loss may have taken it from the others.
             who = they(up, "has", "have") if up else "Only servers that are down may have"
             return f"{who} the {self._noun}, uncommitted. A leader may yet commit or drop it."
         behind = self._behind()

@@ -68,7 +68,7 @@ def counts_stuck(holds):
 
 
 def no_controller(f):
-    return not any(map(f.has_majority, f.running))
+    return not any(map(f.has_majority, f.up))
 
 
 def stuck(f, text):
@@ -101,7 +101,7 @@ def will_fence(f, names, time):
         left = heard and time_left(f, controller, heard + f.settings.broker_session_timeout)
         return not (time and heard) or -1_000 <= time - left <= f.settings.broker_heartbeat_interval
 
-    return any(f.works(it) and all(not f.hears(it, name) and is_due(it, name) for name in names) for it in f.running)
+    return any(f.works(it) and all(not f.hears(it, name) and is_due(it, name) for name in names) for it in f.up)
 
 
 # ---------------------------------------------------------------- groups
@@ -187,10 +187,8 @@ BROKER = {
         count == sum(bool(lagging(it)) for it in f.partitions()) and all(map(f.can_commit, f.partitions()))
     ),
     "no broker can write": lambda f: not f.running and any(map(f.is_out_of_space, f.up)),
-    "no controller": lambda f: not any(map(f.works, f.running)),
-    "The brokers must first elect a new controller": lambda f: (
-        not any(map(f.works, f.running)) and not no_controller(f)
-    ),
+    "no controller": lambda f: not any(map(f.works, f.up)),
+    "The brokers must first elect a new controller": lambda f: not any(map(f.works, f.up)) and not no_controller(f),
     "No controller (has|can get) a majority, so no <*>": lambda f, _: no_controller(f),
     "The controller declares <ns> dead (in <t>|soon)": will_fence,
     "The controller <n> {misses} <ns>": lambda f, name, names: f.works(name) and not f.reach(name, names),

@@ -169,7 +169,7 @@ ELECTIONS = {
     "<n> has enough {votes} and is about to lead": lambda f, name: f.service != "raft" and not f.leads(name),
     "<n> needs <#> more {votes}(, and <ns> competes? with it)?": needs,
     "<n> wins {term} <#> with <#> of <#> {votes}": wins,
-    "<n> reaches a {majority} again and goes on leading": lambda f, name: f.works(name),
+    "<n> reaches a {majority} again": lambda f, name: f.works(name),
     "<n> goes on leading without <ns>: <#> of <#> {voters} are (just )?enough": lambda f, name, gone, *counts: (
         f.works(name) and not f.reach(name, gone) and counts == reached(f, name)
     ),

@@ -144,6 +144,8 @@ class Facts:
         is_hindered = all(not all(self.talk(name, each) for each in others if each != name) for name in names)
         if trouble in ("out of reach", "missing"):
             return all(not self.runs(name) or len(self.reach(name)) < len(self.running) for name in names)
+        if trouble == "partly cut off" and not all(self.reach(name)[1:] for name in names):
+            return False
         is_fair = whence is not None or not rest or len(rest) > sum(name in self.servers for name in names)
         return is_hindered and is_fair and all(map(self.runs, names))
 
@@ -208,6 +210,10 @@ class Facts:
         return all(2 * len({*half} & {*names}) > len(half) for half in self.halves(name))
 
     def has_majority(self, name):
+        if self.service == "broker" and self.leads(name) and self.is_out_of_space(name):
+            carries = self.world.network.carries  # As a controller it goes on, and commits on the others' disks.
+            others = [each for each in self.running if carries(name, each) and carries(each, name)]
+            return not self.world.node(name).paused and self.is_quorum(name, others)
         return (name in self.voters_of(name) or self.leads(name)) and self.is_quorum(name, self.reach(name))
 
     def works(self, name):

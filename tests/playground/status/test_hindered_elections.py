@@ -151,3 +151,26 @@ def test_a_follower_that_times_out_with_the_whole_log_is_not_behind():
     hunt = after("fire election on n2")
     hunt.run(1)
     assert (hunt.wrong, hunt.monitor.status("raft").sentence) == ([], "n3 leads term 1; n2 is not following.")
+
+
+def test_a_controller_with_a_full_disk_is_no_vacancy():
+    hunt = after(kind="broker")
+    controller = hunt.session.state("broker").leader
+    hunt.do(f"disk {controller} full", then=2_000 * MS)
+    assert not hunt.wrong
+    state = hunt.session.state("broker")
+    assert (state.leader, state.gone, state.unfenced) == (controller, [controller], [])
+
+
+def test_a_leader_has_no_quorum_again_before_one_follows_it():
+    hunt = after(kind="keeper")
+    leader = hunt.session.leader("keeper")
+    others = [name for name in hunt.session.spec.nodes if name != leader][:3]
+    hunt.do(f"kill {' '.join(others)}", then=10 * MS)
+    hunt.do(f"restart {others[0]}")
+    assert "quorum again" not in " ".join(line.text for line in hunt.monitor.story)
+
+
+def test_a_node_that_reaches_nobody_is_not_partly_cut_off():
+    hunt = after("cut n1 n3", "isolate n5", then=1_000)
+    assert hunt.monitor.status("raft").sentence == "n3 leads term 1; n1 and n5 are out of reach."

@@ -47,6 +47,10 @@ async def test_the_partition_window_admits_earlier_cuts():
     async with app.run_test(size=(120, 36)) as pilot:
         await press(pilot, "escape", "p")
         assert "Earlier cuts" not in shown(app)
+        await press(pilot, "s")
+        assert "c3" not in shown(app), "The spare clients are not on the screen."
+        await press(pilot, "p")
+        assert "There is a partition already. New sides replace it." in shown(app)
         await press(pilot, "i", "p")
         assert "Earlier cuts are not drawn here. h heals them." in shown(app)
 

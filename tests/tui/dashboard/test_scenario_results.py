@@ -281,5 +281,14 @@ def test_no_step_gets_the_outcome_of_a_fault_that_it_undoes_in_the_same_instant(
     scenario = read_scenario(f'title = "t"\nsteps = """{steps}"""', "t", "t")
     with closing(Watched(run=staged(scenario, 1, Pace(1.0)))) as board:
         board.do(then=1_100_000)
-        assert any("goes on leading" in each.text and each.is_outcome for each in board.run.monitor.story)
+        assert any("a majority again" in each.text and each.is_outcome for each in board.run.monitor.story)
         assert "again" not in board.text(layout.ABOUT, (120, 20))
+
+
+def test_no_step_gets_the_outcome_of_a_fault_of_the_users():
+    scenario = read_scenario('title = "t"\nsteps = """wait 1s\nput x 1\nwait 5s"""', "t", "t")
+    with closing(Watched(run=staged(scenario, 1, Pace(1.0)))) as board:
+        board.do(then=1_100_000)
+        board.do("kill leader(raft)", then=1_000_000)
+        assert any("wins term 2" in each.text for each in board.run.monitor.story)
+        assert "wins term 2" not in board.text(layout.ABOUT, (120, 20))

@@ -82,7 +82,7 @@ def draw_logs(canvas: Canvas, scene: Scene, state: BrokerState, partition: Parti
     for y, name in enumerate(names, 1):
         draw_replica(canvas, 0, y, partition, name)
         for offset in range(axis.offsets.start, min(axis.offsets.stop, copies[name].end)):
-            is_followed = offset == followed and scene.followed is not None and name in scene.followed.holders
+            is_followed = offset == followed and scene.followed is not None and scene.followed.is_at(name, offset)
             cell = canvas.part(axis.column_of(offset), y, 1, 1)
             _record(cell, partition, copies, name, offset, is_followed, is_safe=offset < safe)
         row = canvas.part(axis.column_of(max(axis.offsets.start, min(axis.offsets.stop, copies[name].end))), y, 99, 1)

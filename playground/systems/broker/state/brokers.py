@@ -11,7 +11,7 @@ NO_SPACE = "out of disk space"
 
 
 class Brokers(Servers):
-    """A broker whose full disk has refused a write sends nothing until there is room, so it counts as not running."""
+    """A broker whose full disk has refused a write serves nobody until there is room, so it counts as not running."""
 
     def runs(self, name: str) -> bool:
         return super().runs(name) and not self.is_out_of_space(name)

@@ -101,7 +101,8 @@ class BrokerState(ServiceState):
         """
         servers, names = self.servers, [name for name in self.world.nodes if name in self.image.brokers]
         if self.leader:
-            return [name for name in names if not servers.talk(self.leader, name) or servers.is_shut_down(name)]
+            served = self._served_by(self.leader, names)
+            return [name for name in names if name not in served or servers.is_shut_down(name)]
         if any(map(self.reaches_majority, self.states)):
             return servers.missing(names)
         return [name for name in names if not servers.runs(name)]
@@ -175,7 +176,14 @@ class BrokerState(ServiceState):
     def reaches_majority(self, name: str) -> bool:
         """Whether this broker votes on the metadata, and can talk to a majority of those that do."""
         voters = self.states[name].raft.configuration.voters
-        return name in voters and 2 * len(self.servers.reached(name, voters)) > len(voters)
+        reached = (
+            self._served_by(name, voters) if self.states[name].active.epoch else self.servers.reached(name, voters)
+        )
+        return name in voters and 2 * len(reached) > len(voters)
+
+    def _served_by(self, controller: str, names: Iterable[str]) -> list[str]:
+        """A controller goes on with a full disk, since it commits on the disks of the others."""
+        return list(filter(self.servers.runs, self.timeline.servers.reached(controller, names)))
 
     def acts_as_leader(self, record: PartitionRecord) -> bool:
         """Whether the broker that the metadata name has taken up the leadership."""
@@ -337,7 +345,8 @@ class BrokerState(ServiceState):
         headline = self._stuck_headline if self._stuck else "no controller"
         if self.leader:
             headline = headline if self._stuck else self.servers.short_absence(self.gone)
-            silent = [name for name in self.unfenced if not self.servers.hears(self.leader, name)]
+            hears = self.timeline.servers.hears
+            silent = [name for name in self.unfenced if not (self.servers.runs(name) and hears(self.leader, name))]
             if not silent:
                 return Status(health, headline, f"The controller {self.servers.gap(self.leader, *self.unfenced)}.")
             due = min(map(self._fence_due, silent))

@@ -280,3 +280,19 @@ def test_the_try_that_reaches_a_new_leader_is_told():
     tries = [text for text in before if " sends the " in text or " asks " in text]
     assert new != old
     assert tries[-1].endswith(f" {new}.")
+
+
+def test_a_retry_at_another_index_is_not_found_there_in_the_old_leaders_log():
+    session = started("raft")
+    old = session.leader("raft")
+    session.do(f"isolate {old}")
+    follower = follow(session, "put x 5", "not safe yet")
+    first = follower.followed().index
+    assert follower.followed().is_at(old, first)
+    run_to(session, follower, "gets its answer")
+    followed = follower.followed()
+    assert (followed.index != first, old in followed.holders) == (True, True)
+    assert (followed.is_at(session.leader("raft"), followed.index), followed.is_at(old, followed.index)) == (
+        True,
+        False,
+    )
