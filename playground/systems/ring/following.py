@@ -99,6 +99,10 @@ class RingTracer(Tracer):
         self._heard, self._is_answered = self._earlier.setdefault(self._operation, {}), False
         self._asked[self._operation] = [tuple(operation.asked)]
         self._place(node, state, operation.owners)
+        if skipped := [name for name in operation.owners if name not in operation.asked and not state.is_alive(name)]:
+            self.trail.tell_once(
+                ("skips", node), f"{node} does not ask {listed(skipped)}, which it takes for down.", node
+            )
         letter, asked = "W" if self.is_write else "R", listed(list(operation.asked), 5)
         action = f"sends the write to {asked}" if self.is_write else f"asks {asked}"
         whom = "the key's old replicas, and as many of its new ones," if operation.next_owners else "them"

@@ -188,6 +188,9 @@ STEPS = {
     "<n> has too few answers in time, so it turns to (itself and |itself, )?<ns>": lambda w, name, names: (
         operation_of(w, name).asked_others and {*names} <= {*operation_of(w, name).silent}
     ),
+    "<n> does not ask <ns>, which it takes for down": lambda w, name, names: (
+        {*names} <= {*operation_of(w, name).owners} - {*operation_of(w, name).asked}
+    ),
     "<n> has too few answers in time, so it turns to itself": lambda w, name: (
         operation_of(w, name).asked_others and name in operation_of(w, name).asked
     ),

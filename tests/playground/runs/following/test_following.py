@@ -296,3 +296,11 @@ def test_a_retry_at_another_index_is_not_found_there_in_the_old_leaders_log():
         True,
         False,
     )
+
+
+def test_a_replica_that_is_passed_over_is_named_before_its_stand_in():
+    session = started("ring")
+    dead = follow(session, "put x 1").followed().replicas[-1]
+    session.do(f"kill {dead}")
+    session.run_until(session.world.now + 2_000_000)
+    assert_told(follow(session, "put x 2"), f"does not ask {dead}, which it takes for down", "waits for W=2")
