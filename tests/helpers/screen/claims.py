@@ -145,7 +145,8 @@ ELECTIONS = {
     ),
     "<ns> {is} not following": lambda f, names: (
         not any(
-            f.works(f.state(name).leader or name) and getattr(f.state(name), "phase", "broadcast") == "broadcast"
+            (f.state(name).leader or name) == max(filter(f.works, f.up), key=f.term)
+            and getattr(f.state(name), "phase", "broadcast") == "broadcast"
             for name in names
         )
     ),

@@ -43,7 +43,9 @@ def compiled(pattern):
 
 def verdicts(text, tables, facts):
     """For each clause: its pattern and whether it is true; None for the pattern if there is none."""
-    for clause in re.split(r"(?<=\.) (?=[A-Znca])|; (?!the (?:change|records) may|nothing was|\w+ may still)", text):
+    for clause in re.split(
+        r"(?<=\.) (?=[A-Znca])|; (?!the (?:change|records) may|nothing was|this retry|the last try|\w+ may still)", text
+    ):
         clause = clause.removesuffix(".")
         for pattern, check in (each for table in tables for each in table.items()):
             regex, readers = compiled(pattern)
