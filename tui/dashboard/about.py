@@ -195,7 +195,8 @@ def _background(scenario: Scenario) -> list[str]:
         how_many = f"{max(rates):g} requests a second" if len(rates) == 1 and all(rates) else "requests"
         is_alike = len(works) == len(spec.services) > 1 and len({each.clients for each in works}) == 1
         start, ends = min(each.start for each in works), [each.until for each in works]
-        when = (f" from {lasting(start)} on" if start else "") + (f", until {lasting(max(ends))}" if all(ends) else "")
+        until = f", until {lasting(max(ends))} at the latest" if all(ends) else ""  # The steps may end before.
+        when = (f" from {lasting(start)} on" if start else "") + until
         found.append(f"{who} {how_many}{' to each service' if is_alike else ''}{when}.")
     if scenario.chaos is not None:
         found.append(f"Random faults strike for {lasting(scenario.chaos.duration)}.")

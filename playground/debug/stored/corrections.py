@@ -58,6 +58,7 @@ CORRECTIONS = (
     Correction("0.4.0", ("ring",), "refused changes of members whose outcome was unknown"),
     Correction("0.4.0", ("raft", "paxos"), "changes of members or of the leader that no server accepted in time"),
     Correction("0.4.0", ("broker",), "the check of a consumer whose fetches are held back, cut or throttled"),
+    Correction("0.4.0", ("broker",), "the check of lost writes just after a leader has restarted without its log"),
 )
 
 

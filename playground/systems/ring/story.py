@@ -264,8 +264,7 @@ class RingNarrator(Narrator):
         doubted, awaited = (*state.missing, *state.suspected, *state.dead), state.targets(state.hints)
         back = [name for name in self._hinted if name in state.present and name not in awaited]
         if back and self._has_delivered:
-            hints = f"{'their' if back[1:] else 'its'} hints"
-            text = f"{they(back, 'is', 'are')} back, and the running nodes have handed over {hints}."
+            text = f"The running nodes have handed over their hints for {listed(back)}."
             self.say(text, back, is_outcome=True)
             self._dead = [name for name in self._dead if name not in back]
         self._hinted = [name for name in self._hinted if name not in back]

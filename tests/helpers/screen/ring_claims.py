@@ -123,7 +123,7 @@ RING = {
     ),
     "hints to hand back": deliverable,
     "<#> hints? must still go to <ns>": lambda f, count, _: count == deliverable(f),
-    "<ns> {is} back, and the running nodes have handed over (its|their) hints": lambda f, names: (
+    "The running nodes have handed over their hints for <ns>": lambda f, names: (
         all(map(f.runs, names)) and not f.hints(targets=names)
     ),
     "rebalancing|The nodes complete the change": lambda f: f.ring.coming,

@@ -68,7 +68,7 @@ def test_a_killed_leader_and_its_return_are_told_phase_by_phase():
     assert told["broker"][-1].endswith("so every partition is led.")
     told = after(session, monitor, f"restart {old}")
     assert_told(told["raft"], f"{old} follows {session.leader('raft')} and has caught up.")
-    assert_told(told["ring"], rf"{old} is back, and the running nodes have handed over its hints.")
+    assert_told(told["ring"], rf"The running nodes have handed over their hints for {old}.")
     assert "All replicas are in sync again." in told["broker"]
 
 

@@ -10,9 +10,13 @@ from pathlib import Path
 import pytest
 
 from algorithms.machine import Rule
+from nodes.observation import Watch
 from playground.runs.run import run
 from playground.runs.scenario import load
 from playground.session.planted_bugs.mutation import Mutation, planted
+from playground.session.session import Session
+from playground.session.spec import Spec, service_of
+from playground.systems.broker.checks.checker import BrokerChecker
 
 FOLDER = Path(__file__).with_name("false_alarms")
 OLDER_BALLOT = "paxos.checks.rules:PaxosRules._first_chosen", "accepted_in >= ballot", "True"
@@ -247,3 +251,18 @@ def test_a_correct_run_passes_because_of_its_exemption(name, seed):
         found = objections(name, seed)
     assert list(found) == [check]
     assert words in found[check]
+
+
+def test_no_write_is_lost_while_a_wiped_leader_has_yet_to_register():
+    session = Session(Spec(services=(service_of("broker"),)), 1)
+    checker = BrokerChecker(session.world, "broker", session.spec.services[0].settings, session.spec.clients)
+    session.world.add_observer(Watch(checker.observe, "broker"))
+    for command in ("broker: topic create orders --partitions 1", "produce orders a 1 --acks all"):
+        session.do(command)
+        session.run_until(session.world.now + 1_500_000)
+    (leader,) = session.state("broker").shard_leaders.values()
+    for command in (f"kill {leader}", f"disk {leader} wipe", f"restart {leader}"):
+        session.do(command)
+    session.run_until(session.world.now)
+    assert {each.name: each.verdict for each in checker.results(session.world)}["lost-write"] == "pass"
+    assert len(checker.collector.history) == 1

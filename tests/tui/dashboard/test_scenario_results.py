@@ -252,8 +252,8 @@ def test_past_its_end_a_scenario_says_where_its_result_is():
 
 
 def test_the_steps_say_when_the_load_ends_and_give_no_rate_for_a_closed_loop():
-    assert _background(load("raft-leader-crash")) == ["c1 sends 20 requests a second, until 4 s."]
-    assert _background(load("ring-hot-key")) == ["Each client sends requests, until 6 s."]
+    assert _background(load("raft-leader-crash")) == ["c1 sends 20 requests a second, until 4 s at the latest."]
+    assert _background(load("ring-hot-key")) == ["Each client sends requests, until 6 s at the latest."]
 
 
 @pytest.mark.parametrize("typed", [(), ("restart n2",)])

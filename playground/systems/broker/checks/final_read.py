@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Container
 
 from algorithms.broker.client.positions import Position
+from algorithms.broker.image import Image
 from algorithms.broker.log.producers import OpenTransaction
 from algorithms.broker.messages.data import AbortedTransaction
 from algorithms.broker.metadata import PartitionRecord
@@ -50,15 +51,19 @@ class LastReader:
                 for record in image.of_topic(topic):
                     name = self._collector.name((record.partition, image.topic_id(topic)))
                     found[name] = leading_replica(self._world, self._service, record.partition) or self._successor(
-                        name, record
+                        name, record, image
                     )
         return found
 
-    def _successor(self, name: str, record: PartitionRecord) -> Replica | None:
-        """For a partition without a leader, as in the middle of a run: a running replica that could be the next one."""
+    def _successor(self, name: str, record: PartitionRecord, image: Image) -> Replica | None:
+        """For a partition without a leader, as in the middle of a run: a running replica that could be the next one.
+
+        A broker that has restarted comes last, since it leaves the in-sync replicas as it registers.
+        """
         running = brokers(self._world, self._service)
         eligible = (*record.in_sync_replicas, *record.eligible_leader_replicas) or (record.last_known_leader,)
         states = [running[each] for each in eligible if each in running]
+        states.sort(key=lambda each: each.incarnation != image.brokers[each.name].incarnation)
         if not states:
             self._unavailable.append(name)
         return states[0].replicas.get(record.partition) if states else None
