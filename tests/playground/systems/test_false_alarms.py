@@ -253,7 +253,8 @@ def test_a_correct_run_passes_because_of_its_exemption(name, seed):
     assert words in found[check]
 
 
-def test_no_write_is_lost_while_a_wiped_leader_has_yet_to_register():
+@pytest.mark.parametrize("are_others_down", [False, True])
+def test_no_write_is_lost_while_a_wiped_leader_has_yet_to_register(are_others_down):
     session = Session(Spec(services=(service_of("broker"),)), 1)
     checker = BrokerChecker(session.world, "broker", session.spec.services[0].settings, session.spec.clients)
     session.world.add_observer(Watch(checker.observe, "broker"))
@@ -261,7 +262,7 @@ def test_no_write_is_lost_while_a_wiped_leader_has_yet_to_register():
         session.do(command)
         session.run_until(session.world.now + 1_500_000)
     (leader,) = session.state("broker").shard_leaders.values()
-    for command in (f"kill {leader}", f"disk {leader} wipe", f"restart {leader}"):
+    for command in (f"kill {'all' if are_others_down else leader}", f"disk {leader} wipe", f"restart {leader}"):
         session.do(command)
     session.run_until(session.world.now)
     assert {each.name: each.verdict for each in checker.results(session.world)}["lost-write"] == "pass"

@@ -58,12 +58,13 @@ class LastReader:
     def _successor(self, name: str, record: PartitionRecord, image: Image) -> Replica | None:
         """For a partition without a leader, as in the middle of a run: a running replica that could be the next one.
 
-        A broker that has restarted comes last, since it leaves the in-sync replicas as it registers.
+        A broker that has restarted leaves the in-sync replicas as it registers, so it counts only if all have.
         """
         running = brokers(self._world, self._service)
         eligible = (*record.in_sync_replicas, *record.eligible_leader_replicas) or (record.last_known_leader,)
         states = [running[each] for each in eligible if each in running]
-        states.sort(key=lambda each: each.incarnation != image.brokers[each.name].incarnation)
+        registered = [each for each in states if each.incarnation == image.brokers[each.name].incarnation]
+        states = registered if registered or len(states) < len(eligible) else states
         if not states:
             self._unavailable.append(name)
         return states[0].replicas.get(record.partition) if states else None
