@@ -36,7 +36,7 @@ POINT = "point"
 
 
 class Leaders(NamedTuple):
-    """Who led, in order, and the longest time from one leader to the next (us)."""
+    """Who led, in order, and the longest time from one leader's loss of its quorum, or its end, to the next (us)."""
 
     names: tuple[str, ...]
     gap: int
@@ -159,7 +159,7 @@ def _shown(shown: Sequence[Shown]) -> Gist | None:
 def _leaders(figures: Sequence[Figures]) -> Gist | None:
     only, (leaders, gap) = figures[0], figures[0].leaders
     if len(figures) > 1 and all(each.leaders.gap and not _requests(each) for each in figures):
-        return _compared(figures, lambda each: each.leaders.gap, _time, "the longest time without a leader")
+        return _compared(figures, lambda each: each.leaders.gap, _time, "the longest time without a working leader")
     if len(figures) > 1 or not leaders:
         return None
     if len(leaders) == 1:
@@ -171,7 +171,8 @@ def _leaders(figures: Sequence[Figures]) -> Gist | None:
             if leaders[2:]
             else f"{leaders[1]} took over from {leaders[0]}"
         )
-    return Gist(f"{text}, after {'up to ' if leaders[2:] else ''}{lasting(gap)} without a leader" if gap else text)
+    wait = f", after {'up to ' if leaders[2:] else ''}{lasting(gap)} without a working leader" if gap else ""
+    return Gist(text + wait)
 
 
 def _clients(figures: Sequence[Figures]) -> Gist:

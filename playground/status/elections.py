@@ -226,12 +226,12 @@ class ElectionState(ServiceState):
             sentence = f"{old} still leads, but no {self.quorum_noun} answers it, so nothing new commits."
             return Status(Health.DOWN, "leader is cut off", sentence, "election")
         is_lost = old in self.voters and old not in self.eligible
-        title = "The old leader" if old in self.members and not self.members[old].leads else "The leader"
+        still_leads = is_lost and old in self.members and self.members[old].leads  # The picture shows its crown.
+        title = "The leader" if still_leads else "The old leader"
         cause = f"{title} {self._electorate.absence([old])}" if is_lost else "Nobody leads"
         wait = f"; {first} times out in {lasting(max(0, due - self.world.now))}" if first else ""
         if first and due - self.world.now > FAR_OFF:
             wait = ", and no timer runs out soon"
-        still_leads = is_lost and old in self.members and self.members[old].leads  # The picture shows its crown.
         headline = f"leader is {self.servers.trouble(old)}" if still_leads else "no leader"
         return Status(Health.DOWN, headline, f"{cause}{wait}.", "election", due=due)
 

@@ -13,7 +13,6 @@ from itertools import islice
 from algorithms.machine import Record
 from nodes.faults import Kill, PowerLoss, Restart, StartService, StopService
 from nodes.observation import Crashed, Injected, Lost, Observation, Turn
-from playground.session.events.fault_sentences import fault_words
 from playground.session.events.happening import Happening, Sort
 from playground.session.events.log import EventLog, join
 from playground.session.events.selection import Selection
@@ -49,6 +48,8 @@ class ScreenLog(EventLog):
         self.lost: deque[Lost] = deque(maxlen=MAX_LOST)
         self.faults: deque[tuple[int, Sort, str]] = deque(maxlen=MAX_MARKS)
         """Faults and repairs, each with the one service that it hits, if any. Elections push them out of `marks`."""
+        self._aim = ""
+        """The service of the fault that is being logged, if it hits only one."""
         self.last_turns: dict[tuple[str, str], Turn] = {}
         """By node and service."""
         self.operations = {name: Operations(system, patience) for name, system in self.systems.items()}
@@ -74,7 +75,10 @@ class ScreenLog(EventLog):
             self._rare(seen)
 
     def _rare(self, seen: Observation) -> None:
+        fault = getattr(seen, "fault", None)
+        self._aim = fault.service if isinstance(fault, StopService | StartService) else ""
         super()._rare(seen)
+        self._aim = ""
         match seen:
             case Injected(at, Kill(node) | PowerLoss(node) | Restart(node)) | Crashed(at, node):
                 for operations in self.operations.values():
@@ -106,9 +110,7 @@ class ScreenLog(EventLog):
             return
         super().add(line)
         if line.loud and not line.service:
-            fault = self._last_fault
-            is_aimed = isinstance(fault, StopService | StartService) and line.words == fault_words(fault)
-            self.faults.append((line.at, line.sort, getattr(fault, "service", "") if is_aimed else ""))
+            self.faults.append((line.at, line.sort, self._aim))
         if line.loud and (not self.marks or self.marks[-1] != (line.at, line.sort, line.service)):
             self.marks.append((line.at, line.sort, line.service))
 

@@ -102,9 +102,9 @@ def _shelf(item: Item) -> Heading:
 
 
 def search(words: str) -> Shelves:
-    """The items that have, for every word, one that begins so, in their text or among the names of their systems.
+    """The items in whose text, or names of systems, each of the words begins a word.
 
-    Shelves that are named by the words come first, and then those with an item that has them in its title, which leads.
+    A match in a shelf's heading ranks first, and a match in an item's title second.
     """
     wanted = words.lower().split()
     lines = {(each.is_lesson, each.name): each.line for some in FIRST_STEPS.values() for each in some}

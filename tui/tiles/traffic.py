@@ -22,7 +22,8 @@ MOST_LABELS = 8
 LONGEST_LABEL = 14
 
 MEANINGS = {
-    Kind.BEAT: "a heartbeat", Kind.APPEND: "a log append", Kind.ACK: "an acknowledgement", Kind.REFUSAL: "a refusal",
+    Kind.BEAT: "a heartbeat", Kind.APPEND: "new data for a follower",
+    Kind.ACK: "an acknowledgement", Kind.REFUSAL: "a refusal",
     Kind.VOTE_REQUEST: "a request for a vote", Kind.VOTE: "a vote", Kind.NO_VOTE: "a refused vote",
     Kind.PREPARE: "a request for a promise", Kind.PROMISE: "a promise", Kind.ACCEPT: "a proposed value",
     Kind.ACCEPTED: "an acceptance", Kind.NOTIFICATION: "a vote", Kind.SNAPSHOT: "a snapshot",

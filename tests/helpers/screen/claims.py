@@ -25,9 +25,7 @@ COMMON = {
     "recovering": lambda f: f.running and f.world.now - f.answered_at >= PATIENCE,
     "catching up": lambda f: len(f.running) > 1,
     "(The (old leader|primary) )?<ns> ({is} )?<why>( from <ns>)?": lambda f, *values: f.is_absent(*values),
-    "The leader <n> is <why>( from <ns>)?": lambda f, name, *values: (
-        f.is_absent([name], *values) and (name not in f.up or f.leads(name))
-    ),
+    "The leader <n> is <why>( from <ns>)?": lambda f, name, *values: f.is_absent([name], *values) and f.leads(name),
     "<#> nodes? <why>": count_absent,
     "network is split": lambda f: len(f.ring_sides if f.service == "ring" else f.sides()) > 1,
     "<#> links? {is} cut": lambda f, count: count == broken_links(f),

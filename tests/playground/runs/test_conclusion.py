@@ -54,7 +54,7 @@ def test_the_result_begins_with_one_sentence_and_does_not_repeat_it():
         ("file-on-three-nodes", "Every file came back byte for byte"),
         ("raft-deposed-leader-read", "Raft answered 1 read with an outdated value."),
         ("paxos-happy-path", "The value red was chosen."),
-        ("leaders-shut-down", "The longest time without a leader was "),
+        ("leaders-shut-down", "The longest time without a working leader was "),
         ("ring-node-dies", "n4 kept 1 write for n1 while n1 was down"),
     ],
 )

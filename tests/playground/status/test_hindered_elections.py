@@ -174,3 +174,19 @@ def test_a_leader_has_no_quorum_again_before_one_follows_it():
 def test_a_node_that_reaches_nobody_is_not_partly_cut_off():
     hunt = after("cut n1 n3", "isolate n5", then=1_000)
     assert hunt.monitor.status("raft").sentence == "n3 leads term 1; n1 and n5 are out of reach."
+
+
+def test_a_follower_that_lags_is_not_named_as_the_cause_of_an_outage():
+    hunt = after("lose n3 -- n1 90%", "lose n3 -- n2 90%", "lose n3 -- n4 90%", "postpone election on all by 5s")
+    seen = set()
+    for _ in range(50):
+        hunt.run(10 * MS)
+        status = hunt.monitor.status("raft")
+        seen.add((status.health.value, status.headline))
+    assert {headline for health, headline in seen if health == "down"} == {"outage"}
+
+
+def test_a_server_that_is_killed_after_it_has_stepped_down_is_not_the_leader():
+    hunt = after("isolate n3", "postpone election on n1 n2 n4 n5 by 5s", then=800)
+    hunt.do("kill n3")
+    assert hunt.monitor.status("raft").sentence.startswith("The old leader n3 is down")

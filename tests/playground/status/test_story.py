@@ -193,6 +193,12 @@ def test_why_explains_the_very_turn_that_a_line_tells_of():
         ("cut n1 -- n2 n3", "Cut n1 off from n2 and n3."),
         ("cut n1 -> n2 n3", "Cut the links from n1 to n2 and n3, one way only."),
         ("heal", "Healed the network."),
+        ("skew n1 +5s --monotonic", "Set n1's clock 5 s ahead, and the monotonic clock too."),
+        ("skew n1 n2 -200ms", "Set the clocks of n1 and n2 200 ms behind."),
+        ("drift n1 -500ppm", "Made n1's clock run 0.05% slow."),
+        ("drift n1 0ppm", "Made n1's clock run at the right speed."),
+        ("disk n1 slow 50ms", "Made n1's disk take 50 ms for each sync."),
+        ("slow-node n1 20ms", "Made n1 take 20 ms for each message or timer."),
         ("load 3", "Raised the load to 3 times the usual."),
     ],
 )

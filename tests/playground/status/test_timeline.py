@@ -153,7 +153,7 @@ def test_an_election_reporter_still_gives_the_health_and_the_story(monkeypatch, 
     monitor, old = Monitor(session.world, session.spec), session.leader("raft")
     session.run_until(SECOND + 200 * MS)
     session.do(f"kill {old}")
-    assert monitor.status("raft").sentence.startswith(f"The leader {old} is down")
+    assert monitor.status("raft").sentence.startswith(f"The old leader {old} is down")
     session.run_until(3 * SECOND)
     assert monitor.status("raft").health is Health.DEGRADED
     assert monitor.story[-1].text == f"{session.leader('raft')} wins round 2 with 3 of 5 votes."

@@ -13,7 +13,8 @@ def _slow(fault: faults.SlowDisk) -> Wording:
         event = "The disk[|s] of @ run[s] at normal speed again."
         return Wording(Sort.HEALED, "disk as quick as usual", event, "Restored the speed of {node}'s disk.")
     event = "The disk[|s] of @ slow[s] down: each sync now takes {time}."
-    return Wording(Sort.TROUBLE, "disk slow: {time} a sync", event, "Slowed down {node}'s disk.", time="latency")
+    story = "Made {node}'s disk take {time} for each sync."
+    return Wording(Sort.TROUBLE, "disk slow: {time} a sync", event, story, time="latency")
 
 
 def _lying(fault: faults.LyingDisk) -> Wording:

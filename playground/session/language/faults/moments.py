@@ -96,7 +96,7 @@ MOMENTS = (
             Sort.TROUBLE,
             "message #{number} arrives {time} later",
             "Message #{number} is delayed by {time}.",
-            "Delayed message #{number}.",
+            "Delayed message #{number} by {time}.",
             time="extra",
         ),
         samples=(faults.DelayMessage(48, 20_000),),

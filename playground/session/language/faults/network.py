@@ -32,7 +32,7 @@ def _limit(fault: faults.Limit) -> Wording:
         event = "Traffic {links} has its full bandwidth again."
         return Wording(Sort.HEALED, "no longer limited", event, "Lifted the limit on {links}.")
     event = "Traffic {links} is limited to {bytes_per_second:,} bytes per second."
-    story = "Limited {links} to {bytes_per_second:,} B/s."
+    story = "Limited {links} to {bytes_per_second:,} bytes a second."
     return Wording(Sort.TROUBLE, "limited to {bytes_per_second:,} B/s", event, story)
 
 

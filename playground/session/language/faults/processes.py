@@ -14,14 +14,16 @@ def _slow_node(fault: faults.SlowNode) -> Wording:
             Sort.HEALED, "as quick as usual", "@ run[s] at normal speed again.", "Restored the speed of {node}."
         )
     event = "@ slow[s] down and now need[s] {time} to handle each message or timer."
-    return Wording(Sort.TROUBLE, "slow: {time} a turn", event, "Slowed {node} down.", time="service_time")
+    story = "Made {node} take {time} for each message or timer."
+    return Wording(Sort.TROUBLE, "slow: {time} a turn", event, story, time="service_time")
 
 
 def _skew(fault: faults.Skew) -> Wording:
     how = f"{{time}} {'ahead' if fault.offset > 0 else 'behind'}" if fault.offset else "to the right time"
     clocks = "The wall and monotonic clocks of @ are" if fault.monotonic else "The wall clock[|s] of @ [is|are]"
     short = f"{'both clocks' if fault.monotonic else 'clock'} set {'+' if fault.offset >= 0 else '-'}{{time}} off"
-    return Wording(Sort.TROUBLE, short, f"{clocks} set {how}.", "Changed the time on {node}'s clock.", time="offset")
+    story = f"Set {{node}}'s clock {how}{', and the monotonic clock too' if fault.monotonic else ''}."
+    return Wording(Sort.TROUBLE, short, f"{clocks} set {how}.", story, time="offset")
 
 
 def _write_skew(nodes: str, offset: int, monotonic: bool = False) -> str:
@@ -31,11 +33,16 @@ def _write_skew(nodes: str, offset: int, monotonic: bool = False) -> str:
 def _drift(fault: faults.Drift) -> Wording:
     how = f"run[s] {'fast' if fault.ppm > 0 else 'slow'} by {abs(fault.ppm)} parts per million"
     event = f"The clock[|s] of @ {how if fault.ppm else 'stop[s] drifting'}."
-    return Wording(Sort.TROUBLE, "clock drifts by {ppm:+} ppm", event, "Changed the speed of {node}'s clock.")
+    story = f"Made {{node}}'s clock run {_pace(fault.ppm)}."
+    return Wording(Sort.TROUBLE, "clock drifts by {ppm:+} ppm", event, story)
 
 
 def _drift_caption(ppm: int) -> str:
-    return f"let the clock of {{nodes}} run {abs(ppm) / 10_000:g}% {'fast' if ppm >= 0 else 'slow'}"
+    return f"let the clock of {{nodes}} run {_pace(ppm)}"
+
+
+def _pace(ppm: int) -> str:
+    return f"{abs(ppm) / 10_000:g}% {'fast' if ppm > 0 else 'slow'}" if ppm else "at the right speed"
 
 
 PROCESSES = (
