@@ -206,7 +206,10 @@ class ElectionState(ServiceState):
         if not missing:
             inside = (self.leader, *own.voters, *own.learners)
             if out := [name for name, it in self.members.items() if name not in inside and it.role != "observing"]:
-                return Status(Health.OK, "healthy", f"{leads}; {they(out, self.outsider, 'have no vote')}.")
+                rest = they(out, self.outsider, "have no vote")
+                if all(name in self.everyone[name].voters for name in out):  # The picture shows them campaign.
+                    rest = they(out, "has no vote, but thinks it does", "have no vote, but think they do")
+                return Status(Health.OK, "healthy", f"{leads}; {rest}.")
             rest = f" and reaches all {len(present)} {self.voters_noun}" if len(present) > 1 else " alone"
             rest = "" if self.servers.are_hindered(present) else rest
             return Status(Health.OK, "healthy", f"{leads}{rest}.")

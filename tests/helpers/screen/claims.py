@@ -201,5 +201,8 @@ ELECTIONS = {
     "<ns> {has} no vote( until a change of members adds it)?": lambda f, names: (
         not set(names) & set(f.voters) and f.service != "keeper"
     ),
+    "<ns> {has} no vote, but thinks? (it does|they do)": lambda f, names: all(
+        name not in f.voters and name in f.voters_of(name) for name in names
+    ),
     "<n> is an observer, which has no vote": lambda f, name: f.service == "keeper" and name not in f.voters,
 }

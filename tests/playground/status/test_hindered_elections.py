@@ -190,3 +190,8 @@ def test_a_server_that_is_killed_after_it_has_stepped_down_is_not_the_leader():
     hunt = after("isolate n3", "postpone election on n1 n2 n4 n5 by 5s", then=800)
     hunt.do("kill n3")
     assert hunt.monitor.status("raft").sentence.startswith("The old leader n3 is down")
+
+
+def test_removed_voters_that_nobody_has_told_are_said_to_be_mistaken():
+    sentence = after("members n1 n2 n3", then=500).monitor.status("raft").sentence
+    assert sentence == "n3 leads term 1; n4 and n5 have no vote, but think they do."
