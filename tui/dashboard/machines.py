@@ -192,5 +192,5 @@ def _remarks(canvas: Canvas, picture: Picture) -> None:
 def _cut(cut: Cut) -> str:
     sources, targets = " ".join(cut.sources), " ".join(cut.targets)
     if cut.one_way:
-        return f"one-way cut: {sources} ─→╳ {targets} is lost"
+        return f"one-way cut: {sources} ─→╳ {targets}"
     return f"partial cut: {sources} ─╳─ {targets}"
