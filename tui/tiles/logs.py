@@ -182,11 +182,10 @@ def _row(row: Canvas, scene: Scene, logs: Logs, name: str, cells: Sequence[Cell]
         entry = log.entry(cell.index)
         if entry is not None:
             _entry(row, scene, logs, name, cell, entry)
-            if cell.mark:
+            if cell.mark and (cell is cells[0] or entry.term != _term(log, cell.index - 1)):
                 mark, color = f"{logs.terms.term[0]}{entry.term}", _color(row, entry.term, entry.author)
                 meaning = f"the {logs.terms.term} of the log entries after it, in the colour of its leader"
-                is_new = cell is cells[0] or entry.term != _term(log, cell.index - 1)
-                row.sign(cell.x - cell.mark, 0, mark, color if is_new else mix(row.ground, color, 0.5), meaning)
+                row.sign(cell.x - cell.mark, 0, mark, color, meaning)
         elif cell.index <= log.compacted:
             row.sign(cell.x, 0, row.look.glyphs.compacted * cell.width, row.colors.faint, "a log entry in a snapshot")
         elif cell.index < log.last:

@@ -83,7 +83,8 @@ class BalancerState(ServiceState):
             return Status(Health.DEGRADED, "overloaded", backlog)
         if out:
             headline = f"{len(balancer.pool) - len(out)} of {len(balancer.pool)} workers"
-            return Status(Health.DEGRADED, headline, f"{they(out, 'is', 'are', 3)} out of rotation.")
+            where = f" at {name}" if self.settings.balancers > 1 else ""
+            return Status(Health.DEGRADED, headline, f"{they(out, 'is', 'are', 3)} out of rotation{where}.")
         return None
 
 

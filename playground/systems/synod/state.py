@@ -86,6 +86,12 @@ class SynodState(ServiceState):
         accepted = (value for (_, value), names in self.votes.items() if len(names) >= self.quorums.phase_2)
         return tuple(dict.fromkeys((*(self.timeline.memory or ()), *learned, *accepted)))
 
+    @property
+    def is_forgotten(self) -> bool:
+        """Whether a value was chosen, and every server has lost it with its disk."""
+        known = (*(each.value for each in self.acceptors.values()), *(view.chosen for view in self.views.values()))
+        return bool(self.chosen) and self.chosen[0] not in known
+
     def has_quorum(self, names: Collection[str]) -> bool:
         running = sum(name in names and self.servers.runs(name) for name in self.voters)
         return running >= max(self.quorums.phase_1, self.quorums.phase_2)
@@ -99,6 +105,8 @@ class SynodState(ServiceState):
         present, full = [name for name in self.voters if name not in missing], self.servers.full(self.voters)
         if len(self.chosen) > 1:
             return Status(Health.DEGRADED, "two values chosen", "Agreement is broken: two values are chosen.")
+        if self.is_forgotten:
+            return Status(Health.DEGRADED, "value lost", "A value was chosen, but no server has it any more.")
         if not self.chosen and not self.has_quorum(present):
             needed = max(self.quorums.phase_1, self.quorums.phase_2)
             shortage = f"Only {len(present)} of {len(self.voters)} acceptors can work together"

@@ -72,7 +72,8 @@ class SynodNarrator(Narrator):
     def _tell_proposer(self, turn: Turn, view: SynodView) -> None:
         name = turn.node
         if cites(turn, rules.PHASE_1A) and view.phase == "prepare":
-            self.say(f"{name} begins ballot {view.ballot} and asks for promises.", (name,))
+            why = "to find out whether a value is chosen" if cites(turn, rules.FIND_OUT) else "and asks for promises"
+            self.say(f"{name} begins ballot {view.ballot} {why}.", (name,))
         elif cites(turn, rules.P2C) and view.proposing is not None:
             value = brief(view.proposing, LONGEST_VALUE)
             what = f"proposes {value}"

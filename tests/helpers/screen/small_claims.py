@@ -98,7 +98,7 @@ BALANCER = {
     "<#> of <#> workers": lambda f, count, _: (
         count == sum(not out(f, router(f), [it]) for it in f.machine(router(f)).pool)
     ),
-    "<ns> {is} out of rotation": lambda f, names: out(f, router(f), names),
+    "<ns> {is} out of rotation( at <n>)?": lambda f, names, at: out(f, at or router(f), names),
     "<ns> {has} missed <#> probes, and <n> takes (it|them) out of rotation": lambda f, names, _, it: out(f, it, names),
     "<n> takes <ns> back into rotation": lambda f, name, names: all(
         not out(f, name, [each]) and f.heard[name].get(each, -1) > f.world.node(name).booted_at for each in names
@@ -128,7 +128,12 @@ SYNOD = {
         f.runs(it) and f.machine(it).view().phase != "idle" for it in names
     ),
     "proposers compete": lambda f: sum(f.machine(name).view().phase != "idle" for name in f.running) > 1,
-    "<n> begins ballot <*> and asks for promises": lambda f, name, it: str(f.machine(name).view().ballot) == it,
+    "<n> begins ballot <*> (and asks for promises|to find out whether a value is chosen)": lambda f, name, it: (
+        str(f.machine(name).view().ballot) == it
+    ),
+    "value lost|A value was chosen, but no server has it any more": lambda f: all(
+        f.machine(name).view().chosen is None for name in f.up
+    ),
     "<n> has <#> promises and (proposes <*>|must propose <*>, which an acceptor has accepted before)": (
         lambda f, name, count, own, other: (
             f.machine(name).view().proposing == (own or other) and 3 <= count <= len(f.heard[name]) + 1

@@ -6,6 +6,7 @@ from contextlib import closing
 import pytest
 from helpers.screen.boards import Watched
 from helpers.screen.hunting import MS, spec_of
+from helpers.screen.pictures import played, text_of
 
 SMALL, SHORT = (40, 20), (40, 11)
 
@@ -50,3 +51,10 @@ def test_a_short_row_says_that_its_server_is_paused():
     with watched() as board:
         board.do("pause n1")
         assert "n1 paused  " in board.text("raft", SHORT)
+
+
+def test_a_term_is_marked_only_where_it_begins_in_that_row():
+    with played("raft-figure-7") as board:
+        rows = [re.findall(r"\bt\d+", row) for row in text_of(board, "raft").splitlines()]
+        assert ["t1", "t2", "t3"] in rows
+        assert all(len(marks) == len(set(marks)) for marks in rows)

@@ -54,7 +54,7 @@ def paxos_with_a_hole(cluster):
 
 def test_a_value_on_a_quorum_of_disks_is_chosen_before_anybody_knows(cluster):
     text = text_of(paxos_with_a_hole(cluster), "paxos", LESSON)
-    assert re.search(r"\[x=3\] b1  y=4", row_of(text, "n1"))
+    assert re.search(r"\[x=3\] +y=4", row_of(text, "n1"))
     assert "[y=4" not in text
 
 
@@ -154,7 +154,59 @@ def test_a_synod_calls_its_choice_final_only_if_its_quorums_overlap(cluster, pro
     assert ("can only choose" in text, "need not overlap" in text) == (is_final, not is_final)
 
 
+def test_an_acceptor_that_has_promised_a_higher_ballot_no_longer_shows_its_refusal(cluster):
+    board = cluster('services = ["synod"]', "clients = 2", 'network.latency = "10ms"', "synod.backoff = false")
+    board.do("cut n2 -> n1", "propose red at n1 on c1", then=8 * MS)
+    board.do("propose blue at n2 on c2", then=24 * MS)
+    board.frame((120, 36))  # A refusal is shown only if the screen has passed it.
+    board.do("pause n2", then=14 * MS)
+    assert "no: has 1.n2" in board.text("synod", (70, 30))
+    board.do(then=24 * MS)
+    assert "no: has" not in board.text("synod", (70, 30))
+
+
+def test_an_acceptance_that_a_disk_has_refused_is_marked(cluster):
+    board = cluster('services = ["synod"]', "nodes = 3", 'network.latency = "10ms"')
+    board.do("propose red at n1", then=35 * MS)
+    board.do("disk n2 n3 full", then=50 * MS)
+    text = text_of(board, "synod")
+    assert (text.count("red  in 1.n1"), text.count(", not on disk")) == (3, 2)
+
+
+def test_a_value_that_every_server_has_forgotten_is_lost(cluster):
+    board = cluster('services = ["synod"]', "nodes = 3")
+    board.do("propose red", then=50 * MS)
+    board.do("kill all", "disk n1 n2 wipe", "restart n1 n2", then=MS)
+    assert board.run.monitor.status("synod").sentence.startswith("The value red is chosen")
+    board.do("disk n3 wipe", then=MS)
+    assert board.run.session.state("synod").status.headline == "value lost"
+    assert "red" not in text_of(board, "synod")
+
+
+def test_a_ballot_that_only_finds_out_is_told_as_such(cluster):
+    board = cluster('services = ["synod"]', "clients = 2")
+    board.do("cut n1 -> n3 n4 n5 of Accept", "propose red at n1 on c1", then=30 * MS)
+    board.do("kill n1", "learn at n3 on c2", then=150 * MS)
+    told = [each.text for each in board.run.monitor.story]
+    assert "n3 begins ballot 2.n3 to find out whether a value is chosen." in told
+
+
 # ---------------------------------------------------------------- the other systems
+
+
+def test_a_client_whose_session_has_ended_only_believes_that_it_holds_the_lock(cluster):
+    board = cluster('services = ["keeper"]', "nodes = 3", "clients = 2", 'keeper.client.server = "n1"')
+    board.do("lock /l on c1", then=300 * MS)
+    assert "c1 holds it" in text_of(board, "keeper")
+    board.do("partition n1 c1 | n2 n3 c2", "lock /l on c2", then=2_000 * MS)
+    text = text_of(board, "keeper")
+    assert ("c1 holds it" in text, "(c1 only believes so)" in text) == (False, True)
+
+
+def test_a_worker_is_out_of_rotation_at_one_balancer_of_two(cluster):
+    board = cluster('services = ["balancer"]', "balancer.balancers = 2")
+    board.do("cut n2 -- n3", then=500 * MS)
+    assert board.run.monitor.status("balancer").sentence == "n3 is out of rotation at n2."
 
 
 def test_a_worker_is_cut_off_from_its_balancer_and_not_from_the_majority(cluster):

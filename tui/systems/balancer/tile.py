@@ -166,6 +166,6 @@ def _scores(canvas: Canvas, pool: PoolFrame) -> None:
     """A row for each service that has balancers."""
     names = min(12, max(len(score[0]) for score in pool.scores))
     for y, (name, p50, p99, uneven, failed, policy) in enumerate((SCORES, *pool.scores)):
-        text = f"{clip(name, names):<{names}}{p50:>11}{p99:>8}{uneven:>10}{failed:>8}  {policy}"
+        text = f"{clip(name, names):<{names}}{p50:>10}{p99:>8}{uneven:>10}{failed:>7}  {policy}"
         canvas.fitted(0, y, text, canvas.colors.text if name else "", bold=name == pool.service)
     canvas.explain("max/mean", canvas.colors.dim, "the jobs of the busiest worker, divided by the mean")

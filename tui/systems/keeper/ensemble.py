@@ -39,6 +39,8 @@ class Queue(NamedTuple):
     path: str
     has: tuple[str, ...]
     waiting: tuple[str, ...]
+    mistaken: tuple[str, ...]
+    """Those of them whose session has ended, and who do not know that."""
 
 
 class Ensemble(NamedTuple):
@@ -68,14 +70,16 @@ def take_ensemble(scene: Scene) -> Ensemble:
     moved = {(each.name, name) for each in clients for name in views if each.server != name}
     for watch in (each for name, view in views.items() for each in view.watches if (each.client, name) not in moved):
         watchers.setdefault(watch.path, {})[watch.client] = None
+    sessions = tuple(_sessions(scene, views, views.get(leader, views[newest]), clients)) if views else ()
+    unaware = [each.client for each in sessions if each.state == UNAWARE]
     return Ensemble(
         views,
         trees,
         scene.selected if scene.selected in trees else newest,
-        tuple(_sessions(scene, views, views.get(leader, views[newest]), clients)) if views else (),
+        sessions,
         {path: tuple(sorted(names)) for path, names in watchers.items()},
-        _recipes(clients),
-        tuple(_queues(clients)),
+        _recipes([each for each in clients if each.name not in unaware]),
+        tuple(_queues(clients, unaware)),
     )
 
 
@@ -110,11 +114,11 @@ def _recipes(clients: Sequence[KeeperClientView]) -> dict[str, tuple[str, bool]]
     return {recipe.znode: (f"{name} {words(recipe)}", recipe.state in HAS) for name, recipe in recipes}
 
 
-def _queues(clients: Sequence[KeeperClientView]) -> Iterator[Queue]:
+def _queues(clients: Sequence[KeeperClientView], unaware: Sequence[str]) -> Iterator[Queue]:
     found: dict[tuple[str, str], list[tuple[str, str, bool]]] = {}
     for client in clients:
         for each in client.recipes:
             found.setdefault((each.path, each.recipe), []).append((each.znode[-10:], client.name, each.state in HAS))
     for (path, recipe), entries in sorted(found.items()):
         has, waiting = (tuple(name for _, name, own in sorted(entries) if own is wanted) for wanted in (True, False))
-        yield Queue(recipe, path, has, waiting)
+        yield Queue(recipe, path, has, waiting, tuple(name for name in (*has, *waiting) if name in unaware))

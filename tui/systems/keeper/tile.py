@@ -11,6 +11,7 @@ from algorithms.keeper.zab.log import Log
 from algorithms.keeper.zxid import Zxid
 from algorithms.machine import counted
 from playground.io.escaping import visible
+from playground.status.words import they
 from playground.systems.keeper.lookup import zxid_words
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
@@ -175,7 +176,9 @@ def _queue(row: Canvas, queue: Queue) -> None:
         if name in queue.has:
             x = row.chip(x, 0, name) + 1
         else:
-            x = row.name(row.sign(x, 0, "← ", row.colors.dim, "a client that waits for the one before it"), 0, name) + 1
+            x = row.name(row.sign(x, 0, "← ", row.colors.dim, "a client that waits"), 0, name) + 1
+    if queue.mistaken:
+        row.fitted(x, 0, f"({they(queue.mistaken, 'only believes', 'only believe')} so)", row.colors.gold)
 
 
 def draw_transactions(canvas: Canvas, scene: Scene) -> None:

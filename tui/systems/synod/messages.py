@@ -33,7 +33,7 @@ def synod_words(message: Record) -> str:
         case synod.LearnRequest():
             return "what is chosen?"
         case synod.SynodResponse(chosen=chosen):
-            return f"{chosen} is chosen" if chosen is not None else "nothing is accepted"
+            return f"{chosen} is chosen" if chosen is not None else "knows no value"
         case _:
             return ""
 

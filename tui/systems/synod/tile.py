@@ -36,6 +36,8 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
     state = scene.state
     assert isinstance(state, SynodState), f"{scene.spec.name} is a synod with the state of another kind."
     views, refusals = state.views, refusals_of(scene, (), REASONS)
+    promised = {name: f"has {view.promised}" for name, view in views.items()}
+    refusals = {name: each for name, each in refusals.items() if each.brief == promised.get(name)}
     members = [refusing(_member(canvas, views, name), refusals) for name in scene.moment.servers]
     spokes = [Spoke(name, each.name, True) for each in members if each.tally for name in each.tally.granted]
     graph, servers = Graph(members, spokes, _words, has_mesh=True), len(members)
@@ -95,8 +97,10 @@ def _acceptor(row: Canvas, state: SynodState, name: str, with_promise: bool) -> 
     if x + len(f" in {own.accepted}") <= row.width:
         _ballot(row, row.text(x, 0, " in "), own.accepted)
         x += len(f" in {own.accepted}")
-    if name not in state.views and x + len(", on its disk") <= row.width:
-        row.text(x, 0, ", on its disk")
+    is_durable = name in state.votes.get((own.accepted, own.value), ())
+    where = ", not on disk" if not is_durable else ", on its disk" if name not in state.views else ""
+    if x + len(where) <= row.width:
+        row.text(x, 0, where)
 
 
 def _notes(flow: Flow, scene: Scene, state: SynodState) -> None:
@@ -116,17 +120,18 @@ def synod_sentences(state: SynodState) -> Iterator[str]:
     views, chosen = [*state.views.values()], state.chosen
     if len(chosen) > 1:
         yield f"Agreement is broken: {' and '.join(chosen)} are both chosen."
-    elif chosen:
+    elif chosen and not state.is_forgotten:
         if why_broken(len(state.voters or state.servers.names), state.quorums):
             yield "These quorums need not overlap, so a later ballot can choose another value."
         else:
-            yield f"Unless an acceptor forgets, later ballots can only choose {chosen[0]}."
+            yield f"With intact disks, later ballots can only choose {chosen[0]}."
         if late := [view.name for view in views if view.chosen is None]:
-            yield f"{listed(late)} {'has' if len(late) == 1 else 'have'} not learned it yet."
+            yield f"{listed(late)} {'does' if len(late) == 1 else 'do'} not know that it is chosen."
     yield from _proposals(views)
-    if not chosen:
-        for (_, value), names in list(state.votes.items())[:1]:
-            yield f"A proposer that hears from {' or '.join(names)} must adopt {value}."
+    highest = max(state.acceptors.values(), key=lambda each: each.accepted)
+    if not chosen and highest.value is not None:
+        names = (name for name, own in state.acceptors.items() if own.accepted == highest.accepted)
+        yield f"A proposer that hears from {' or '.join(names)} must adopt {highest.value}."
     quorums = state.quorums
     yield f"It takes {counted(quorums.phase_1, 'promise')} to propose, and {quorums.phase_2} acceptors to choose."
 

@@ -40,7 +40,7 @@ WORDS: list[tuple[Record, Kind, str]] = [
     (synod.Promise(SEVEN, Ballot(5, "n1"), "blue"), Kind.PROMISE, "promise 7.n3, has blue of 5.n1"),
     (synod.Accept(SEVEN, "blue"), Kind.ACCEPT, "accept? 7.n3 blue"),
     (synod.Accepted(SEVEN, "blue"), Kind.ACCEPTED, "accepted 7.n3 blue"),
-    (synod.SynodResponse("c1.1", 1, None), Kind.ANSWER, "nothing is accepted"),
+    (synod.SynodResponse("c1.1", 1, None), Kind.ANSWER, "knows no value"),
 ]
 
 
