@@ -118,6 +118,11 @@ class RingClient(Client, WallClock):
         outstanding = tuple(request.view() for request in self._requests.values())
         return RingClientView(self._name, self._client_id, outstanding, self._done, self._failed, self._unknown)
 
+    def transfer_of(self, name: str, is_read: bool) -> FileTransfer | None:
+        """The read or the write of this file that is under way, for onlookers."""
+        named = (each for each in self._transfers.values() if each.command.name == name)
+        return next((each for each in named if isinstance(each.command, GetFile) == is_read), None)
+
     def _start(self, saved: Saved) -> None:
         life = next_life(saved, self._now)
         self._client_id = f"{self._name}.{life}"

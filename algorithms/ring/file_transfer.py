@@ -34,8 +34,15 @@ class FileTransfer:
         self._chunks: list[Chunk | None] = []
         self._written = 0
         """The number of chunks that were certainly written."""
+        self._failed: list[int] = []
         self._problem: Failed | Unknown | None = None
         self._manifest_done = False
+
+    def progress(self) -> dict[int, str]:
+        """By chunk that was asked for: `asked`, `done`, or `lost` if its request has not succeeded."""
+        asked = (number for number in self._under_way.values() if number != MANIFEST)
+        states = dict.fromkeys(range(self._next), "done") | dict.fromkeys(asked, "asked")
+        return states | dict.fromkeys(self._failed, "lost")
 
     def next_commands(self) -> list[tuple[int, Read | Write]]:
         """The requests to send now, each with the number of its chunk."""
@@ -54,6 +61,8 @@ class FileTransfer:
             self._found(number, result)
         if number == MANIFEST:
             self._manifest_done = True
+        elif isinstance(result, Failed | Unknown) or (self._chunks and self._chunks[number] is None):
+            self._failed.append(number)
         return None if self._under_way else self._result()
 
     def _next_numbers(self) -> Sequence[int]:

@@ -6,9 +6,10 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from algorithms.machine import Failed, Record, Unknown, counted
-from algorithms.ring.commands import FileFound, Read, Write, chunk_key, manifest_key
-from algorithms.ring.view import RingClientView
+from algorithms.ring.client import RingClient
+from algorithms.ring.commands import FileFound, chunk_key
 from playground.io.escaping import visible
+from playground.session.workload import Workload
 from playground.systems.ring.language.files import returned
 from playground.systems.ring.language.spool import spool_of
 from playground.systems.ring.language.verbs import GetFile, PutFile
@@ -103,19 +104,15 @@ def _copy(cell: Canvas, spread: Spread, node: str, name: str) -> None:
 
 
 def _progress(scene: Scene, file: File) -> dict[int, str]:
-    """By chunk: `done`, `asked` or `lost`. A client asks for the chunks in their order."""
+    """By chunk: `done`, `asked` or `lost`."""
     if isinstance(file.outcome, FileFound):
         return {number: "lost" if chunk is None else "done" for number, chunk in enumerate(file.outcome.chunks)}
     if file.outcome is not None:
         return {} if isinstance(file.outcome, Failed | Unknown) else dict.fromkeys(range(file.chunks), "done")
-    view, manifest = scene.moment.view(file.client, scene.spec.name), manifest_key(file.name)
-    commands = [each.command for each in view.outstanding] if isinstance(view, RingClientView) else []
-    keys = [each.key for each in commands if isinstance(each, Read | Write)]
-    if manifest in keys and not file.is_read:
-        return dict.fromkeys(range(file.chunks), "done")
-    tails = (key.removeprefix(f"{manifest}/") for key in keys if key.startswith(f"{manifest}/"))
-    asked = [int(tail) for tail in tails if tail.isdecimal()]
-    return dict.fromkeys(range(max(asked, default=0)), "done") | dict.fromkeys(asked, "asked")
+    machine = scene.world.machine(file.client, scene.spec.name) if file.client else None
+    client = machine.client if isinstance(machine, Workload) else machine
+    transfer = client.transfer_of(file.name, file.is_read) if isinstance(client, RingClient) else None
+    return transfer.progress() if transfer is not None else {}
 
 
 def _transferred(cell: Canvas, state: str) -> None:
@@ -123,11 +120,11 @@ def _transferred(cell: Canvas, state: str) -> None:
     if state == "done":
         style = ink(mix(cell.ground, colors.text, 0.85), cell.ground)
         cell.put(0, 0, "▆" * cell.width, style)
-        cell.explain("▆", style, "a chunk that the client is done with; a failure shows at the end")
+        cell.explain("▆", style, "a chunk that the client has written or read")
     elif state == "asked":
         cell.sign(0, 0, "▃" * cell.width, colors.gold, "a chunk that the client waits for")
     elif state == "lost":
-        cell.sign(0, 0, "✕" * cell.width, colors.vermilion, "a chunk that did not come back")
+        cell.sign(0, 0, "✕" * cell.width, colors.vermilion, "a chunk that the client has given up")
     else:
         cell.text(0, 0, cell.look.glyphs.missing, colors.line)
 
