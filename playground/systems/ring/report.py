@@ -75,7 +75,8 @@ def section_of(world: World, service: str, ledger: None = None) -> Section | Non
     )
     size = counted(facts.members, "member")
     moved = f"{write_bytes(facts.bytes_taken)} of data moved between nodes; the ring has {size} at the end"
-    return Section(service, _lines(facts), facts, (moved,) if facts.bytes_taken else ())
+    tombstones = sum(len(each.tombstones.since) for each in servers(world, service).values())
+    return Section(service, _lines(facts, tombstones), facts, (moved,) if facts.bytes_taken else ())
 
 
 def _facts(view: RingView, weights: dict[str, float]) -> NodeFacts:
@@ -112,17 +113,18 @@ def peak(loads: list[int]) -> float:
     return round(max(loads) * len(loads) / sum(loads), 3) if sum(loads) else 1.0
 
 
-def _lines(facts: RingFacts) -> tuple[str, ...]:
+def _lines(facts: RingFacts, tombstones: int) -> tuple[str, ...]:
     nodes, most = facts.nodes, facts.nodes[:MOST_NODES]
     more = f" and {len(nodes) - MOST_NODES} more nodes" if len(nodes) > MOST_NODES else ""
     holdings = ", ".join(f"{each.node} {counted(each.keys, 'key')} {write_bytes(each.bytes)}" for each in most)
+    deleted = f"; that includes {counted(tombstones, 'tombstone')}" if tombstones else ""
     served = ", ".join(f"{each.node} {each.reads + each.writes:,}" for each in most)
     hottest = ", ".join(f"{each.key} ({each.requests:,})" for each in facts.hottest)
     return (
         f"{counted(facts.members, 'member')} in epoch {facts.epoch}; "
         f"the fullest has {facts.keys_max_over_mean:.2f} times the mean number of keys "
         f"and {facts.bytes_max_over_mean:.2f} times the mean size",
-        f"holdings: {holdings}{more}",
+        f"holdings: {holdings}{more}{deleted}",
         f"requests served as replicas: {served}{more}, the busiest {facts.requests_max_over_mean:.2f} times the mean; "
         f"the hottest keys: {hottest or 'none'}",
         f"{write_bytes(facts.bytes_taken)} moved to new owners, "

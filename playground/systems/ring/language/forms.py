@@ -99,7 +99,15 @@ FORMS = Forms(
             gives=TRUTH,
         ),
         Question("owner", 1, 1, "owner(KEY)", "the node that owns the key", "owner(x) == n2", gives=NODE),
-        Question("keys", 1, 1, "keys(NODE)", "the number of keys on the node", "keys(n4) > 0", gives=NUMBER),
+        Question(
+            "keys",
+            1,
+            1,
+            "keys(NODE)",
+            "the number of keys on the node, tombstones included",
+            "keys(n4) > 0",
+            gives=NUMBER,
+        ),
         Question(
             "holds", 2, 2, "holds(NODE, KEY)", "whether the node has a value of the key", "holds(n1, x)", gives=TRUTH
         ),

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from algorithms.placement.ring import Member
 from algorithms.ring.table import differences
+from playground.systems.ring.report import section_of
 
 QUICK = {"preloaded_keys": 20, "transfer_rate": 0}
 
@@ -109,3 +110,24 @@ def test_a_chunk_that_does_not_come_back_is_no_stale_read(key, stale, tmp_path):
         text = board.whole((120, 36))
         assert ("stale" in text) == stale
         assert ("✕ Not read: " if stale else "✕ 1 of 1 chunk did not come back.") in text
+
+
+def test_a_chunk_that_fails_is_marked_while_the_read_goes_on(tmp_path):
+    (tmp_path / "f").write_bytes(b"".join(number.to_bytes(4) for number in range(100_000)))
+    with watched(n=1, r=1, w=1, virtual_nodes=8) as board:
+        board.do(f'file put "{tmp_path / "f"}"', then=200 * MS)
+        homes = state_of(board).states["n1"].homes
+        chunks = [homes(f"file/f/{number:06}")[0] for number in range(7)]
+        wiped, slow, *_ = (name for name in dict.fromkeys(chunks) if name != homes("file/f")[0])
+        board.do(f"kill {wiped}", f"disk {wiped} wipe", f"restart {wiped}", f"slow-node {slow} 40ms")
+        board.do("file get f", then=35 * MS)
+        text = board.text("ring", (118, 30))
+        assert "app1  ✕ ▃ ▆" in text
+        assert "Reading: " in text
+
+
+def test_the_report_says_that_its_count_of_keys_includes_tombstones():
+    with watched() as board:
+        board.do("get k1", then=50 * MS)
+        board.do("delete k1", then=50 * MS)
+        assert section_of(board.run.session.world, "ring").lines[1].endswith("; that includes 3 tombstones")
