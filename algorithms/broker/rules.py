@@ -19,7 +19,7 @@ REGISTERED = Rule(
 FENCED = Rule(
     "broker.kip-631.fenced",
     "KIP-631",
-    "Broker[|s] @ [is|are] fenced: [its|their] heartbeats did not reach the controller.",
+    "Broker[|s] @ [is|are] fenced, so [it|they] may not lead partitions.",
 )
 SHUTDOWN_BEGINS = Rule(
     "broker.shutdown.begins",
@@ -80,7 +80,7 @@ EXPAND_ISR = Rule(
 SHRINK_ISR = Rule(
     "broker.kip-16.shrink",
     "KIP-16",
-    "@ ask[s] the controller to remove {followers} from the in-sync replicas of {partition} because of replica lag.",
+    "@ ask[s] the controller to remove {followers} from the in-sync replicas of {partition}, for seeming to lag.",
 )
 REFUSED_ISR = Rule(
     "broker.kip-497.refused",
@@ -118,7 +118,7 @@ REGISTER = Rule(
 FENCE = Rule(
     "broker.kip-631.fence",
     "KIP-631",
-    "Controller[|s] @ fence[s] broker {broker}, which sent no heartbeat within the session timeout.",
+    "Controller[|s] @ fence[s] broker {broker}: by [its|their] clock, no heartbeat has come for a session timeout.",
 )
 UNFENCE = Rule("broker.kip-631.unfence", "KIP-631", "Controller[|s] @ unfence[s] broker {broker}.")
 UNFENCED = UNFENCE.worded("Broker[|s] @ [is|are] unfenced and may now lead partitions.")
@@ -222,7 +222,7 @@ STATIC_WAIT = Rule(
 EXPIRED_OFFSETS = Rule(
     "broker.kip-211",
     "KIP-211",
-    "Coordinator[|s] @ expire[s] the offsets of group {group}, which has been empty for too long.",
+    "Coordinator[|s] @ expire[s] the offsets of group {group}, which has been empty for too long by [its|their] clock.",
 )
 DELETE_GROUP = Rule("broker.kip-229", "KIP-229", "Coordinator[|s] @ delete[s] group {group}.")
 DELETE_OFFSETS = Rule(

@@ -68,9 +68,7 @@ HINT = Rule("ring.4.6.hint", "", "@ store[s] the write of {key} as a hint, becau
 """The coordinator itself keeps a write for an owner that does not answer."""
 HINTS_DELIVERED = Rule("ring.4.6.delivered", "Dynamo 4.6", "@ [has|have] delivered all [its|their] hints to {peer}.")
 """An owner has every hint that was kept for it."""
-HINTS_EXPIRED = Rule(
-    "ring.4.6.expired", "", "@ drop[s] {count:,} hint(s) for {owner}, which has been down for too long."
-)
+HINTS_EXPIRED = Rule("ring.4.6.expired", "", "@ drop[s] {count:,} hint(s) for {owner}: too old by [its|their] clock.")
 """Hints that never counted towards W are dropped when their target stays away."""
 HINTS_PASSED_ON = Rule(
     "ring.leaving.hints",
@@ -140,7 +138,7 @@ OUTBID = Rule(
 SUSPECTED = Rule(
     "ring.swim.4.2.suspected",
     "SWIM 4.2",
-    "@ suspect[s] that {peer} is down: probes get no answer, even when sent through other nodes.",
+    "@ suspect[s] that {peer} is down: probes get no answer in time, even when sent through other nodes.",
 )
 """Neither a direct nor an indirect probe of a node was answered."""
 DEAD = Rule(

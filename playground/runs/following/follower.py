@@ -263,8 +263,7 @@ class Follower:
             self._losses = []
         self._losses.append(lost)
         self._loss_step = len(steps), label
-        sources = list(dict.fromkeys(each.source for each in self._losses))
-        targets = list(dict.fromkeys(each.target for each in self._losses))
+        sources, targets = sorted({it.source for it in self._losses}), sorted({it.target for it in self._losses})
         why = LOSSES.get(lost.reason, lost.reason).format(targets=listed(targets), be="are" if targets[1:] else "is")
         text = f'The message "{label}" from {listed(sources)} does not reach {listed(targets)}: {why}.'
         steps.append(Step(self._losses[0].at, text, "waiting", (*sources, *targets)))
@@ -278,7 +277,7 @@ class Follower:
         if isinstance(outcome, Failed):
             answer, text = "failed", f"The request fails{after}, and has changed nothing: {outcome.reason}."
         elif isinstance(outcome, Unknown):
-            reason = outcome.reason.replace("nothing was", "the last try was not")  # An earlier one may have been.
+            reason = self._tracer.refusal(outcome.reason)
             answer, text = "unknown", f"{client} gives up{after}, and cannot know the outcome: {reason}."
             if not trail.world.node(client).up:
                 text = f"{client} is down, and will never know the outcome."
@@ -287,7 +286,7 @@ class Follower:
             answer = answer or self._plain_answer(outcome)
             if self._tracer.is_write:
                 tone = self._tracer.assurance()
-                if tone == "good" and (liars := trail.liars(self._tracer.holders())):
+                if tone == "good" and (liars := trail.liars(sorted(self._tracer.holders()))):
                     disks = "disks lie" if liars[1:] else "disk lies"
                     tone, meaning = "waiting", f"A power loss can still take it from {listed(liars, 5)}, whose {disks}."
             elif not any(each.tone == "bad" for each in trail.steps):

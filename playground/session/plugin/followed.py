@@ -69,7 +69,7 @@ class Followed(Record, frozen=True, kw_only=True):
     """Each holder with the places at which its log has the write. After a retry, they differ from log to log."""
 
     def is_at(self, node: str, index: int) -> bool:
-        """Whether this node's log has the write at `Followed.index`, and that is this index."""
+        """Whether this cell of the node's log is the write. An earlier try at another index does not count."""
         return index == self.index and node in self.holders and index in dict(self.places).get(node, (index,))
 
     def remark(self, node: str) -> Remark | None:

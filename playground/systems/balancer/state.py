@@ -43,7 +43,7 @@ class BalancerState(ServiceState):
         return {each: len(it.queue) for each, it in machines.items() if isinstance(it, Worker)}
 
     def is_drained(self, name: str) -> bool:
-        """Whether no more jobs are left than it has workers that are up. One that has left its pool may have some."""
+        """Whether at most one job is left per running worker of the pool. Jobs at workers outside it count too."""
         return 0 < len(self.queues(self.balancers[name].pool)) >= sum(self.queues(self.servers).values())
 
     def backlog(self, name: str) -> str:

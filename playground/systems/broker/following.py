@@ -25,6 +25,7 @@ from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Tracer, Trail, sends, shown
 from playground.status.words import they
 from playground.systems.broker.lookup import leading_replica
+from playground.systems.broker.state.brokers import Brokers
 from playground.systems.broker.story.copies import ALL, Copies, named
 
 SAMPLE_KEY = "x"
@@ -98,6 +99,30 @@ class Readers:
         """In a rebalance a consumer has no partition, and will read the record all the same."""
         consumers = ((name, self._trail.machine(name).consumer) for name in self._trail.running(BrokerClient))
         return [it.group or name for name, it in consumers if it.state_word and self._command.topic in it.topics]
+
+    def hindrance(self, reader: str, partition: TopicPartition, offset: int) -> str:
+        """A sentence on what keeps one of the `expected` from the record; empty if nothing seems to."""
+        trail, where = self._trail, named(partition)
+        nodes, replica = Brokers(trail.world, trail.service, ()), leading_replica(trail.world, trail.service, partition)
+        if replica is None or not nodes.runs(leader := replica.leader):
+            return f"{where} has no working leader."
+        for name in filter(nodes.runs, trail.running(BrokerClient)):
+            client = trail.machine(name)
+            if reader not in (name, client.consumer.group) or partition not in client.consumer.reading():
+                continue
+            if not nodes.talk(name, leader):
+                return f"{nodes.gap(name, leader)}, the leader of {where}."
+            if (asked := client.session.leader(partition)) not in ("", leader):
+                return f"{name} still takes {asked} for the leader of {where}."
+            position = next(each.position for each in client.consumer.consumed_view() if each.partition == partition)
+            if position > offset:
+                return f"{name} has skipped it."
+            if client.session.settings.isolation_level == "read_committed" and replica.last_stable_offset <= offset:
+                return f"An open transaction holds {name} back."
+            if position < offset:
+                return f"{name} has older records to read first."
+            return f"A fault hinders {name}'s fetches from {leader}." if nodes.are_hindered((name, leader)) else ""
+        return f"No running consumer reads {where} for {shown(reader)}."
 
     def uncommitted(self) -> list[str]:
         """The groups that have got the record, and are not past it."""
@@ -191,8 +216,12 @@ class ProduceTracer(Tracer):
 
     def _look_for_refusal(self, source: str, message: Record) -> None:
         if (error := self._error_in(message)) is not Error.NONE:
-            words = error.value.replace("nothing was", "this retry was not") if len(self._tries) > 1 else error.value
-            self.trail.tell_once(("error", error), f"{source} answers: {words}.", source, tone="waiting")
+            text = f"{source} answers: {self.refusal(error.value)}."
+            self.trail.tell_once(("error", error), text, source, tone="waiting")
+
+    def refusal(self, reason: str) -> str:
+        """The error's own words stay as they are, since histories contain them."""
+        return reason.replace("; nothing was written", "")
 
     def carried(self, source: str, target: str, message: Record) -> str | None:
         copies = self._copies
@@ -281,8 +310,10 @@ class ProduceTracer(Tracer):
             return f"Only {they(self.holders(), 'has', 'have')} the record, and must drop it to follow the new leader."
         if not copies.is_committed:
             return f"The record is above the high watermark. Only {they(self.holders(), 'has', 'have')} it."
-        if readers := [shown(each) for each in self._readers.expected()]:
-            return f"The record is below the high watermark, but {they(readers, 'has', 'have')} not read it."
+        if readers := self._readers.expected():
+            who = they([shown(each) for each in readers], "has", "have")
+            why = self._readers.hindrance(readers[0], copies.partition, copies.offset)
+            return f"The record is below the high watermark, but {who} not read it. {why}".rstrip()
         groups = [shown(each) for each in self._readers.uncommitted()]
         return (
             f"{they(groups, 'has', 'have')} not committed the offset, and may read the record again." if groups else ""

@@ -70,6 +70,11 @@ def record_of(world: World, service: str, partition: TopicPartition) -> Partitio
     return image.partitions.get(partition) if image is not None else None
 
 
+def has_restarted(state: State, image: Image) -> bool:
+    """Whether these metadata know only an earlier incarnation of the broker."""
+    return state.incarnation != image.brokers[state.name].incarnation
+
+
 def leading_replica(
     world: World, service: str, partition: TopicPartition, image: Image | None = None
 ) -> Replica | None:

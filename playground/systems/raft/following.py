@@ -43,7 +43,14 @@ class RaftLogs(StoreLogs):
 
     def voters(self, node: str) -> Sequence[str]:
         configuration = self._state(node).configuration
-        return tuple(dict.fromkeys((*configuration.voters, *configuration.old_voters)))
+        return sorted({*configuration.voters, *configuration.old_voters})
+
+    def quorums(self, node: str) -> Sequence[tuple[Sequence[str], int]]:
+        configuration = self._state(node).configuration
+        return [(each, len(each) // 2 + 1) for each in (configuration.old_voters, configuration.voters) if each]
+
+    def has_another(self, node: str, place: int) -> bool:
+        return place >= self._state(node).log.first_index and place not in self.places(node)
 
     def payloads(self, message: Record) -> Sequence[Record]:
         return [entry.payload for entry in message.entries] if isinstance(message, AppendEntries) else ()

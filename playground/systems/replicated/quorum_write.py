@@ -54,6 +54,14 @@ class Logs(ABC):
         """How many voters make a quorum."""
         return len(self.voters(node)) // 2 + 1
 
+    def quorums(self, node: str) -> Sequence[tuple[Sequence[str], int]]:
+        """The voters and how many of them are needed. In a joint configuration: first the old ones, then the new."""
+        return [(self.voters(node), self.needed(node))]
+
+    def has_another(self, node: str, place: int) -> bool:
+        """Whether its log is known to have something else in this place."""
+        return False
+
     def deciding(self, leader: str, place: int) -> int:
         """The place whose copies this leader counts in order to commit `place`."""
         return place
@@ -78,7 +86,9 @@ class QuorumWrite:
         self._confirmed: Sequence[str] = ()
         self._applied: dict[str, None] = {}
         self._voters: Sequence[str] = ()
-        self._needed = 0
+        self._quorums: Sequence[tuple[Sequence[str], int]] = ()
+        self._passed = {name: logs.committed(name) for name in self._leaders}
+        """By server: how far it has committed without the write. After disks have lied, a new leader reuses places."""
         self.leader = ""
         """The leader that has dealt with the write last."""
         self.place: int | None = None
@@ -89,6 +99,7 @@ class QuorumWrite:
         node = turn.node
         if type(turn.event) is Started:
             self._applied.pop(node, None)
+            self._passed.pop(node, None)
         self._look_at_leadership(node)
         if type(turn.event) is Started or any(type(each) in (Append, Trim) for each in turn.effects):
             self._look_at_log(turn)
@@ -96,6 +107,14 @@ class QuorumWrite:
             self._look_at_applied(node)
         elif node in self.places:
             self._look_at_quorum(node)
+        else:
+            self._passed[node] = self._logs.committed(node)
+
+    def _has_committed(self, node: str, place: int) -> bool:
+        """Whether the server has committed the write in this place, and not some other entry."""
+        if self._logs.committed(node) >= place and self._logs.has_another(node, place):
+            self._passed[node] = self._logs.committed(node)
+        return self._passed.get(node, 0) < place <= self._logs.committed(node)
 
     def _look_at_leadership(self, node: str) -> None:
         before, now = self._leaders.get(node, ""), self._logs.leadership(node)
@@ -125,7 +144,7 @@ class QuorumWrite:
         if new := [each for each in now if each not in before]:
             self._trail.note_write(turn)
             self._gained(turn, new[-1], bool(before))
-        elif not now and not (self.is_committed and self._logs.committed(node) >= before[0] == self.place):
+        elif not now and not (self.is_committed and before[0] == self.place and self._has_committed(node, before[0])):
             del self.places[node]
             self._dropped(turn, before[0])
 
@@ -137,9 +156,8 @@ class QuorumWrite:
                 self._trail.tell_once(("second", place), text, node)
         elif self._leaders[node] and not self.is_committed:
             self.leader, self.place, self._confirmed = node, place, ()
-            self._voters, self._needed = logs.voters(node), logs.needed(node)
             sent = [each.target for each in turn.effects if type(each) is Send and logs.carries(each.message)]
-            others = [each for each in self._voters if each != node and each in sent]  # None to one that is far behind.
+            others = [each for each in logs.voters(node) if each != node and each in sent]  # None to one far behind.
             onward = f", and sends it to {listed(others, 5)}" if others else ""
             risk = " It is not safe yet." if self._noun == "write" else ""
             self._trail.tell(f"{node} {logs.appends.format(noun=self._noun, place=name)}{onward}.{risk}", node)
@@ -168,29 +186,38 @@ class QuorumWrite:
         is_leader = bool(self._leaders[node])
         deciding = logs.deciding(node, place) if is_leader else place
         confirmed = logs.confirmed(node, deciding) if is_leader else ()
-        if logs.committed(node) >= place:
+        if self._has_committed(node, place):
             self._commit(node, place, deciding, confirmed)
         elif is_leader and node == self.leader:
             new = [each for each in confirmed if each not in self._confirmed and each != node]
-            self._confirmed = confirmed
-            if new and len(confirmed) < self._needed:
+            self._confirmed, self._voters, self._quorums = confirmed, logs.voters(node), logs.quorums(node)
+            if new and not self._is_enough():
                 that = f"With {node} itself, that" if node in confirmed else "That"
-                count = f"{that} makes {len(confirmed)} of {len(self._voters)}, and {self._needed} are needed"
+                needed = "a majority of each is" if self._quorums[1:] else f"{self._quorums[0][1]} are"
+                count = f"{that} makes {self._count()}, and {needed} needed"
                 self._trail.tell(f"{new[0]} confirms that {logs.name(deciding)} is on its disk. {count}.", node)
+
+    def _is_enough(self) -> bool:
+        return all(len({*voters} & {*self._confirmed}) >= needed for voters, needed in self._quorums)
+
+    def _count(self) -> str:
+        """`2 of 5`, or `3 of 5 old members and 1 of 3 new ones`."""
+        old, *new = (f"{len({*voters} & {*self._confirmed})} of {len(voters)}" for voters, _ in self._quorums)
+        return f"{old} old members and {new[0]} new ones" if new else old
 
     def _commit(self, node: str, place: int, deciding: int, confirmed: Sequence[str]) -> None:
         logs, name = self._logs, self._logs.name(place)
         last = [each for each in confirmed if each not in self._confirmed]
         self.is_committed, self.leader, self.place, self._confirmed = True, node, place, confirmed
         self._applied[node] = None
-        self._voters, self._needed = logs.voters(node), logs.needed(node)
+        self._voters, self._quorums = logs.voters(node), logs.quorums(node)
         is_safe = self._noun == "write" and not self._trail.liars(self.holders())
         tone: Tone = "good" if is_safe else "plain"
-        if len(confirmed) < self._needed:
+        if not self._is_enough():
             self._trail.tell(f"{node} learns that {name} is committed, and {self._effect}.", node, tone=tone)
             return
-        quorum = "a majority" if self._needed == len(self._voters) // 2 + 1 else "a quorum"
-        count = f"{len(confirmed)} of {len(self._voters)}, {quorum}"
+        quorum = "a majority" if all(needed == len(voters) // 2 + 1 for voters, needed in self._quorums) else "a quorum"
+        count = f"{self._count()}, {quorum}{' of each' if self._quorums[1:] else ''}"
         if others := [each for each in last if each != node]:
             count = f"{they(others, 'confirms', 'confirm')} it: {count}"
         else:
@@ -202,7 +229,7 @@ class QuorumWrite:
 
     def _look_at_applied(self, node: str) -> None:
         assert self.place is not None, "A committed write has a place."
-        if node in self._applied or self._logs.committed(node) < self.place:
+        if node in self._applied or not self._has_committed(node, self.place):
             return
         self._applied[node] = None
         self.places.setdefault(node, (self.place,))  # It may have come in a snapshot.
@@ -225,8 +252,8 @@ class QuorumWrite:
 
     def guarantee(self) -> str:
         """What the client's answer is worth."""
-        spare = len(self._voters) - self._needed
-        if not self.is_committed or spare < 1 or self._needed <= spare:
+        spare = min((len(voters) - needed for voters, needed in self._quorums), default=0)
+        if not self.is_committed or spare < 1 or all(needed <= spare for _, needed in self._quorums):
             return ""
         return f"The write survives the loss of any {spare} of the {len(self._voters)} servers."
 

@@ -81,6 +81,13 @@ def new_leaders(f, text):
     return is_whole and all(each_of(f, ps, lambda it, n=name: it.leader == n and f.is_led(it)) for name, ps in said)
 
 
+def has_lagged(f, name, text, clock):
+    def holds(it):
+        return name in lagging(it) and (clock or not it.leader or not f.world.node(it.leader).clock.wrong)
+
+    return each_of(f, text, holds)
+
+
 def in_sync(f):
     return all(f.can_commit(each) and not lagging(each) for each in f.partitions())
 
@@ -95,13 +102,26 @@ def time_left(f, name, deadline):
     return (deadline - clock.read(f.world.now)) / (1 + clock.ppm / 1e6)
 
 
-def will_fence(f, names, time):
+def will_fence(f, text, time):
     def is_due(controller, name):
         heard = f.state(controller).active.contact.get(name)
         left = heard and time_left(f, controller, heard + f.settings.broker_session_timeout)
         return not (time and heard) or -1_000 <= time - left <= f.settings.broker_heartbeat_interval
 
-    return any(f.works(it) and all(not f.hears(it, name) and is_due(it, name) for name in names) for it in f.up)
+    controllers = filter(f.works, f.up)
+    return any(all(not f.hears(it, name) and is_due(it, name) for name in fenced(it, text)) for it in controllers)
+
+
+def fenced(controller, text):
+    return re.findall(NAME, text) + [controller] * ("its own broker" in text)
+
+
+def is_silent(f, name, text, time, clock):
+    """Unless the sentence blames the clock, the silence has really lasted so long."""
+    contact, own = f.state(name).active.contact, f.world.node(name).clock
+    since = (own.read(f.world.now) if clock else f.world.now) - time
+    is_timed = (clock or not own.wrong) and all(contact[each] < since for each in fenced(name, text))
+    return f.works(name) and name not in re.findall(NAME, text) and is_timed
 
 
 # ---------------------------------------------------------------- groups
@@ -165,8 +185,12 @@ def unread(f, name=None):
 
 
 def will_expel(f, time):
+    def left(broker, member):
+        check = f.world.timer(broker, f.service, "group check")
+        return max(time_left(f, broker, member.deadline), check.due - f.world.now if check else 0)
+
     return any(
-        not f.hears(broker, each.client) and (not time or abs(time_left(f, broker, each.deadline) - time) <= 50_000)
+        not f.hears(broker, each.client) and (not time or abs(left(broker, each) - time) <= 50_000)
         for broker, group in coordinated(f)
         for each in group.members.values()
     )
@@ -190,9 +214,9 @@ BROKER = {
     "no controller": lambda f: not any(map(f.works, f.up)),
     "The brokers must first elect a new controller": lambda f: not any(map(f.works, f.up)) and not no_controller(f),
     "No controller (has|can get) a majority, so no <*>": lambda f, _: no_controller(f),
-    "The controller declares <ns> dead (in <t>|soon)": will_fence,
+    "The controller declares <*> dead (in <t>|soon)": will_fence,
     "The controller <n> {misses} <ns>": lambda f, name, names: f.works(name) and not f.reach(name, names),
-    "The controller <n> declares <ns> dead .fenced.: no heartbeat for over <t>": lambda f, name, *_: f.works(name),
+    "The controller <n> declares <*> dead .fenced.: no heartbeat for over <t>( by its <*>)?": is_silent,
     "The controller takes <n> back as a working broker": lambda f, name: not f.image.brokers[name].is_fenced,
     "The controller elects a replica that is not in sync|Any records that it lacks are lost": lambda f: (
         f.works(f.turn.node) and any(type(each) is Note and each.rule == "broker.kip-106" for each in f.turn.effects)
@@ -228,9 +252,7 @@ BROKER = {
         f.runs(name) and not f.is_shut_down(name) and any(name in lagging(it) for it in f.partitions())
         for name in names
     ),
-    "<n> had fallen behind in <*>, and no longer counts as in sync": lambda f, name, ps: each_of(
-        f, ps, lambda it: name in lagging(it)
-    ),
+    "<n> had fallen behind in <*>( by the leader's <*>)?, and no longer counts as in sync": has_lagged,
     "All replicas of the <#> partitions are in sync": lambda f, count: (
         count == len(f.partitions()) and in_sync(f) and not moving(f)
     ),
@@ -264,7 +286,10 @@ BROKER = {
     ),
     "The reassignment waits, as <ns> {is} <why>( from <ns>)?": lambda f, *values: moving(f) and f.is_absent(*values),
     "The reassignment waits, as <n> {misses} <n>": lambda f, *pair: moving(f) and not f.talk(*pair),
-    "The reassignment is complete(: <ns> holds? replicas of <*>)?": lambda f, names, ps: (
+    "The reassignment is complete: <*> is now on <ns>": lambda f, ps, names: (
+        not moving(f) and each_of(f, ps, lambda it: {*it.replicas} == {*names})
+    ),
+    "The reassignment is complete(: <ns> {has} gained replicas of <*>)?": lambda f, names, ps: (
         not moving(f) and all(any(name in it.replicas for it in named(f, ps)) for name in names or ())
     ),
     "The reassignment of <*> is cancelled": lambda f, _: (
@@ -282,9 +307,9 @@ BROKER = {
         )
     ),
     "The group does not know yet|the group notices that (in <t>|soon)": will_expel,
-    "The coordinator has not heard <ns> for too long, so the group <*> (rebalances|is empty)": has_left,
+    "The coordinator has not heard <ns> for too long( by its clock)?, so the group <*> (rebalances|is empty)": has_left,
     "rebalance is stuck|The group <*> cannot rebalance: its log lacks in-sync replicas": cannot_rebalance,
-    "<ns> {has} missed the rebalance timeout, so the group <*> (rebalances|is empty)": has_left,
+    "<ns> {has} missed the rebalance timeout( by the .* clock)?, so the group <*> (rebalances|is empty)": has_left,
     "<ns> leaves? the group <*>, which (rebalances|is empty)": lambda f, names, group: (
         has_left(f, names, group)
         and all(any(f.world.now - f.heard[it].get(name, 0) < 500_000 for it, _ in coordinated(f)) for name in names)
@@ -349,6 +374,12 @@ def place(w):
         for batch in replica.log.batches:
             records = zip(batch.offsets(), batch.records, strict=True)
             yield from ((replica, offset) for offset, each in records if each.key == w.token)
+
+
+def home(w):
+    """The metadata of the record's partition."""
+    numbers = [replica.partition.partition for replica, _ in place(w)]
+    return w.f.partitions(numbers[:1] or [partition_of_key(w.token, len(w.f.partitions()))])[0]
 
 
 def has_read(w, name, *_):
@@ -442,6 +473,20 @@ STEPS = {
     "The record is below the high watermark, but <*> {has} not read it": lambda w, text: (
         w.copies and not any(it.group in text and is_past(w, it, "committed") for it in consumers(w.f))
     ),
+    "<n> {misses} <n>, the leader of <*>": lambda w, name, leader, _: (
+        not w.f.talk(name, leader) and leader in w.leaders()
+    ),
+    "<n> still takes <n> for the leader of <*>": lambda w, name, old, _: any(
+        w.f.machine(name).session.leader(it.partition) == old != it.leader for it, _ in place(w)
+    ),
+    "<*> has no working leader": lambda w, _: not w.f.is_led(home(w)) or not w.f.runs(home(w).leader),
+    "No running consumer reads <*> for <*>": lambda w, _, group: (
+        not any(it.group == group and home(w).partition in it.reading() for it in consumers(w.f))
+    ),
+    "<n> has skipped it": lambda w, name: is_past(w, w.f.machine(name).consumer, "position"),
+    "<n> has older records to read first": lambda w, name: not is_past(w, w.f.machine(name).consumer, "position"),
+    "An open transaction holds <n> back": lambda w, _: any(it.last_stable_offset <= at for it, at in place(w)),
+    "A fault hinders <n>'s fetches from <n>": lambda w, name, leader: w.f.talk(name, leader),
     "<*> {has} not committed the offset, and may read the record again": lambda w, text: (
         not any(it.group in text and is_past(w, it, "committed") for it in consumers(w.f))
     ),

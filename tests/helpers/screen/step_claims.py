@@ -99,6 +99,15 @@ def logs_it(w, name, targets):
     return is_sent and ((w.holds(name) and w.f.leads(name)) or not w.f.world.node(name).up)
 
 
+def are_majorities(w, *counts):
+    """For the old and the new half of a joint configuration; None if a count is wrong."""
+    said = [tuple(map(int, each.split(" of "))) for each in counts]
+    halves = zip(said, reversed(w.f.halves(w.f.turn.node)), strict=True)
+    if all(count <= sum(map(w.has, half)) and total == len(half) for (count, total), half in halves):
+        return all(2 * count > total for count, total in said)
+    return None
+
+
 def commits(w, name, index, _):
     """Raft counts the copies of no entry of an older term."""
     return w.has_majority and (w.f.service != "raft" or w.f.state(name).log.term_at(index) == w.f.term(name))
@@ -144,6 +153,12 @@ STEPS = {
     ),
     "(<ns> confirms? it:|<n>'s own disk has it:|It is on the disks of) <#> of <#>, a majority": (
         lambda w, names, _, count, total: w.has(*names or ()) and total / 2 < count <= w.copies
+    ),
+    "(With <n> itself, that|That) makes <*> old members and <*> new ones, and a majority of each is needed": (
+        lambda w, _, old, new: are_majorities(w, old, new) is False
+    ),
+    "(<ns> confirms? it:|<n>'s own disk has it:|It is on the disks of) <*> old members and <*> new ones, a <*>": (
+        lambda w, names, _, old, new, __: w.has(*names or ()) and are_majorities(w, old, new)
     ),
     "So <n> commits (entry <#>|{entry})(, and with it {entry},)? and <*>": commits,
     "<n> learns that {entry} is committed, and <*>": lambda w, *_: w.has_majority,

@@ -119,7 +119,7 @@ def test_a_reassignment_has_a_beginning_and_an_end():
     after(session, monitor, "ring: add node n6", 500 * MS)
     told = after(session, monitor, "reassign orders/0 n1 n2 n6")["broker"]
     assert re.fullmatch("A reassignment asks the brokers to copy p0 to .*n6.", told[0])
-    assert re.fullmatch("The reassignment is complete: .*n6 holds? replicas of p0.", told[-1])
+    assert re.fullmatch("The reassignment is complete: p0 is now on n1, n2 and n6.", told[-1])
 
 
 @pytest.mark.slow

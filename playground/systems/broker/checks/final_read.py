@@ -25,6 +25,7 @@ from playground.systems.broker.lookup import (
     cleanup_policies,
     client_of,
     hanging,
+    has_restarted,
     leading_replica,
     newest_image,
     topics,
@@ -63,7 +64,7 @@ class LastReader:
         running = brokers(self._world, self._service)
         eligible = (*record.in_sync_replicas, *record.eligible_leader_replicas) or (record.last_known_leader,)
         states = [running[each] for each in eligible if each in running]
-        registered = [each for each in states if each.incarnation == image.brokers[each.name].incarnation]
+        registered = [each for each in states if not has_restarted(each, image)]
         states = registered if registered or len(states) < len(eligible) else states
         if not states:
             self._unavailable.append(name)

@@ -30,5 +30,9 @@ class Brokers(Servers):
             return trouble
         return "shut down" if self.is_shut_down(name) else NO_SPACE if self.is_out_of_space(name) else trouble
 
+    def by_clock(self, name: str, whose: str = "its") -> str:
+        """Words for a timeout that this broker has measured. A clock that jumps or drifts ends it too early."""
+        return f" by {whose} clock" if name in self.world.nodes and self.world.nodes[name].clock.wrong else ""
+
     def short_absence(self, names: Sequence[str]) -> str:
         return super().short_absence(names).replace(NO_SPACE, "out of space")

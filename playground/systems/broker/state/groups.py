@@ -110,7 +110,9 @@ class GroupState:
             clock = world.node(self.coordinator).clock
             ends = min(each.deadline for each in expiring)
             due = world.now + clock.duration(left) if (left := ends - clock.read(world.now)) > 0 else 0
-            when = f"in {lasting(due - world.now)}" if due else "soon"
+            if check := world.timer(self.coordinator, servers.service, "group check"):
+                due = max(due, check.due)  # A timer that is set does not run out sooner when the clock jumps.
+            when = f"in {lasting(due - world.now)}" if due > world.now else "soon"
             first = sorted({each.client: None for each in expiring if each.deadline - ends <= TOGETHER})
             sentence = f"{servers.absence(first)}; the group notices that {when}."
             return Status(Health.DEGRADED, servers.short_absence(absent), sentence, "rebalance", due=due)

@@ -19,7 +19,7 @@ from algorithms.machine import counted
 from playground.status.state import Leader, Member, Past, ServiceState
 from playground.status.values import Health, Status
 from playground.status.words import lasting, listed, they
-from playground.systems.broker.lookup import brokers, client_of, controllers, saved_batches
+from playground.systems.broker.lookup import brokers, client_of, controllers, has_restarted, saved_batches
 from playground.systems.broker.state.brokers import Brokers
 from playground.systems.broker.state.groups import GroupState
 from playground.systems.broker.state.settling import unrest
@@ -194,7 +194,7 @@ class BrokerState(ServiceState):
     def restarting(self) -> list[str]:
         """The brokers that the metadata still name as leaders, but that have restarted and lead nothing."""
         named = sorted({each.leader: None for each in self.partitions if each.leader in self.states})
-        return [name for name in named if self.states[name].incarnation != self.image.brokers[name].incarnation]
+        return [name for name in named if has_restarted(self.states[name], self.image)]
 
     @cached_property
     def zombies(self) -> dict[TopicPartition, str]:
@@ -294,6 +294,12 @@ class BrokerState(ServiceState):
         """The `names` of these partitions."""
         return self.names(each.partition for each in records)
 
+    def as_brokers(self, names: Sequence[str], most: int) -> str:
+        """`n2 and its own broker`. The controller shares its machine with a broker, and treats that like any other."""
+        return listed(
+            [name for name in names if name != self.leader] + ["its own broker"] * (self.leader in names), most
+        )
+
     # ------------------------------------------------------------ health
 
     @property
@@ -352,9 +358,8 @@ class BrokerState(ServiceState):
             due = min(map(self._fence_due, silent))
             silent = [name for name in silent if self._fence_due(name) == due]
             when = f"in {lasting(due - self.world.now)}" if due > self.world.now else "soon"
-            return Status(
-                health, headline, f"The controller declares {listed(silent, 3)} dead {when}.", "fail-over", due=due
-            )
+            sentence = f"The controller declares {self.as_brokers(silent, 3)} dead {when}."
+            return Status(health, headline, sentence, "fail-over", due=due)
         eligible = [name for name in self.states if self.reaches_majority(name)]
         if not eligible:
             what = "leader is replaced" if self.leaderless() or not blocked else "missing replica is dropped"

@@ -70,7 +70,7 @@ class GroupNarrator:
             known.coordinator, known.epoch = coordinator, each.home.leader_epoch
             self._tell_lag(state, each, known)
             self._tell_absent(state, group, known)
-            self._tell_members(group, known, turn, state.states[coordinator].now)
+            self._tell_members(state, group, known, turn)
             if group.consumer is not None:
                 self._tell_moves(state, group.consumer, known)
             if each.cannot_rebalance and not known.cannot_rebalance:
@@ -100,20 +100,21 @@ class GroupNarrator:
             self._say(text, new, Health.DEGRADED)
         known.absent = absent
 
-    def _tell_members(self, group: Group, known: GroupAccount, turn: Turn | None, now: int) -> None:
+    def _tell_members(self, state: BrokerState, group: Group, known: GroupAccount, turn: Turn | None) -> None:
         members, lives = _sessions(group), Counter(each.client for each in group.members.values())
         joined, known.lives = sorted(lives - known.lives), lives
         left = [name for name in known.members if name not in members]
         # A session that ends during a rebalance leaves no note.
-        silent = [name for name in left if known.members[name] <= now]
+        silent = [name for name in left if known.members[name] <= state.states[known.coordinator].now]
         known.members, by = members, (known.coordinator,)
         then = "is empty" if group.state == EMPTY else "rebalances"
         if left and turn and (cites(turn, rules.NOT_REVOKED) or cites(turn, rules.NOT_JOINED)):
-            text = f"{they(left, 'has', 'have')} missed the rebalance timeout, so the group {group.name} {then}."
-            self._say(text, (*by, *left), Health.DEGRADED)
+            clock = state.servers.by_clock(known.coordinator, "the coordinator's")
+            why = f"{they(left, 'has', 'have')} missed the rebalance timeout{clock}"
+            self._say(f"{why}, so the group {group.name} {then}.", (*by, *left), Health.DEGRADED)
         elif silent:
-            text = f"The coordinator has not heard {listed(silent)} for too long, so the group {group.name} {then}."
-            self._say(text, (*by, *left), Health.DEGRADED)
+            why = f"has not heard {listed(silent)} for too long{state.servers.by_clock(known.coordinator)}"
+            self._say(f"The coordinator {why}, so the group {group.name} {then}.", (*by, *left), Health.DEGRADED)
         elif left:
             text = f"{they(left, 'leaves', 'leave')} the group {group.name}, which {then}."
             self._say(text, (*by, *left), Health.DEGRADED)

@@ -116,8 +116,9 @@ class BrokerNarrator(Narrator):
                 if broker.is_active and controller.now - controller.active.contact.get(name, controller.now) > patience
             ]
             if silent:
-                verdict = f"declares {listed(silent)} dead (fenced): no heartbeat for over {lasting(patience)}"
-                self.say(f"The controller {turn.node} {verdict}.", (turn.node, *silent), Health.DEGRADED)
+                why = f"no heartbeat for over {lasting(patience)}{state.servers.by_clock(turn.node)}"
+                text = f"The controller {turn.node} declares {state.as_brokers(silent, 5)} dead (fenced): {why}."
+                self.say(text, (turn.node, *silent), Health.DEGRADED)
             self._fencing = True
         if cites(turn, rules.ELECT_UNCLEAN) and turn.node == state.leader:
             text = "The controller elects a replica that is not in sync. Any records that it lacks are lost."
@@ -160,8 +161,9 @@ class BrokerNarrator(Narrator):
         lagging = [(name, each.partition) for each in state.under_replicated() for name in state.out_of_sync([each])]
         new = [(name, key) for name, key in lagging if (name, key) not in self._lagging and state.image.is_active(name)]
         for name in sorted(dict(new)):
-            where = state.names(key for each, key in new if each == name)
-            text = f"{name} had fallen behind in {where}, and no longer counts as in sync."
+            keys = [key for each, key in new if each == name]
+            clock = max(state.servers.by_clock(state.image.partitions[key].leader, "the leader's") for key in keys)
+            text = f"{name} had fallen behind in {state.names(keys)}{clock}, and no longer counts as in sync."
             self.say(text, (*by, name), Health.DEGRADED)
         if lagging and (back := [name for name in self._fallen if name not in dict(lagging)]):
             self.say(f"{they(back, 'is', 'are')} no longer out of sync.", (*by, *back))
@@ -180,7 +182,8 @@ class BrokerNarrator(Narrator):
         moved = list(self._moved.values())
         if self._untold and (not moving or now - min(self._untold.values()) >= GATHERING):
             new = [self._moved[key] for key in self._untold]
-            self._untold, takers, what = {}, _takers(new), state.listed(new)
+            self._untold, takers = {}, _takers(new)
+            what = state.listed([each for each in new if each.adding] or new)
             task = f"copy {what} to {listed(takers)}" if takers else f"take replicas away from {what}"
             self.say(f"A reassignment asks the brokers to {task}.", (*by, *takers), Health.DEGRADED)
         if moved and not moving:
@@ -189,14 +192,20 @@ class BrokerNarrator(Narrator):
             if cancelled := [each for each in moved if each not in done]:
                 self.say(f"The reassignment of {state.listed(cancelled)} is cancelled.", by, is_outcome=True)
             if done:
-                takers = _takers(done)
-                result = f": {they(takers, 'holds', 'hold')} replicas of {state.listed(done)}" if takers else ""
-                self.say(f"The reassignment is complete{result}.", by, is_outcome=True)
+                self.say(f"The reassignment is complete{_result(state, done)}.", by, is_outcome=True)
             self._moved = {}
 
 
 def _takers(records: list[PartitionRecord]) -> list[str]:
     return sorted({name: None for each in records for name in each.adding})
+
+
+def _result(state: BrokerState, done: list[PartitionRecord]) -> str:
+    """Where one partition is now. A line has no room for all replicas of several."""
+    if len(done) == 1:
+        return f": {state.listed(done)} is now on {listed(state.image.partitions[done[0].partition].replicas, 5)}"
+    grown = [each for each in done if each.adding]
+    return f": {they(_takers(grown), 'has', 'have')} gained replicas of {state.listed(grown)}" if grown else ""
 
 
 def _leaderships(state: BrokerState, records: list[PartitionRecord]) -> str:

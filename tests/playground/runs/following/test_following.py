@@ -304,3 +304,46 @@ def test_a_replica_that_is_passed_over_is_named_before_its_stand_in():
     session.do(f"kill {dead}")
     session.run_until(session.world.now + 2_000_000)
     assert_told(follow(session, "put x 2"), f"does not ask {dead}, which it takes for down", "waits for W=2")
+
+
+def test_a_joint_configuration_counts_its_old_and_its_new_members_apart():
+    session = started("raft")
+    follow(session, "put y 1")
+    leader = session.leader("raft")
+    others = [name for name in session.spec.nodes if name != leader]
+    session.do(f"slow {leader} -- {' '.join(others[:2])} 10ms")
+    session.do(f"slow {leader} -- {' '.join(others[2:])} 30ms")
+    session.do(f"members {leader} {' '.join(others[2:])}")
+    while not session.world.machine(leader, "raft").state.configuration.old_voters:
+        session.run_until(session.world.next_at())
+    follower = follow(session, "put x 5")
+    waits = "3 of 5 old members and 1 of 3 new ones, and a majority of each is needed"
+    assert_told(follower, waits, f"{others[2]} confirms it: 2 of 3", "the loss of any 1 of the 3")
+
+
+def test_a_server_that_has_committed_lost_entries_is_not_said_to_apply_the_write_in_their_place():
+    session = started("raft")
+    *liars, honest = sorted(session.spec.nodes, key=lambda name: name != session.leader("raft"))
+    session.do(f"disk {' '.join(liars)} lie")
+    for number in range(20):
+        follow(session, f"put y {number}", "its answer")
+    for command in (f"isolate {honest}", f"power-loss {' '.join(liars)}", f"restart {' '.join(liars)}"):
+        session.do(command)
+    follower = follow(session, "put x 5", "not safe yet")
+    session.do("heal")
+    run_to(session, follower)
+    assert session.world.view(honest, "raft").commit_index > follower.followed().index
+    assert follower.steps[-1].text == f"{honest} has not applied the write yet."
+
+
+def test_the_refusal_of_a_retry_does_not_speak_for_the_other_tries():
+    session = started("broker")
+    leader, *followers = follow(session, "produce orders x 1").followed().replicas
+    session.do(f"kill {' '.join(followers)}")
+    session.run_until(session.world.now + 1_500_000)
+    follower = follow(session, "produce orders x 2", "answers: fewer replicas are in sync")
+    session.run_until(follower.began + 2_700_000)
+    session.do(f"cut {leader} -> app1")
+    run_to(session, follower, "gives up")
+    assert_told(follower, "cannot know the outcome: NOT_ENOUGH_REPLICAS: fewer")
+    assert not any("nothing was written" in each.text for each in follower.steps)

@@ -44,6 +44,8 @@ def slow(*values):
         (("kill n4", 300, "kill n5", 50), "The controller declares n4 dead in"),
         (("drift n1 +300000ppm", "kill n4", 50), "The controller declares n4 dead in 501 ms."),
         (("drift n2 +300000ppm", "kill c1", 50), "the group notices that in 8"),
+        (("kill c1", 100, "skew n2 +5s --monotonic"), "the group notices that in 6"),
+        (("disk n1 full", 200), "The controller declares its own broker dead in"),
         (("kill n4", 900, "isolate app1", 300), "a producer waits: app1 cannot reach n"),
         (("cut n2 -> c1", 50), "c1 cannot hear n2, the coordinator of billing."),
         (("restart c2", 500), "The group billing waits for the old c2 to join again."),
@@ -62,6 +64,14 @@ def test_the_status_names_what_holds_the_service_back(actions, words):
     [
         (("disk n4 full", 300), "n4 is out of disk space, so nothing commits in"),
         (("kill n2 n3", 50), "so nothing commits in p0, p1, p2, p4 and p5 for now."),
+        (
+            ("skew n1 +5s --monotonic", 50),
+            "n1 declares n2, n3, n4, n5 and its own broker dead (fenced): no heartbeat for over 700 ms by its clock.",
+        ),
+        (("cut n4 -- n5", "skew n4 +5s --monotonic", 700), "n5 had fallen behind in p3 by the leader's clock"),
+        (("kill c1", "skew n2 +5s --monotonic", 900), "has not heard c1 for too long by its clock"),
+        (("reassign orders/0 n1 n2 n4", 100), "The reassignment is complete: p0 is now on n1, n2 and n4."),
+        (("reassign orders/0 n1 n2 n5", "reassign orders/1 n2 n3 n5", 100), "n5 has gained replicas of p0 and p1."),
         (("restart c2", 100), "c2 joins the group billing, which rebalances."),
         ((*["add consumer"] * 5, 400), "6 consumers read 6 partitions, and 1 is idle."),
         slow(("partition n1 n2 c1 | n3 n4 n5 c2", 3_500), "The group billing is stable: c2 reads p0, p1, p2, p3"),
@@ -84,7 +94,9 @@ def test_the_story_gives_the_true_cause_and_effect(actions, words):
     [
         (("disk n4 full", TO_P3, 50, "calm", 50), "n4 gets the record, but its disk .* n4 appends the record"),
         ((TO_P3, 20, "kill n5", "disk n5 wipe", 20), "n5 drops the record: its disk had not kept it."),
-        slow(("kill c2", TO_P3, 2_500), "billing has not read it. .*Consumer c1 of the group billing fetches"),
+        slow(("kill c2", TO_P3, 2_500), "not read it. No running consumer reads orders/3 .*Consumer c1 of the group"),
+        (("cut c2 -- n4", TO_P3, 1_300), "billing has not read it. c2 cannot reach n4, the leader of orders/3."),
+        (("pause c2", TO_P3, 20, "kill n4 n5 n1", 1_300), "not read it. orders/3 has no working leader."),
         (("pause c2", TO_P3, 20, "reassign orders/3 n4 n1", 200), "n5 drops the record: its replica is deleted."),
     ],
 )
