@@ -27,8 +27,6 @@ INDENT = 5
 MOST_OUTCOMES = 3
 """The most outcomes of one service under one step, if there is room."""
 
-NO_ANSWER: tuple[str, Tone] = "", "plain"
-
 
 class _Entry(NamedTuple):
     """A step, or with `number` 0 something that goes with the steps."""
@@ -131,6 +129,7 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
     told = captions_so_far(scenario.lines, script, run.session, foreseen)
     times = [ended[each.place] for each in told if each.acts and each.place < len(ended)]
     asked = {each.line: each.request_id for each in script.asked if each.line}
+    steps = [scenario.lines[each.place].number for each in told if each.acts]
     # What follows a command of the user's may have come of that.
     typed = [each.at for place, each in enumerate(run.session.interventions) if place in run.branches.current.typed]
     for caption in told:
@@ -138,9 +137,9 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
         is_next, has_next = not is_done and not has_next, has_next or not is_done
         number += 1 if caption.acts else 0
         if caption.acts or is_next:
-            answer, tone = (
-                _answer(run.session, asked.get(scenario.lines[caption.place].number)) if is_done else NO_ANSWER
-            )
+            request_id = asked.get(scenario.lines[caption.place].number) if is_done else None
+            later = script.outlasted.get(request_id or 0, 0)
+            answer, tone = _answer(run.session, request_id, steps.index(later) + 1 if later in steps else 0)
             text = f"{caption.text.removesuffix('.')}: {answer.removesuffix('.')}." if answer else caption.text
             entries.append(_Entry(number if caption.acts else 0, text, is_done, is_next, tone))
         if caption.acts and is_done:
@@ -176,13 +175,14 @@ def _outcome(picture: Picture, line: Line) -> _Entry:
     return _Entry(0, f"{who}{line.text}", True, tone="bad" if line.health is Health.DOWN else "plain")
 
 
-def _answer(session: Session, request_id: int | None) -> tuple[str, Tone]:
-    """What follows the caption of a step that has sent this request."""
+def _answer(session: Session, request_id: int | None, after: int) -> tuple[str, Tone]:
+    """What follows the caption of a step that has sent this request. It was still open at the step `after`, if any."""
     if request_id is None or request_id not in session.answers.requests:
-        return NO_ANSWER
+        return "", "plain"
     ask = session.answers.requests[request_id]
     outcome = session.answers.outcome(request_id) or session.world.outcomes.get(request_id)
-    return answer_words(ask, outcome, session.system(ask.service or ""))
+    words, tone = answer_words(ask, outcome, session.system(ask.service or ""))
+    return f"{words.removesuffix('.')} (after step {after})" if after and outcome is not None else words, tone
 
 
 def _background(scenario: Scenario) -> list[str]:

@@ -65,7 +65,7 @@ REQUESTS = {
     "propose": "proposes {1}{at}",
     "learn": "asks which value was chosen{at}",
     "create": "creates the znode {1}",
-    "set": "sets {1} to {2}",
+    "set": "writes {1} = {2}",
     "get PATH": "reads {1}",
     "delete PATH": "deletes the znode {1}",
     "exists": "asks whether {1} exists",
@@ -90,7 +90,7 @@ REQUESTS = {
     "join": "joins the group {1}",
     "leave": "leaves the group {1}",
     "membership": "lists the members of {1}",
-    "guarded": "writes {3} to {2}, with the token of the lock {1}",
+    "guarded": 'writes "{3}" to {2}, with the token of the lock {1}',
     "look": "reads the resource {1}",
 }
 """By verb. The numbers stand for the words of the written request, without its flags. Any other request is quoted."""

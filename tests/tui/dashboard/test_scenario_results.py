@@ -15,7 +15,7 @@ from playground.status.values import Line
 from tui.app import PlaygroundApp, prepared
 from tui.config import Config
 from tui.dashboard import layout
-from tui.dashboard.about import _background, description_of
+from tui.dashboard.about import _background, _entries, description_of
 from tui.dashboard.board import Board, paint_part, service_in
 from tui.dashboard.regions import regions
 from tui.dashboard.telling import choose_telling
@@ -130,6 +130,19 @@ def test_lost_or_stale_data_is_never_green_also_without_a_result(name, service, 
         if harm:
             assert "✓" not in board.text(layout.HEADER, (120, 1)) + board.text(service, (60, 20)).splitlines()[0]
             assert "!" in board.text(layout.LANES, (120, 1))
+
+
+def test_an_answer_that_comes_only_after_a_later_step_names_that_step():
+    scenario = load("keeper-quorum-lost")
+    with closing(Watched(run=presented(scenario, scenario.seed, Pace(UNLIMITED)))) as board:
+        play(board.run)
+        steps = [each.text for each in _entries(Board().take(board.run, board.view), 0) if each.number]
+    assert steps == [
+        "c1 creates the znode /alive (ephemeral): ok.",
+        "Kill n1 and n2.",
+        "c1 writes /alive = again: ok, version 1 (after step 4).",
+        "Restart n1.",
+    ]
 
 
 def test_outcomes_stay_in_the_story_when_minor_lines_scroll_away():
