@@ -52,8 +52,8 @@ class Readers:
         self._commits: dict[tuple[str, int], tuple[str, int]] = {}
         """By client and correlation id: the group and the offset of each commit that covers the record."""
 
-    def take(self, turn: Turn, partition: TopicPartition, offset: int) -> None:
-        """Take a turn of any client."""
+    def take(self, turn: Turn, partition: TopicPartition, offset: int, last: int) -> None:
+        """Take a turn of any client. `last` is the offset of the record's last duplicate, or else its own."""
         node, event, wanted = turn.node, turn.event, (partition, offset, self._command.key, self._command.value)
         polls = [each.result for each in turn.effects if type(each) is Answer and isinstance(each.result, Polled)]
         if any(
@@ -71,6 +71,7 @@ class Readers:
                 group, position = shown(commit[0]), commit[1]
                 was_read = commit[0] in self.groups.values()
                 effect = "will not get this record again" if was_read else "skips this record"
+                effect = "has yet to pass the duplicate" if position <= last else effect
                 text = f"{node} commits offset {position}, the next to read, so {group} {effect}."
                 self._trail.tell(text, node, event.source, tone="good" if was_read else "plain")
 
@@ -157,7 +158,7 @@ class ProduceTracer(Tracer):
             if known is not None and turn.node == copies.leader:
                 self.replicas = tuple(sorted(known.replicas, key=lambda name: name != known.leader))
         elif isinstance(machine, BrokerClient) and copies.offset is not None and copies.leader:
-            self._readers.take(turn, copies.partition, copies.offset)
+            self._readers.take(turn, copies.partition, copies.offset, copies.offsets.get(copies.leader, (0,))[-1])
 
     def _at_producer(self, turn: Turn) -> None:
         client, event = turn.node, turn.event

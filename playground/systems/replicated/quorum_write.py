@@ -271,7 +271,7 @@ class QuorumWrite:
         if node in self._applied and self._logs.committed(node) >= (self.place or 0):
             return Remark(node, f"applied {self._label}", "good")
         if node not in self.places:
-            return Remark(node, "not yet")
+            return Remark(node, "not yet" if self.places else "lacks it")
         if self._trail.is_syncing(node):
             return Remark(node, "writing to disk" if self._trail.can_write(node) else "not on disk", "waiting")
         if self._trail.liars([node]):

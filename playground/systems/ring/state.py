@@ -239,10 +239,11 @@ class RingState(ServiceState):
 
     def _detection(self, undecided: list[str]) -> Status:
         """Each node has its own view, and one that restarts begins anew. So the sentence says whose view it is."""
-        due, watcher, name = next(iter(self._verdicts(undecided)), (0, "", ""))
+        idle = [name for name in undecided if not self.servers.runs(name)]
+        due, watcher, name = next(iter(self._verdicts(idle)), (0, "", ""))
         if due > self.world.now:
             sentence = f"{watcher} suspects {name}, and declares it dead in {lasting(due - self.world.now)}."
-        elif any(map(self.servers.runs, undecided)):
+        elif idle != undecided:
             return self._absence()  # Other nodes vouch for it, so it may never count as dead.
         else:
             is_noticed = any(name in self.suspected for name in undecided)

@@ -126,7 +126,7 @@ class RingLog(ServiceNotes):
 class RingNarrator(Narrator):
     """Tells of suspicions, hints, and ranges that move."""
 
-    cues = (rules.SUSPECTED, rules.DEAD, rules.ALIVE, rules.HINTS_DELIVERED, rules.EPOCH)
+    cues = (rules.SUSPECTED, rules.DEAD, rules.ALIVE, rules.HINTS_DELIVERED, rules.HINTS_EXPIRED, rules.EPOCH)
     episodes: ClassVar = dict.fromkeys((Accept, Accepted), "rebalance")
 
     def __init__(self, *given: Any) -> None:
@@ -140,6 +140,8 @@ class RingNarrator(Narrator):
         """The nodes that have missed writes, until they have them."""
         self._has_delivered = False
         """Whether hints have been handed over since the last line about a return."""
+        self._dropping: list[str] = []
+        """The nodes that have dropped old hints, until nobody is `_hinted` any more."""
         self._sides: list[list[str]] = []
         """The sides of a partition, until they have found each other again."""
         self._is_estranged = False
@@ -167,6 +169,7 @@ class RingNarrator(Narrator):
         self._has_delivered |= turn is not None and cites(turn, rules.HINTS_DELIVERED)
         self._tell_suspicion(state, turn)
         self._tell_hints(state)
+        self._tell_expiry(state, turn)
         if state.is_split:
             self._tell_split(state)
         elif self._sides:
@@ -223,6 +226,13 @@ class RingNarrator(Narrator):
             self._has_delivered = False
         hinted = {*self._hinted, *(target for _, target in stuck)}
         self._hinted = [name for name in state.ring.everyone if name in hinted]
+
+    def _tell_expiry(self, state: RingState, turn: Turn | None) -> None:
+        """Without this, the hints that are handed over later would seem to be all."""
+        if turn is not None and cites(turn, rules.HINTS_EXPIRED) and turn.node not in self._dropping:
+            self._dropping.append(turn.node)
+            self.say(f"{turn.node} drops hints that are too old by its clock.", (turn.node,), Health.DEGRADED)
+        self._dropping = self._dropping if self._hinted else []
 
     def _tell_split(self, state: RingState) -> None:
         """A kill can leave only nodes that have made up their minds. That is no news of the split."""

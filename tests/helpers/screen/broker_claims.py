@@ -436,7 +436,11 @@ STEPS = {
     "<n> (sends it|has no acknowledgement, so it sends the record) to <n>(, <*>| again)": lambda w, _, name, role: (
         not (role or "").startswith("the leader") or any(each.leading for each in w.f.state(name).replicas.values())
     ),
-    "<n> appends the (record at offset <#>|retry as well, <*>)": has,
+    "<n> appends the record at offset <#>": has,
+    "<n> gets the record again, and appends a duplicate at offset <#>": lambda w, name, offset: (
+        offset in [at for it, at in place(w) if it is w.replica(name)][1:]
+    ),
+    "Idempotence would have prevented that": lambda w: w.replica(w.subject).log.batches[-1].producer_id < 0,
     "With acks=all, it answers only when in-sync <ns> {has} it too": lambda w, names: w.outcome is None,
     "Nobody else has it": lambda w: w.copies == 1,
     "With acks=1, it answers at once, without waiting for a follower": answers_at_once,

@@ -121,6 +121,9 @@ RING = {
     "The others keep <#> hints, <#> of them for <ns>": lambda f, total, count, names: (
         len(f.ring_sides) == 1 and (total, count) == (f.hints().total(), f.hints(targets=names).total())
     ),
+    "<n> drops hints that are too old by its clock": lambda f, name: (
+        f.world.node(name).clock.read(f.world.now) > f.settings.hint_lifetime
+    ),
     "hints to hand back": deliverable,
     "<#> hints? must still go to <ns>": lambda f, count, _: count == deliverable(f),
     "The running nodes have handed over their hints for <ns>": lambda f, names: (

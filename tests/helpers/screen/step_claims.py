@@ -174,7 +174,7 @@ STEPS = {
         w.subject
     ),
     "(It|Its log) does not have the (write|record)": lambda w: w.lacks(w.subject),
-    "<n> (drops {entry}, which was never committed: <*>|is back without <*>|no longer has the write)": (
+    "<n> (drops {entry}, <*> committed.*|is back without <*>|no longer has the write)": (
         lambda w, name, *_: w.lacks(name) or w.f.service != "ring"  # A retry may have brought another copy.
     ),
     "No (server|broker) has (the write|it) now": lambda w: not w.copies,

@@ -8,8 +8,8 @@ from typing import NamedTuple
 from algorithms.machine import Failed, Record, Unknown, counted
 from algorithms.ring.client import RingClient
 from algorithms.ring.commands import FileFound, chunk_key
+from playground.checks.calls import client_of
 from playground.io.escaping import visible
-from playground.session.workload import Workload
 from playground.systems.ring.language.files import returned
 from playground.systems.ring.language.spool import spool_of
 from playground.systems.ring.language.verbs import GetFile, PutFile
@@ -109,8 +109,7 @@ def _progress(scene: Scene, file: File) -> dict[int, str]:
         return {number: "lost" if chunk is None else "done" for number, chunk in enumerate(file.outcome.chunks)}
     if file.outcome is not None:
         return {} if isinstance(file.outcome, Failed | Unknown) else dict.fromkeys(range(file.chunks), "done")
-    machine = scene.world.machine(file.client, scene.spec.name) if file.client else None
-    client = machine.client if isinstance(machine, Workload) else machine
+    client = client_of(scene.world, file.client, scene.spec.name) if file.client else None
     transfer = client.transfer_of(file.name, file.is_read) if isinstance(client, RingClient) else None
     return transfer.progress() if transfer is not None else {}
 

@@ -64,7 +64,7 @@ def _plus(face: KeyFace, replica: Replica) -> str:
 def _sign(canvas: Canvas, x: int, y: int, replica: Replica) -> int:
     colors = canvas.colors
     if replica.copy is Copy.HINT:
-        meaning = "hints: writes that a node keeps for a replica that it cannot reach"
+        meaning = "hints: writes that a node keeps for a replica that did not answer"
         return canvas.sign(x, y, canvas.look.glyphs.kinds[Kind.HINT], colors.gold, meaning)
     color = {"✓": colors.mint, "✕": colors.vermilion}.get(SIGNS[replica.copy], colors.gold)
     return canvas.sign(x, y, SIGNS[replica.copy], color, f"a replica of the key that {WORDS[replica.copy] or 'has it'}")

@@ -77,7 +77,7 @@ def _held(row: Canvas, spread: Spread, name: str) -> None:
         x = row.text(x, 0, f"{count:>{digits},}") + 1
     if own := spread.hints[name]:
         row.text(x, 0, tail.format(mark, own, "s" * (own != 1)).lstrip(), colors.gold)
-        row.explain(mark, colors.gold, "hints: writes that a node keeps for a replica that it cannot reach")
+        row.explain(mark, colors.gold, "hints: writes that a node keeps for a replica that did not answer")
 
 
 def members_of(scene: Scene, spread: Spread) -> list[Member]:

@@ -145,7 +145,8 @@ class Copies:
                 text = f"Follower {node} gets the record that it has fetched from {replica.leader}, and appends it."
                 self._trail.tell(text + self._still_awaited(node), node, replica.leader)
         elif len(offsets) > 1:
-            text = f"{node} appends the retry as well, at offset {offsets[-1]}: without idempotence, it is a duplicate."
+            text = f"{node} gets the record again, and appends a duplicate at offset {offsets[-1]}."
+            text += " Idempotence would have prevented that." * (replica.log.batches[-1].producer_id < 0)
             self._trail.tell(text, node, tone="bad")
         else:
             self.leader, self.offset, self.in_sync = node, offsets[0], replica.leading.in_sync_replicas

@@ -95,6 +95,10 @@ def test_the_story_gives_the_true_cause_and_effect(actions, words):
         (("disk n4 full", TO_P3, 50, "calm", 50), "n4 gets the record, but its disk .* n4 appends the record"),
         ((TO_P3, 20, "kill n5", "disk n5 wipe", 20), "n5 drops the record: its disk had not kept it."),
         slow(("kill c2", TO_P3, 2_500), "not read it. No running consumer reads orders/3 .*Consumer c1 of the group"),
+        (
+            ("duplicate app1 -> * 100%", "follow produce orders {} v --acks 1 --partition 0", 300),
+            "appends a duplicate at offset 3.*offset 3, the next to read, so billing has yet to pass the duplicate",
+        ),
         (("cut c2 -- n4", TO_P3, 1_300), "billing has not read it. c2 cannot reach n4, the leader of orders/3."),
         (("pause c2", TO_P3, 20, "kill n4 n5 n1", 1_300), "not read it. orders/3 has no working leader."),
         (("pause c2", TO_P3, 20, "reassign orders/3 n4 n1", 200), "n5 drops the record: its replica is deleted."),

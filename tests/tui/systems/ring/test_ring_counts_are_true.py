@@ -131,3 +131,10 @@ def test_the_report_says_that_its_count_of_keys_includes_tombstones():
         board.do("get k1", then=50 * MS)
         board.do("delete k1", then=50 * MS)
         assert section_of(board.run.session.world, "ring").lines[1].endswith("; that includes 3 tombstones")
+
+
+def test_a_node_whose_hints_expire_is_named_once():
+    hunt = Hunt("ring", sloppy_quorum=False, hint_lifetime=200 * MS)  # A stand-in's hint never expires.
+    hunt.do("kill n1", then=1_500 * MS)
+    told = [each.text for each in hunt.monitor.story if "drops hints that are too old by its clock" in each.text]
+    assert (len(told) == len({*told}) > 0, hunt.wrong) == (True, [])
