@@ -226,7 +226,7 @@ class RingState(ServiceState):
                 sentence = f"{self.servers.broken_link(running)}."
                 episode = "failure detection" if due else ""  # Gossip crosses one way, so a verdict may never come.
                 return Status(Health.DEGRADED, self.servers.short_cuts(running), sentence, episode, due=due)
-            sentence = "The sides have yet to declare each other dead."
+            sentence = "Some nodes have yet to declare the other side dead."
             return Status(Health.DEGRADED, SPLIT, sentence, "failure detection", due=due)
         if not self.hints:
             return Status(Health.DEGRADED, SPLIT, "The sides take each other for dead.")

@@ -194,6 +194,7 @@ class RingNarrator(Narrator):
             self.say("The change of members is taken back, and the keys stay where they were.", by, is_outcome=True)
         elif before.coming:
             text = f"The store has {counted(len(ring.members), 'node')} now"
+            text = text if before.names != ring.names else "The new weights are in force"
             text = f"{side}{text}; {copies_of(self._copies)} {'has' if self._copies == 1 else 'have'} moved."
             if not self._has_modulo() and self._by_modulo > self._copies and before.names != ring.names:
                 text += f" Without a ring (node = hash mod {len(ring.names)}), {self._by_modulo:,} would have."

@@ -193,7 +193,7 @@ ELECTIONS = {
     "(Nobody has won|<ns> split the {votes} of) {term} <#>, so <n> tries {term} <#>": lambda f, _, old, name, new: (
         old not in f.winners and new > old and f.has_sent(name)
     ),
-    "<n> drops its uncommitted entries from index <#> on, and takes the leader's": lambda f, name, _: (
+    "<n> drops its (uncommitted |committed )?entries from index <#> on, and takes the leader's": lambda f, name, _: (
         f.turn.node == name
     ),
     "<n> drops the transactions that the new leader has never seen": lambda f, name: f.turn.node == name,

@@ -83,7 +83,7 @@ RING = {
     "disk full": lambda f: any(are_full(f, [name]) for name in f.running),
     "<ns> (has a full disk|have full disks)(, and cannot confirm writes)?": are_full,
     "No side has the <#> nodes that a write needs": lambda f, count: all(len(each) < count for each in f.ring_sides),
-    "The sides have yet to declare each other dead": lambda f: len(f.ring_sides) > 1 and not f.is_estranged,
+    "Some nodes have yet to declare the other side dead": lambda f: len(f.ring_sides) > 1 and not f.is_estranged,
     "(No answer crosses the split, so t|T)he sides take each other for dead": lambda f: f.is_estranged,
     "Each side keeps its own hints: <#> in all": lambda f, count: count == f.hints().total(),
     "Each side keeps its own hints: <*>": side_hints,
@@ -138,6 +138,7 @@ RING = {
     "<#> of <#> cop(y|ies) {has} arrived": lambda f, count, total: (count, total) == (f.arrived(), len(f.moves())),
     "All <#> copies have arrived": lambda f, count: count == f.arrived() == len(f.moves()),
     "the nodes complete the change": lambda f: f.ring.coming,
+    "The new weights are in force": lambda f: not f.ring.coming,
     "The store has <#> nodes? now": lambda f, count: count == len(f.ring.names) and not f.ring.coming,
     "<#> cop(y|ies) {has} moved": lambda f, count: count == len(f.moves()),
     "Without a ring .node = hash mod <#>., <#> would have": lambda f, count, moved: (

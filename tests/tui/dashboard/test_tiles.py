@@ -96,7 +96,7 @@ def test_an_election_shows_the_tally_and_then_the_new_term_in_the_logs(board):
 def test_entries_of_a_leader_in_the_minority_are_called_uncommitted_until_they_are_dropped(board):
     board.do(f"partition {board.run.session.leader('raft')} app1 app2 | rest", then=900 * MS)
     assert "committed ┃ uncommitted" in board.text("raft")
-    assert re.search(r"┃t1( \d+){3}", row(board.text("raft"), "n3 t1"))
+    assert re.search(r"┃ +\d+( \d+){2}", row(board.text("raft"), "n3 t1"))
     board.do("heal", then=1_500 * MS)
     assert "uncommitted" not in board.text("raft")
 

@@ -40,7 +40,7 @@ class Queue(NamedTuple):
     has: tuple[str, ...]
     waiting: tuple[str, ...]
     mistaken: tuple[str, ...]
-    """Those of them whose session has ended, and who do not know that."""
+    """The clients in the queue whose session has ended, and who do not know that."""
 
 
 class Ensemble(NamedTuple):
