@@ -36,6 +36,8 @@ class Requests:
         self.succeeded = 0
         self.last_served = 0
         """When the request began that succeeded last."""
+        self.last_client = ""
+        """Whose request that was."""
         self.last_failed = 0
         """When the newest request began that has ended without a proper answer."""
         self._open: dict[tuple[str, int], tuple[int, Record]] = {}
@@ -94,7 +96,7 @@ class Requests:
         if is_slow:
             self._waits.append((began, at))
         if is_served:
-            self.succeeded, self.last_served = self.succeeded + 1, began
+            self.succeeded, self.last_served, self.last_client = self.succeeded + 1, began, client
         else:
             self._failed[client], self.last_failed = at, max(self.last_failed, began)
         self._count(at, FAILED if not is_served else SLOW if is_slow else OK)

@@ -95,7 +95,7 @@ class FollowControl:
     def action_out(self) -> None:
         """Stop following. The request goes on."""
         run = self._playback.run
-        if run.following is None or run.following.followed is None:
+        if run.following is None or run.following.follower is None:
             raise SkipAction
         run.stop_following()
         run.paused = False

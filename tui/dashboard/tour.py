@@ -30,8 +30,8 @@ AT_MOST = 6_000_000
 
 TERMS = {
     r"Raft|\blog\b": "Raft keeps the same log, a list of writes, on several machines.",
-    r"\blead": "One of them, the leader, takes the writes.",
-    r"\belect": "If it fails, the others elect a new one by vote.",
+    r"\blead": "One machine, the leader, takes the writes.",
+    r"\belect": "If the leader fails, the others elect a new one.",
     "majority|minority": "A majority is more than half of the machines that vote.",
     "commit": "A write is committed, and safe, once a majority has it.",
     r"\bring\b": "The ring spreads keys over the machines, in several copies.",
@@ -69,8 +69,8 @@ class Situation(NamedTuple):
 
     @property
     def is_stuck(self) -> bool:
-        """Whether Raft has no leader, and cannot elect one."""
-        return not self.state.leader and bool(self.state.why_leaderless)
+        """Whether Raft is down, and no election can change that."""
+        return self.state.status.health is Health.DOWN and not self.state.status.episode
 
     def is_sound(self, but: Collection[str] = ()) -> bool:
         """Whether these machines are down, and nothing else is wrong with a server or a link."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
@@ -90,8 +91,10 @@ def tell_election(flow: Flow, campaigns: Sequence[Campaign], refusals: Mapping[s
     for voter, refusal in sorted(refusals.items()):
         voters.setdefault(refusal, []).append(voter)
     for refusal, names in voters.items():
-        verb = "refuses" if len(names) == 1 else "each refuse"
+        verb, reason = "refuses", refusal.reason
+        if names[1:]:  # "It" would be taken for the candidate.
+            verb, reason = "refuse", re.sub("^its ", "each one's ", re.sub("^it ", "each ", reason))
         if all(each.name != refusal.candidate for each in campaigns):
-            verb = "refused" if len(names) == 1 else "each refused"
+            verb = "refused"
         flow.line(2).say(f"{listed(names, len(names))} {verb} {refusal.candidate}:", colors.vermilion)
-        flow.say(f"{refusal.reason}.", colors.text)
+        flow.say(f"{reason}.", colors.text)

@@ -77,7 +77,7 @@ REQUESTS = {
     "watch": "watches {1}",
     "unwatch": "stops watching {1}",
     "auth": "logs in",
-    "reconnect": "moves its session to {server}",
+    "reconnect": "connects to {server}",
     "close session": "closes its session",
     "lock": "asks for the lock {1}",
     "unlock": "releases the lock {1}",

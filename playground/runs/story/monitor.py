@@ -239,7 +239,8 @@ class ServiceMonitor:
         elif self._outage is not None and requests.succeeded > self._outage[1]:
             # A first request may have waited for the service to be set up, which is no fault's outcome.
             lasted, has_served = lasting(self._world.now - self._outage[0]), self._outage[1] > 0
-            self.narrator.say(f"A request succeeds, after an outage of {lasted}.", is_outcome=has_served)
+            text = f"A request of {requests.last_client} succeeds, after an outage of {lasted}."
+            self.narrator.say(text, is_outcome=has_served)
             self._outage = None
 
     def status(self) -> Status:

@@ -93,9 +93,11 @@ class KeeperNarrator(ElectionNarrator):
         machine = self.world.machine(leader, self.service)
         if not isinstance(machine, KeeperMachine) or machine.state.leadership is None:
             return
-        tracked = machine.state.leadership.tracker.expires_at
-        for number, session in machine.state.tree.sessions.items():
+        tracked, sessions = machine.state.leadership.tracker.expires_at, machine.state.tree.sessions
+        for number, session in sessions.items():
             if number not in tracked and self._expired.get(session.client) != number:
                 self._expired[session.client] = number
-                text = f"The session of {session.client} expires, and with it its locks and ephemeral znodes."
+                has_another = session.client in (each.client for key, each in sessions.items() if key in tracked)
+                which = "An old" if has_another else "The"
+                text = f"{which} session of {session.client} expires, and with it its locks and ephemeral znodes."
                 self.say(text, (leader, session.client), Health.DEGRADED)

@@ -64,8 +64,8 @@ COMMON = {
     "Requests of <ns> have just failed or timed out": lambda f, names: all(
         f.world.now - f.failed_at[it] < SECOND for it in names
     ),
-    "A request succeeds, after an outage of <t>": lambda f, time: (
-        f.answered_at == f.world.now and f.world.now - f.answered_before >= 0.94 * time
+    "A request of <n> succeeds, after an outage of <t>": lambda f, name, time: (
+        f.turn.node == name and f.answered_at == f.world.now and f.world.now - f.answered_before >= 0.94 * time
     ),
     "<n> has read stale data: <*>": lambda f, name, _: (
         f.service not in ("raft", "paxos") and (f.turn.node, f.answered_at) == (name, f.world.now)
@@ -197,7 +197,9 @@ ELECTIONS = {
         f.turn.node == name
     ),
     "<n> drops the transactions that the new leader has never seen": lambda f, name: f.turn.node == name,
-    "The session of <n> expires, and with it its locks and ephemeral znodes": lambda f, _: f.works(f.turn.node),
+    "(The|An old) session of <n> expires, and with it its locks and ephemeral znodes": lambda f, _: f.works(
+        f.turn.node
+    ),
     "<ns> {has} no vote( until a change of members adds it)?": lambda f, names: (
         not set(names) & set(f.voters) and f.service != "keeper"
     ),

@@ -129,9 +129,7 @@ def test_the_monitor_and_the_report_measure_the_same_outage(kind):
     assert watched.recovers()
     outage = watched.monitor.services[kind].requests.outages.longest(watched.session.world.now)
     assert longest_outage(watched.history.operations, watched.system) == outage >= last.stalled
-    assert [line.text.split(",")[0] for line in watched.monitor.story if "outage of" in line.text] == [
-        "A request succeeds"
-    ]
+    assert sum("succeeds, after an outage of" in line.text for line in watched.monitor.story) == 1
 
 
 def test_one_client_that_is_cut_off_is_no_outage():

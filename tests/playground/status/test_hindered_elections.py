@@ -195,3 +195,10 @@ def test_a_server_that_is_killed_after_it_has_stepped_down_is_not_the_leader():
 def test_removed_voters_that_nobody_has_told_are_said_to_be_mistaken():
     sentence = after("members n1 n2 n3", then=500).monitor.status("raft").sentence
     assert sentence == "n3 leads term 1; n4 and n5 have no vote, but think they do."
+
+
+def test_a_client_that_has_a_new_session_loses_only_an_old_one():
+    hunt = after("create /a 1 on app1", then=100, kind="keeper")
+    hunt.do("restart app1", "create /b 1 on app1", "kill app2", then=3_000 * MS)
+    assert "An old session of app1 expires" in story(hunt)
+    assert "The session of app2 expires" in story(hunt)

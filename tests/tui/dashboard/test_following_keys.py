@@ -46,6 +46,17 @@ async def test_f_follows_a_write_step_by_step_and_g_reads_it_back():
 
 
 @pytest.mark.slow
+async def test_escape_stops_following_even_before_the_first_step():
+    app = newcomer()
+    async with app.run_test(size=(120, 36)) as pilot:
+        answer(app, "pause app1")
+        answer(app, "follow put x 1 on app1")
+        assert app.main.run.following.followed is None
+        await press(pilot, "escape")
+        assert app.main.run.following is None
+
+
+@pytest.mark.slow
 async def test_the_story_goes_on_after_the_leader_is_killed_and_after_a_step_back():
     app = newcomer()
     async with app.run_test(size=(120, 36)) as pilot:

@@ -45,6 +45,11 @@ def test_only_the_loss_of_the_leader_brings_an_election(board):
     assert "no majority" in board.user(f"kill {board.followers[1]}")
 
 
+def test_no_election_is_promised_while_full_disks_prevent_it(board):
+    board.do("disk n1 n2 n4 full", then=SECOND)
+    assert "no majority" in board.wait(0)
+
+
 def test_a_term_is_explained_before_its_first_use_and_only_then(board):
     read = ""
     for text in (lambda: board.wait(0), lambda: board.user("kill c2"), lambda: board.user("partition n1 n2 | rest")):

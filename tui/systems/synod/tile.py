@@ -130,8 +130,7 @@ def synod_sentences(state: SynodState) -> Iterator[str]:
     yield from _proposals(views)
     highest = max(state.acceptors.values(), key=lambda each: each.accepted)
     if not chosen and highest.value is not None:
-        names = (name for name, own in state.acceptors.items() if own.accepted == highest.accepted)
-        yield f"A proposer that hears from {' or '.join(names)} must adopt {highest.value}."
+        yield f"A proposer must adopt {highest.value} if a promise reports it."
     quorums = state.quorums
     yield f"It takes {counted(quorums.phase_1, 'promise')} to propose, and {quorums.phase_2} acceptors to choose."
 
