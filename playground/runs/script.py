@@ -48,7 +48,7 @@ from playground.session.language.steps import (
     WaitUntil,
     introduced,
 )
-from playground.session.language.values import Ask, Group, Named, OnNodes, OnPoint, Who, names_in
+from playground.session.language.values import Group, Named, OnNodes, OnPoint, Who, names_in
 
 if TYPE_CHECKING:
     from playground.session.session import Session
@@ -120,9 +120,6 @@ class Script:
         """One for each `wait until` and `expect`, and one for each step that could not be carried out."""
         self.asked: list[StepRequest] = []
         """The client requests of the steps, without those of the fault schedule."""
-        self.outlasted: dict[int, int] = {}
-        """By request id: the line of the last step that acted while the request was open."""
-        self._open: list[StepRequest] = []
         self.left_out = 0
         """The number of the schedule's commands that were impossible when they were due."""
         self.own_faults = Counter[str]()
@@ -326,7 +323,6 @@ class Script:
                 yield self.now + action.delay
             if line is not None:
                 self.actions_done, self.since = self.actions_done + 1, self.now
-                self._note_open_requests(line, isinstance(action.command, Ask))
             try:
                 done = self.session.do(action.command, self.where, names)
             except BadInput as error:
@@ -344,27 +340,12 @@ class Script:
                 self.asked.append(
                     StepRequest(line.number, done.text, self.now, done.request_id, action.refused, excused, client)
                 )
-                self._open.append(self.asked[-1])
             elif line is not None and action.refused:
                 self._claim(line, False, "it was not refused")
             if line is not None and isinstance(action.command, OnPoint) and not action.command.always:
                 self._awaited.append((line, done.text))
             if done.nodes:
                 names[IT] = done.nodes
-
-    def _note_open_requests(self, line: Line, is_request: bool) -> None:
-        """Requests that are sent together, or that set the scene at the start, outlast only faults.
-
-        One whose answer may be under way does not count: it would seem to have needed the step.
-        """
-        world, answers = self.session.world, self.session.answers
-        answers.look(world)
-        self._open = [each for each in self._open if answers.outcome(each.request_id) is None]
-        reached = {each.target for each in world.agenda.packets()} if self._open else set()
-        earlier = (each for each in self._open if self.start < each.at < self.now or not is_request)
-        for each in earlier:
-            if each.line != line.number and each.client not in reached:
-                self.outlasted[each.request_id] = line.number
 
     def _meant(self, who: Who) -> str:
         return self.session.pick(bind_node(who, self._names))

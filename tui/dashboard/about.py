@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from algorithms.machine import counted
+from nodes.draws import typical
 from playground.runs.captions.answers import answer_words
 from playground.runs.captions.progress import captions_so_far
 from playground.runs.scenario import Scenario
@@ -26,6 +27,8 @@ INDENT = 5
 
 MOST_OUTCOMES = 3
 """The most outcomes of one service under one step, if there is room."""
+
+NO_ANSWER: tuple[str, Tone] = "", "plain"
 
 
 class _Entry(NamedTuple):
@@ -129,7 +132,7 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
     told = captions_so_far(scenario.lines, script, run.session, foreseen)
     times = [ended[each.place] for each in told if each.acts and each.place < len(ended)]
     asked = {each.line: each.request_id for each in script.asked if each.line}
-    steps = [scenario.lines[each.place].number for each in told if each.acts]
+    requests = [asked.get(scenario.lines[each.place].number) for each in told if each.acts]
     # What follows a command of the user's may have come of that.
     typed = [each.at for place, each in enumerate(run.session.interventions) if place in run.branches.current.typed]
     for caption in told:
@@ -137,9 +140,8 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
         is_next, has_next = not is_done and not has_next, has_next or not is_done
         number += 1 if caption.acts else 0
         if caption.acts or is_next:
-            request_id = asked.get(scenario.lines[caption.place].number) if is_done else None
-            later = script.outlasted.get(request_id or 0, 0)
-            answer, tone = _answer(run.session, request_id, steps.index(later) + 1 if later in steps else 0)
+            has_acted = is_done and caption.acts
+            answer, tone = _answer(run.session, requests, times, number - 1) if has_acted else NO_ANSWER
             text = f"{caption.text.removesuffix('.')}: {answer.removesuffix('.')}." if answer else caption.text
             entries.append(_Entry(number if caption.acts else 0, text, is_done, is_next, tone))
         if caption.acts and is_done:
@@ -175,14 +177,18 @@ def _outcome(picture: Picture, line: Line) -> _Entry:
     return _Entry(0, f"{who}{line.text}", True, tone="bad" if line.health is Health.DOWN else "plain")
 
 
-def _answer(session: Session, request_id: int | None, after: int) -> tuple[str, Tone]:
-    """What follows the caption of a step that has sent this request. It was still open at the step `after`, if any."""
-    if request_id is None or request_id not in session.answers.requests:
-        return "", "plain"
+def _answer(session: Session, requests: Sequence[int | None], times: Sequence[int], step: int) -> tuple[str, Tone]:
+    """What follows the caption of a step, if it has sent a request. `requests` and `times` are those of all steps."""
+    if (request_id := requests[step]) is None or request_id not in session.answers.requests:
+        return NO_ANSWER
     ask = session.answers.requests[request_id]
     outcome = session.answers.outcome(request_id) or session.world.outcomes.get(request_id)
     words, tone = answer_words(ask, outcome, session.system(ask.service or ""))
-    return f"{words.removesuffix('.')} (after step {after})" if after and outcome is not None else words, tone
+    # An answer that was under way has not needed the step. Requests at the start, or at one instant, belong together.
+    sent_at = session.world.answered_at.get(request_id, 0) - 2 * typical(session.spec.network.latency)
+    earlier = (each for each in range(step + 1, len(times)) if times[each] < sent_at)
+    last = max((each for each in earlier if requests[each] is None or 0 < times[step] < times[each]), default=0)
+    return f"{words.removesuffix('.')} (after step {last + 1})" if last else words, tone
 
 
 def _background(scenario: Scenario) -> list[str]:

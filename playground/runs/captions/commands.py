@@ -37,7 +37,7 @@ REQUESTS = {
     "cas": "changes {1} to {3} if it is {2}",
     "append": "appends {2} to {1}",
     "transfer": "asks the leader to hand over to {nodes}",
-    "members": "makes {nodes} the members",
+    "members": "changes the members to {nodes}",
     "shut down": "shuts {nodes} down in an orderly way",
     "delete": "deletes {1}",
     "add node": "adds {nodes} as a member",

@@ -191,7 +191,7 @@ def test_a_refused_vote_says_why(board):
     step_until(board, lambda: False in raft(board, lonely).votes.values())
     text = " ".join(text_of(board, "raft").split())
     assert f"no: heard {leader}" in text
-    assert re.search(rf"refuses? {lonely}: it has heard", text)
+    assert re.search(rf"refuses {lonely}: it has heard|refuse {lonely}: each has heard", text)
 
 
 def test_only_a_refused_vote_counts_as_a_refusal_in_an_election():
