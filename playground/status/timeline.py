@@ -60,6 +60,8 @@ class Timeline:
         self.episodes: deque[tuple[int, int | None]] = deque(maxlen=MAX_EPISODES)
         """When the service began to have something to work out, and when it had done so; None until then."""
         self._samples: deque[tuple[int, Mapping[Any, int]]] = deque(maxlen=SAMPLES)
+        self.lost_leader = ("", 0)
+        """Of the leaders that have gone down, the one that had committed most, and its progress then."""
         self._committed = 0
         self._marks: dict[str, object] = {}
         self._disturbed_at: int | None = None
@@ -125,6 +127,8 @@ class Timeline:
         machine = self._nodes[node].machines.get(self._service)
         if machine is not None and (member := self.kind.member(machine)) is not None:
             self._committed = max(self._committed, member.progress)
+            if member.leads and member.progress >= self.lost_leader[1]:
+                self.lost_leader = node, member.progress
         self._marks.pop(node, None)
         if self.leader == node:
             self._end_leadership(at)

@@ -13,6 +13,7 @@ from playground.runs.captions.progress import captions_so_far
 from playground.runs.scenario import Scenario
 from playground.session.plugin.followed import Tone
 from playground.session.session import Session
+from playground.status.outages import patience_on
 from playground.status.values import Health, Line
 from playground.status.words import lasting, they
 from tui.dashboard.followed import SIGNS
@@ -27,6 +28,9 @@ INDENT = 5
 
 MOST_OUTCOMES = 3
 """The most outcomes of one service under one step, if there is room."""
+
+LAST_HOPS = 2
+"""How many messages in a row it may take to bring an answer to its client."""
 
 NO_ANSWER: tuple[str, Tone] = "", "plain"
 
@@ -184,11 +188,21 @@ def _answer(session: Session, requests: Sequence[int | None], times: Sequence[in
     ask = session.answers.requests[request_id]
     outcome = session.answers.outcome(request_id) or session.world.outcomes.get(request_id)
     words, tone = answer_words(ask, outcome, session.system(ask.service or ""))
-    # An answer that was under way has not needed the step. Requests at the start, or at one instant, belong together.
-    sent_at = session.world.answered_at.get(request_id, 0) - 2 * typical(session.spec.network.latency)
-    earlier = (each for each in range(step + 1, len(times)) if times[each] < sent_at)
-    last = max((each for each in earlier if requests[each] is None or 0 < times[step] < times[each]), default=0)
-    return f"{words.removesuffix('.')} (after step {last + 1})" if last else words, tone
+    last = _overtaker(session, requests, times, step, session.world.answered_at.get(request_id, 0))
+    return f"{words.removesuffix('.')} (after step {last})" if last else words, tone
+
+
+def _overtaker(session: Session, requests: Sequence[int | None], times: Sequence[int], step: int, end: int) -> int:
+    """The number of the last step that the answer at `end` may have waited for; 0 if there is none.
+
+    An answer that was under way has waited for nothing, and a quick one for no fault. Requests at the start, or at one
+    instant, belong together.
+    """
+    latency = session.spec.network.latency
+    is_slow = end - times[step] >= patience_on(latency)
+    earlier = (each for each in range(step + 1, len(times)) if times[each] < end - LAST_HOPS * typical(latency))
+    found = (each for each in earlier if (is_slow if requests[each] is None else 0 < times[step] < times[each]))
+    return max(found, default=-1) + 1
 
 
 def _background(scenario: Scenario) -> list[str]:

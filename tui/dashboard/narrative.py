@@ -48,11 +48,14 @@ def _commands(run: LiveRun) -> Iterator[tuple[Line, int]]:
             client = command.text.rpartition(" on ")[2]
             nodes = (client,) if client in run.session.spec.clients else ()
             faults = [at for at, each in enumerate(typed) if each.at == command.at and not each.is_request]
-            is_later = max(faults, default=place) >= place
-            yield Line(command.at, "", _sentence(command.typed or command.text, client), nodes), 1 if is_later else -1
+            is_later = max(faults) >= place if faults else command.at not in told
+            yield Line(command.at, "", _sentence(command), nodes), 1 if is_later else -1
 
 
-def _sentence(command: str, client: str) -> str:
+def _sentence(done: Intervention) -> str:
+    """It has the machines that were meant, and not a scenario's names for them."""
+    command, _, client = done.text.rpartition(" on ")
+    command = command if command and done.is_request else done.text
     match command.split(": ")[-1].split():
         case ["add", "consumer", *_]:
             return f"Added the consumer {client}."
@@ -81,6 +84,6 @@ def actor_of(run: LiveRun, line: Line) -> str:
 def _sentences(run: LiveRun, done: Intervention) -> list[str]:
     """What the story says of a command. The user may act in the very instant at which a scenario has stopped."""
     if done.is_request or is_socket_line(done.text):
-        return [_sentence(done.typed or done.text, done.text.rpartition(" on ")[2])]
+        return [_sentence(done)]
     servers = [name for name in run.session.world.names if name not in run.session.spec.clients]
     return [each.text for each in action_lines(done.at, faults_of(parse(done.text)), servers)]

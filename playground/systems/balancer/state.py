@@ -43,8 +43,8 @@ class BalancerState(ServiceState):
         return {each: len(it.queue) for each, it in machines.items() if isinstance(it, Worker)}
 
     def is_drained(self, name: str) -> bool:
-        """Whether at most one job is left per running worker of the pool. Jobs at workers outside it count too."""
-        return 0 < len(self.queues(self.balancers[name].pool)) >= sum(self.queues(self.servers).values())
+        """Whether the pool has a running worker, and no worker has more than one job, even outside the pool."""
+        return bool(self.queues(self.balancers[name].pool)) and max(self.queues(self.servers).values()) <= 1
 
     def backlog(self, name: str) -> str:
         """A sentence if the workers that this balancer reaches are overloaded; otherwise empty."""

@@ -314,6 +314,9 @@ BROKER = {
         has_left(f, names, group)
         and all(any(f.world.now - f.heard[it].get(name, 0) < 500_000 for it, _ in coordinated(f)) for name in names)
     ),
+    "<ns> takes? the place of <ns> in the group <*>": lambda f, names, old, group: (
+        has_left(f, old, group) and {*names} <= {each.client for each in members(f, group)}
+    ),
     "<ns> joins? the group <*>, which rebalances": lambda f, names, group: (
         {*names} <= {each.client for each in members(f, group)}
     ),

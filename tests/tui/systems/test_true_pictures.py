@@ -10,6 +10,7 @@ from helpers.screen.pictures import LESSON, SIZES, SMALL_ZOOM, TILE, ZOOM, drawn
 from playground.runs.scenario import load
 from playground.status.values import Health
 from tui.dashboard.layout import TILE as TILE_ZOOM
+from tui.dashboard.narrative import lines_of
 from tui.live.pace import AUTOMATIC
 from tui.live.runs import fresh
 
@@ -268,3 +269,32 @@ def test_a_partition_without_a_leader_shows_no_outdated_watermark():
         board.do(then=500 * MS)
         board.do(f"kill {board.run.session.state('broker').partitions[1].leader}")
         assert "watermark" not in text_of(board, "broker")
+
+
+def test_what_a_dead_leader_has_committed_stays_committed_even_if_a_rule_is_switched_off():
+    with played("raft-figure-8-counting-any-term") as board:
+        step_until(board, lambda: board.run.session.leader("raft") == "n5")
+        text = text_of(board, "raft", ZOOM)
+        assert ("[" in row_of(text[text.index("logs") :], "n1"), "t3 [no-op]" in text) == (False, True), text
+
+
+def test_a_group_has_a_lag_before_its_first_assignment():
+    with played("broker-static-leader-returns") as board:
+        step_until(board, lambda: board.run.session.state("broker").groups)
+        board.do(then=200 * MS)
+        group = board.run.session.state("broker").groups["g"]
+        assert (group.group.generation, group.lag > 0) == (0, True)
+
+
+def test_a_consumer_that_takes_the_name_of_another_causes_no_rebalance():
+    with played("broker-shared-instance-id") as board:
+        board.do(then=2_000 * MS)
+        story = " ".join(line.text for line in board.run.monitor.story)
+        assert ("c3 takes the place of c2 in the group g." in story, "rebalances" in story) == (True, False)
+
+
+def test_a_request_of_a_scenario_names_its_machine():
+    with played("leaders-shut-down") as board:
+        board.do(then=2_000 * MS)
+        told = [line.text for line in lines_of(board.run, ())][::-1]
+        assert told[-2:] == ["Ran `keeper: shut down n5`.", "Stopped keeper on n5."]

@@ -73,7 +73,9 @@ class GroupState:
         """Where the group reads on: at the position of the owner, or else at the committed offset or the start."""
         group, servers = self.group, self._servers
         topics = {each.topic for each in (*group.assigned(), *group.offsets)}
-        topics = topics or set(subscribed_topics(self._timeline.spec, self.name))
+        offers = (offer for each in group.members.values() for offer in each.protocols)
+        wanted = (topic for offer in offers for topic in offer.subscription.topics)
+        topics = topics or set(wanted) or set(subscribed_topics(self._timeline.spec, self.name))
         found = {key: start for key, (start, _) in self._ends.items() if key.topic in topics}
         known = [(key, each.offset) for key, each in group.offsets.items()]
         for client in (client_of(servers.world, name, servers.service) for name in self.members):

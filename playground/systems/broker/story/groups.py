@@ -115,6 +115,9 @@ class GroupNarrator:
         elif silent:
             why = f"has not heard {listed(silent)} for too long{state.servers.by_clock(known.coordinator)}"
             self._say(f"The coordinator {why}, so the group {group.name} {then}.", (*by, *left), Health.DEGRADED)
+        elif left and joined and group.state == STABLE:  # They have the same group.instance.id.
+            text = f"{they(joined, 'takes', 'take')} the place of {listed(left)} in the group {group.name}."
+            self._say(text, (*by, *joined, *left), Health.DEGRADED)
         elif left:
             text = f"{they(left, 'leaves', 'leave')} the group {group.name}, which {then}."
             self._say(text, (*by, *left), Health.DEGRADED)

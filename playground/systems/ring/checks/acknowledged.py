@@ -42,7 +42,9 @@ def watch_for_drops(evidence: Evidence, node: str, key: str, held: Versions) -> 
                 continue
             winner = version(key, held.siblings[-1])
             written.dropped = f"{node} overwrote it at {moment(evidence.world.now)} with the concurrent write {winner}"
-            evidence.harm.lose(1, f"last write wins, so {node} kept only a concurrent write to {key}", node)
+            evidence.harm.lose(
+                1, f"last write wins, so {node} kept only the write to {key} with the latest timestamp", node
+            )
 
 
 class Findings:
