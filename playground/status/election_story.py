@@ -155,9 +155,7 @@ class ElectionNarrator(Narrator):
         if spare(own.to_win, reached) < 0:
             if self._has_quorum and not self._is_hopeless_told:
                 count = f"{len(reached)} of {len(own.voters)} {state.voters_noun}"
-                self.say(
-                    f"{name} calls an election, but reaches only {count} and cannot win.", (name,), Health.DEGRADED
-                )
+                self.say(f"{name} wants to lead, but reaches only {count} and cannot win.", (name,), Health.DEGRADED)
                 self._is_hopeless_told = True
         elif not leader and not self._rounds:
             silence = self.world.now - self.timer_set.get(name, self.world.now)

@@ -48,14 +48,14 @@ def _commands(run: LiveRun) -> Iterator[tuple[Line, int]]:
             client = command.text.rpartition(" on ")[2]
             nodes = (client,) if client in run.session.spec.clients else ()
             faults = [at for at, each in enumerate(typed) if each.at == command.at and not each.is_request]
-            is_later = max(faults) >= place if faults else command.at not in told
+            is_cause = command.at in told and all(each.at != command.at for each in added)  # As of a shutdown.
+            is_later = max(faults) >= place if faults else not is_cause
             yield Line(command.at, "", _sentence(command), nodes), 1 if is_later else -1
 
 
 def _sentence(done: Intervention) -> str:
-    """It has the machines that were meant, and not a scenario's names for them."""
-    command, _, client = done.text.rpartition(" on ")
-    command = command if command and done.is_request else done.text
+    """As it was typed, unless it has a scenario's names for machines, which the screen does not show."""
+    command, client = done.text if done.names else done.typed or done.text, done.text.rpartition(" on ")[2]
     match command.split(": ")[-1].split():
         case ["add", "consumer", *_]:
             return f"Added the consumer {client}."

@@ -185,7 +185,7 @@ ELECTIONS = {
         not f.leads(name) and f.has_timed_out(name)
     ),
     "<n> steps down": lambda f, name: not f.leads(name),
-    "<n> calls an election, but reaches only <#> of <#> {voters} and cannot win": lambda f, name, *counts: (
+    "<n> wants to lead, but reaches only <#> of <#> {voters} and cannot win": lambda f, name, *counts: (
         counts == reached(f, name) and not f.has_majority(name)
     ),
     "<n> (has heard no leader( for <t>)?|times out) and calls an election": lambda f, name, _: f.has_timed_out(name),

@@ -80,7 +80,7 @@ def test_a_leader_in_the_minority_steps_down_and_drops_what_it_could_not_commit(
     told = after(session, monitor, "put x 2", SECOND)["raft"]
     assert not any("still" in line for line in told), "A line stays on the screen when that is no longer so."
     assert f"{old} has heard no majority for too long and steps down." in told
-    assert told.count(f"{old} calls an election, but reaches only 1 of 5 voters and cannot win.") == 1
+    assert told.count(f"{old} wants to lead, but reaches only 1 of 5 voters and cannot win.") == 1
     told = after(session, monitor, "heal", SECOND)["raft"]
     assert f"{old} drops its uncommitted entries from index 3 on, and takes the leader's." in told
 

@@ -5,7 +5,7 @@ from contextlib import closing
 
 import pytest
 from helpers.screen.boards import Watched
-from helpers.screen.pictures import LESSON, SIZES, SMALL_ZOOM, TILE, ZOOM, drawn, step_until, text_of
+from helpers.screen.pictures import LESSON, SIZES, SMALL_ZOOM, TILE, ZOOM, drawn, played, step_until, text_of
 
 from playground.runs.scenario import load
 from playground.status.values import Health
@@ -273,9 +273,8 @@ def test_a_partition_without_a_leader_shows_no_outdated_watermark():
 
 def test_what_a_dead_leader_has_committed_stays_committed_even_if_a_rule_is_switched_off():
     with played("raft-figure-8-counting-any-term") as board:
-        step_until(board, lambda: board.run.session.leader("raft") == "n5")
-        text = text_of(board, "raft", ZOOM)
-        assert ("[" in row_of(text[text.index("logs") :], "n1"), "t3 [no-op]" in text) == (False, True), text
+        step_until(board, lambda: any("drops its committed" in line.text for line in board.run.monitor.story))
+        assert re.search(r"n1 +t1 +no-op +t2  no-op", text_of(board, "raft", ZOOM))
 
 
 def test_a_group_has_a_lag_before_its_first_assignment():
@@ -297,4 +296,4 @@ def test_a_request_of_a_scenario_names_its_machine():
     with played("leaders-shut-down") as board:
         board.do(then=2_000 * MS)
         told = [line.text for line in lines_of(board.run, ())][::-1]
-        assert told[-2:] == ["Ran `keeper: shut down n5`.", "Stopped keeper on n5."]
+        assert told[-2:] == ["Ran `keeper: shut down n5 on c1`.", "Stopped keeper on n5."]

@@ -63,8 +63,8 @@ class Stored(NamedTuple):
 def logs_of(scene: Scene, states: Mapping[str, State]) -> Logs:
     """An entry is committed if it agrees with the log of a server that knows its index to be committed.
 
-    While all of those are down, the log of the leader that committed it stands in for them, or else the most up to
-    date log. That one has all committed entries, unless a rule of Raft is switched off.
+    While all of those are down, the most up to date log stands in for them. That one has all committed entries,
+    unless a rule of Raft is switched off. Even then, what a dead leader has committed stays so in its own log.
     """
     service = scene.spec.name
     stored = {
@@ -77,23 +77,19 @@ def logs_of(scene: Scene, states: Mapping[str, State]) -> Logs:
     surest = max((name for name in states if name in stored), key=lambda name: states[name].commit_index, default="")
     authors = {each.term: each.node for each in scene.timeline.leaderships if each.node}
 
-    def witness_of(index: int) -> str:
-        if surest and index <= states[surest].commit_index:
-            return surest
-        old, progress = scene.timeline.lost_leader
-        return old if index <= progress and old in stored and stored[old].at(index) else newest
-
     def copy_of(name: str, own: Stored) -> Log:
         known = states[name].commit_index if name in states else 0
+        old, progress = scene.timeline.lost_leader
+        certain = progress if name == old and name not in states else known
         writing = min((each.index for each in unsynced(scene.world.node(name), service)), default=own.last + 1)
 
         def entry(index: int) -> Entry | None:
             if (found := own.at(index)) is None:
                 return None
-            witness = witness_of(index)
+            witness = surest if surest and index <= states[surest].commit_index else newest
             agrees = (stored[witness].at(index) or found).term == found.term
-            is_final: bool | None = index <= known or (index <= committed and agrees)
-            if known < index <= stored[witness].base:
+            is_final: bool | None = index <= certain or (index <= committed and agrees)
+            if certain < index <= stored[witness].base:
                 is_final = None
             return Entry(found.term, authors.get(found.term, ""), is_final, found.payload)
 
