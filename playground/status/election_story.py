@@ -171,7 +171,7 @@ class ElectionNarrator(Narrator):
         elif not leader and own.aim > self._rounds[-1] and len(self._rounds) < MOST_ROUNDS:
             again = f"{name} tries {state.term_noun} {own.aim}"
             rivals = state.splitting(self._rounds[-1], name)
-            split = f"{listed(rivals)} split the {state.vote_noun}s of {state.term_noun} {self._rounds[-1]}"
+            split = f"The {state.vote_noun}s of {state.term_noun} {self._rounds[-1]} are split"
             is_won = any(each.term == self._rounds[-1] for each in self.timeline.elected)
             text = f"{again}." if is_won else f"{split if rivals else 'Nobody leads yet'}, so {again}."
             self.say(text, (name,), Health.DOWN)

@@ -191,7 +191,7 @@ ELECTIONS = {
     "<n> (has heard no leader( for <t>)?|times out) and calls an election": lambda f, name, _: f.has_timed_out(name),
     "<n> calls (an|the first) election|<n> tries {term} <#>": lambda f, one, other, _: f.has_sent(one or other),
     "Nobody leads yet, so <n> tries {term} <#>": lambda f, name, _: f.is_leaderless and f.has_sent(name),
-    "<ns> split the {votes} of {term} <#>, so <n> tries {term} <#>": lambda f, _, old, name, new: (
+    "The {votes} of {term} <#> are split, so <n> tries {term} <#>": lambda f, old, name, new: (
         old not in f.winners and new > old and f.has_sent(name)
     ),
     "<n> drops its (uncommitted |committed )?entries from index <#> on, and takes the leader's": lambda f, name, _: (

@@ -75,7 +75,7 @@ def test_servers_that_have_missed_a_change_of_members_are_not_counted_as_the_new
 
 
 def test_two_votes_against_two_are_split():
-    assert " split the votes of term 1, so " in story_of_scenario("raft-split-vote")
+    assert "The votes of term 1 are split, so " in story_of_scenario("raft-split-vote")
 
 
 def test_a_learner_that_is_down_copies_nothing():
