@@ -213,3 +213,12 @@ async def test_a_late_answer_is_shown_when_it_comes(monkeypatch: pytest.MonkeyPa
         while pilot.app.screen is not main:
             await asyncio.sleep(0.01)
         assert main.status.plain == "True"
+
+
+@pytest.mark.slow
+async def test_harm_that_no_check_forbids_is_not_denied() -> None:
+    main = screen()
+    async with PlaygroundApp(main).run_test(size=(120, 36)) as pilot:
+        main.run.monitor.services["raft"].harm.read_stale("c1")
+        await pilot.press("exclamation_mark")
+        assert "1 stale read, but no check forbids that" in main.status.plain

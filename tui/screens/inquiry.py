@@ -7,7 +7,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from playground.checks.verdict import CheckResult
-from playground.io.errors import BadInput
+from playground.io.errors import BadInput, NothingFails
 from tui.control.background import Background
 from tui.control.controls import Controls
 
@@ -34,11 +34,17 @@ class Inquiry:
         self._controls.playback.stand_still()
         run = self._controls.run
         about = run.session.recording(), run.branches, self._selection.service
+        harm = " and ".join(filter(None, (each.harm.words for each in run.monitor.services.values())))
 
         def work() -> Answer:
             from tui.screens.answers import Answers  # In the thread, since the first import would delay the keys.
 
-            return question(Answers(*about))
+            try:
+                return question(Answers(*about))
+            except NothingFails:
+                if harm:  # The header has a cross for it, which looks like a check that fails.
+                    raise NothingFails(f"{harm}, but no check forbids that in this run") from None
+                raise
 
         return self.background.ask(doing, work, self._open)
 

@@ -79,6 +79,8 @@ class Need(Record, frozen=True):
 
     text: str
     condition: Condition
+    comes_later: bool = False
+    """Whether it counts only if it has come true while the needs before it held."""
 
 
 class Exercise(Record, frozen=True):

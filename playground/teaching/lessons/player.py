@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from enum import Enum
+from typing import Literal
 
 from msgspec.structs import replace
 
@@ -31,6 +32,9 @@ from playground.teaching.lessons.wording import number_of, unmet
 
 TYPED = 0
 """The line number of a step that is the reader's."""
+
+Tense = Literal["changed", "would-end", "ended"]
+"""The id of the heading of changes: those of the present, of the end of the next run, or of the end of the last."""
 
 
 class Stage(Enum):
@@ -65,6 +69,10 @@ class LessonPlayer:
         """The bets that were decided on the way to this page."""
         self.changes: list[str] = []
         """What is not as the lesson expects. `turn_to` puts it right."""
+        self.changes_are: Tense = "changed"
+        self._changes_at = (0, 0)
+        self.has_strayed = False
+        """Whether the reader has done more to this cluster than the lesson asked for, so that its text may be wrong."""
         self.hints = 0
         """How many hints are shown."""
         self.is_shown = False
@@ -108,6 +116,15 @@ class LessonPlayer:
         return self.stage in (Stage.TRYING, Stage.CODING)
 
     @property
+    def are_changes_current(self) -> bool:
+        """Whether `changes` can still be said. The cluster may have moved on since they were found."""
+        return self.changes_are == "ended" or self._changes_at == self._moment
+
+    @property
+    def _moment(self) -> tuple[int, int]:
+        return self.scene.now, len(self.scene.session.interventions)
+
+    @property
     def wants_at(self) -> int | None:
         """The instant at which to call `look` next; None while time is stopped, and after the end."""
         return self.scene.wants_at
@@ -122,9 +139,10 @@ class LessonPlayer:
         self._note("next")
         if self.stage not in (Stage.READING, Stage.ASKING):
             return
-        if self._meddled and not self.changes and (changes := self._rehearse()):
-            self.changes = changes
-            return
+        if self._meddled and not self.changes:
+            self._rehearse()
+            if self.changes:
+                return
         if self.asked is not None:
             mark, given = self.attempt.mark(self.number), self.bets.setdefault(self.number, NO_IDEA)
             mark.answer = mark.answer or given
@@ -211,7 +229,9 @@ class LessonPlayer:
             if broken := breach(self.scene.goal, [*self.scene.commands, resolved]):
                 raise BadInput(self.say(*broken))
         self._note("command", text)
+        before = self._moment
         done = (do or session.do)(command)
+        self.has_strayed |= self.stage is not Stage.TRYING and self._moment != before
         session.run_until(self.scene.now)
         self._meddled = True
         self.look()
@@ -276,7 +296,8 @@ class LessonPlayer:
         page, changes = self.number, self._surprises(self.scene) if self._meddled else self._failed(self.scene)
         self._next([] if changes and self._meddled else self._decide(self.lesson.answered_by(page).items()))
         if changes:
-            self.changes, self._repeats = list(dict.fromkeys(changes + self.changes)), page
+            self._remark(list(dict.fromkeys(changes + self.changes)), "ended")
+            self._repeats = page
 
     def _end_goal(self, goal: Goal) -> None:
         mark = self.attempt.mark(self.number)
@@ -285,7 +306,9 @@ class LessonPlayer:
         if self.scene.is_reached and not (mark.shown or mark.reached):
             mark.reached, mark.faults = True, faults_in(self.scene.commands)
             mark.numbers = tuple(filter(None, (number_of(need, self.scene) for need in goal.needs)))
-        self.changes = self._failed(self.scene) if self.is_shown else []
+        acts = sum(len(getattr(line.step, "actions", ())) for line in goal.solution)
+        self.has_strayed |= not self.is_shown and goal.exercise is None and len(self.scene.commands) > acts
+        self._remark(self._failed(self.scene) if self.is_shown else [], "ended")
 
     def _decide(self, questions: Iterable[tuple[int, Predict | Quiz]]) -> list[Bet]:
         bets = []
@@ -298,21 +321,24 @@ class LessonPlayer:
 
     # ------------------------------------------------------------ free play
 
-    def _rehearse(self) -> list[str]:
-        """What would go wrong on this page, found out in a fork of the cluster."""
+    def _remark(self, changes: list[str], tense: Tense) -> None:
+        self.changes, self.changes_are, self._changes_at = changes, tense, self._moment
+        self.has_strayed |= self._meddled and bool(changes)
+
+    def _rehearse(self) -> None:
+        """Remark on what is wrong on this page, or else on what would go wrong, found out in a fork of the cluster."""
         if self.goal is not None:
-            return []
-        changes = self._untrue(self.number, self.scene)
-        if changes or not isinstance(self.page.task, Demonstration) or self.scene.setup.chaos is not None:
-            return changes
-        future = self.scene.fork()
-        future.perform(self.page)
-        return self._surprises(future)
+            return
+        self._remark(self._untrue(self.number, self.scene), "changed")
+        if not self.changes and isinstance(self.page.task, Demonstration) and self.scene.setup.chaos is None:
+            future = self.scene.fork()
+            future.perform(self.page)
+            self._remark(self._surprises(future), "would-end")
 
     def _surprises(self, scene: Scene) -> list[str]:
         """How the run of this page has ended otherwise in `scene` than the lesson means it to."""
-        has_next = self.number + 1 < len(self.lesson.pages)
-        changes = self._failed(scene) or (self._untrue(self.number + 1, scene) if has_next else [])
+        goes_on = self.number + 1 < len(self.lesson.pages) and self.lesson.pages[self.number + 1].setup is None
+        changes = self._failed(scene) or (self._untrue(self.number + 1, scene) if goes_on else [])
         questions = [each for each in self.lesson.answered_by(self.number).values() if each.options]
         if changes or not questions:
             return changes
@@ -353,6 +379,7 @@ class LessonPlayer:
         self.scene.close()
         self.scene = scene_at(self.lesson, page, opener=self._opener)
         self.number, self._meddled, self.decided, self.bets = page, False, [], {}
+        self.has_strayed = False
         self._arrive()
 
     def _arrive(self) -> None:
@@ -365,7 +392,7 @@ class LessonPlayer:
         self.stage = Stage.TRYING if isinstance(page.task, Goal) else Stage.ASKING if page.question else Stage.READING
         self.stage = Stage.CODING if self.exercise else self.stage
         self.scene.watch(None if self.exercise else self.goal)
-        self.changes = self._untrue(self.number, self.scene)
+        self._remark(self._untrue(self.number, self.scene), "changed")
 
 
 def is_step(text: str) -> bool:

@@ -27,7 +27,7 @@ from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.session import Session
 from playground.session.spec import Spec
 from playground.teaching.lessons.consent import must_be_allowed
-from playground.teaching.lessons.lesson import Demonstration, Goal, Lesson, Page, Setup
+from playground.teaching.lessons.lesson import Demonstration, Goal, Lesson, Need, Page, Setup
 
 COSTLY = ("broken", "latency", "rate", "requests")
 """Questions that go through the whole history."""
@@ -80,6 +80,8 @@ class Scene:
         self.is_reached = False
         self.commands: list[str] = []
         """What has been done for the goal, resolved. The random faults are not the reader's."""
+        self._awaited: set[Need] = set()
+        """The later needs that have been false since the needs before them came to hold."""
         self._counted = self._look_at = 0
         self._deadline: int | None = None
         self._patience: int | None = None
@@ -125,8 +127,12 @@ class Scene:
             return ""
 
     def meets(self, goal: Goal) -> bool:
-        """Whether everything holds that the goal needs."""
+        """Whether everything holds that the goal needs, in whatever order it came about."""
         return all(self.holds(need.condition) for need in goal.needs)
+
+    def fulfils(self, need: Need) -> bool:
+        """Whether a need of the watched goal holds, and has come true in its turn."""
+        return (not need.comes_later or need in self._awaited) and self.holds(need.condition)
 
     # ------------------------------------------------------------ being driven
 
@@ -138,9 +144,10 @@ class Scene:
 
     def watch(self, goal: Goal | None) -> None:
         """Watch for a goal from now on, or for none."""
-        self.goal, self.is_reached, self.commands = goal, False, []
+        self.goal, self.is_reached, self.commands, self._awaited = goal, False, [], set()
         self.script = self._deadline = self._patience = None
         self._counted, self._look_at = len(self.session.interventions), self.now + GRID
+        self._keep_order(goal.needs if goal else ())
 
     @property
     def wants_at(self) -> int | None:
@@ -164,11 +171,20 @@ class Scene:
         self.commands += [each.text for each in self.session.interventions[self._counted :]]
         self._chaos.advance()
         self._counted = len(self.session.interventions)
-        if self.goal is not None and self._is_watching:
-            self._see(self.goal)
+        if self.goal is not None:
+            self._keep_order(self.goal.needs)
+            if self._is_watching:
+                self._see(self.goal)
+
+    def _keep_order(self, needs: tuple[Need, ...]) -> None:
+        for place, need in enumerate(needs):
+            if need.comes_later and not all(map(self.fulfils, needs[:place])):
+                self._awaited.discard(need)
+            elif need.comes_later and not self.holds(need.condition):
+                self._awaited.add(need)
 
     def _see(self, goal: Goal) -> None:
-        self.is_reached = self.meets(goal) and not breach(goal, self.commands)
+        self.is_reached = all(map(self.fulfils, goal.needs)) and not breach(goal, self.commands)
         if self.is_reached or (self._deadline is not None and self.now >= self._deadline):
             self.goal = self.script = None
         elif any(asks(need.condition, COSTLY) for need in goal.needs):
@@ -214,6 +230,6 @@ def faults_in(commands: Iterable[str]) -> int:
 def breach(goal: Goal, commands: list[str]) -> tuple[str, object] | None:
     """The rule of the goal that these resolved commands break, as the id of a sentence and what fills its gap."""
     for word in goal.forbidden:
-        if any(word in each.split() for each in commands):
+        if any(f" {word} " in f" {each} " for each in commands):
             return "forbidden", word
     return ("over-budget", goal.faults) if goal.faults is not None and faults_in(commands) > goal.faults else None

@@ -32,7 +32,7 @@ from playground.teaching.lessons.lesson import ENGLISH, Demonstration, Goal, Pre
 from playground.teaching.lessons.player import TYPED, LessonPlayer, Stage
 from playground.teaching.lessons.prediction import NO_IDEA, Bet, option_of, rounded
 from playground.teaching.lessons.scene import breach, faults_in
-from playground.teaching.lessons.wording import demands, number_of
+from playground.teaching.lessons.wording import demands, number_of, out_of_sight
 
 MOST_OPERATIONS = 8
 """In one drawing."""
@@ -191,10 +191,12 @@ def checklist(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
     say, scene = player.say, player.scene
     is_untried = goal.exercise is not None and (scene.code is None or player.stage is Stage.RUNNING)
     for text, needs in demands(goal, say).items():
-        holds = not is_untried and all(scene.holds(need.condition) for need in needs)
+        holds = not is_untried and all(map(scene.fulfils, needs))
         number = "" if is_untried or (scene.is_reached and not holds) else number_of(needs[0], scene)
         tone: Tone = "met" if holds or scene.is_reached else "unmet"
-        yield Passage(tone, say("now", text, number) if number else text, say(tone))
+        down = out_of_sight(needs[0], scene) if tone == "unmet" else ""
+        words = say("now", text, number) if number else say("unseen", text, down) if down else text
+        yield Passage(tone, words, say(tone))
 
 
 def solution(goal: Goal) -> Passage:
@@ -229,10 +231,12 @@ def rules(goal: Goal, say: Phrases, used: int = 0) -> Iterator[Passage]:
 
 
 def _changes(player: LessonPlayer) -> Iterator[Passage]:
-    if player.changes:
-        yield Passage("bad", "", player.say("changed"))
+    if player.changes and player.are_changes_current:
+        yield Passage("bad", "", player.say(player.changes_are))
         yield from (Passage("option", each, "-") for each in player.changes[:3])
         yield Passage("muted", player.say("put-right"))
+    elif player.has_strayed and player.stage is not Stage.OVER:
+        yield Passage("ask", "", player.say("strayed"))
 
 
 def _ending(player: LessonPlayer) -> Iterator[Passage]:

@@ -264,8 +264,8 @@ def _question(block: Block, entries: list[Entry], place: Place) -> tuple[str, st
 
 
 def goal(block: Block, solution: tuple[Line, ...], place: Place) -> Goal:
-    """Parse the task in words, `{CONDITION}`, `need TEXT {CONDITION}`, `faults`, `forbid`, `hint` and `within`."""
-    entries = _entries(block, ("need", "faults", "forbid", "hint", "within"))
+    """Parse the task in words, `{CONDITION}`, `need`, `then-need`, `faults`, `forbid`, `hint` and `within`."""
+    entries = _entries(block, ("need", "then-need", "faults", "forbid", "hint", "within"))
     return _filled(Goal("", (), PATIENCE, (), solution), entries, block, place)
 
 
@@ -282,11 +282,12 @@ def exercise(block: Block, skeleton: Block, reference: Block, trial: tuple[Line,
 
 def _filled(found: Goal, entries: list[Entry], block: Block, place: Place) -> Goal:
     for entry in entries:
-        if entry.word == "need" or (not entry.word and entry.text.startswith("{")):
+        if entry.word in ("need", "then-need") or (not entry.word and entry.text.startswith("{")):
             text, inside = place.braces(entry)
             whole = place.condition(inside, entry.number)
             parts = whole.conditions if isinstance(whole, Both) and not text else (whole,)
-            found = replace(found, needs=(*found.needs, *(Need(text, part) for part in parts)))
+            needs = (Need(text, part, entry.word == "then-need") for part in parts)
+            found = replace(found, needs=(*found.needs, *needs))
         else:
             with place.at(entry.number):
                 found = _with(found, entry)
@@ -304,6 +305,7 @@ def _with(found: Goal, entry: Entry) -> Goal:
         case "faults":
             return replace(found, faults=read_whole(entry.text, BUDGET))
         case "forbid":
-            return replace(found, forbidden=(*found.forbidden, *entry.text.replace(",", " ").split()))
+            words = (each.strip('"') for each in re.findall(r'"[^"]+"|[^\s,]+', entry.text))
+            return replace(found, forbidden=(*found.forbidden, *words))
         case _:
             return replace(found, text=f"{found.text} {entry.text}".strip())

@@ -13,6 +13,7 @@ from playground.session.language.conditions import (
     Sum,
     Term,
     ValueComparison,
+    Word,
 )
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.lesson import Goal, Need
@@ -83,7 +84,27 @@ def number_of(need: Need, scene: Scene) -> str:
     return rounded(value) if type(value) in (int, float) and not isinstance(wanted, str) else ""
 
 
+def out_of_sight(need: Need, scene: Scene) -> str:
+    """A node that leaves a question of this need without an answer because it is down; empty if there is none."""
+    nodes = scene.session.world.nodes
+    return next((name for name in _unanswered(need.condition, scene) if name in nodes and not nodes[name].up), "")
+
+
+def _unanswered(condition: Condition, scene: Scene) -> list[str]:
+    """The words in the questions without an answer. Under `not` or `or`, a condition can hold without one."""
+    match condition:
+        case Both(parts):
+            return [word for part in parts for word in _unanswered(part, scene)]
+        case ValueComparison(_, left, right) | Sum(left, _, right):
+            return _unanswered(left, scene) + _unanswered(right, scene)
+        case Call(_, arguments) if scene.value(condition) is None:
+            words = [each.text for each in arguments if isinstance(each, Word)]
+            return words + [word for each in arguments for word in _unanswered(each, scene)]
+        case _:
+            return []
+
+
 def lacking(needs: tuple[Need, ...], scene: Scene, say: Phrases) -> list[str]:
     """What a goal still lacks: in the lesson's words where it has any."""
-    missing = (need for need in needs if not scene.holds(need.condition))
+    missing = (need for need in needs if not scene.fulfils(need))
     return [each for need in missing for each in ([need.text] if need.text else unmet(need.condition, scene, say))]

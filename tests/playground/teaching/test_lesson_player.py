@@ -109,7 +109,7 @@ def test_every_condition_is_ticked_while_it_holds_and_any_way_to_the_goal_counts
     assert on_the_page(player)[2:] == ["Met: n2 is down", "Not met: n3 is up"]
     player.command("restart n3")
     player.command("restart n2")
-    assert (on_the_page(player)[1:], points(player)) == (["Done: Stop n2.", "Met: n2 is down", "Met: n3 is up"], 3)
+    assert (on_the_page(player)[1:4], points(player)) == (["Done: Stop n2.", "Met: n2 is down", "Met: n3 is up"], 3)
 
 
 @pytest.mark.parametrize(
@@ -123,6 +123,30 @@ def test_every_condition_is_ticked_while_it_holds_and_any_way_to_the_goal_counts
 )
 def test_a_condition_without_words_says_what_is_wanted(condition: str, words: str) -> None:
     assert on_the_page(play(AIM.replace("not up(n2) and up(n3)", condition)))[-1] == f"Not met: {words}"
+
+
+def test_a_later_need_counts_only_if_it_comes_true_after_those_above_it() -> None:
+    player = play(AIM.replace("{not up(n2) and up(n3)}", "need First {not up(n1)}\nthen-need Second {not up(n2)}"))
+    player.command("kill n2")
+    player.command("kill n1")
+    assert on_the_page(player)[-2:] == ["Met: First", "Not met: Second"]
+    player.command("restart n2")
+    player.command("kill n2")
+    assert points(player) == 3
+
+
+def test_a_need_says_so_if_the_node_that_it_asks_about_is_down() -> None:
+    player = play(AIM.replace("{not up(n2) and up(n3)}", "need Old {term(n1) > 5}"))
+    player.command("kill n1")
+    assert on_the_page(player)[-1] == "Not met: Old (cannot be checked while n1 is down)"
+
+
+def test_a_goal_can_forbid_a_phrase() -> None:
+    player = play(AIM.replace("hint First.", 'forbid "kill n1", pause'))
+    with pytest.raises(BadInput, match='"kill n1" is not allowed'):
+        player.command("kill n1")
+    player.command("kill n2")
+    assert player.scene.is_reached
 
 
 def test_a_number_to_reach_is_shown_and_recorded() -> None:
@@ -204,7 +228,7 @@ def test_a_bug_is_planted_only_while_its_cluster_is_there() -> None:
         ("```claim\nup(n1) and up(n5)\n```\n" + ELECT, "n1 is down"),
         ("```run\nwait 1ms\n```\n```claim\nup(n2)\n```\n", "n2 is down"),
         (ELECT, "`wait until leader(raft) within 3s` fails"),
-        (WRITE, '"Stored?" comes out differently'),
+        (WRITE, 'a bet on "Stored?" cannot be judged'),
     ],
 )
 def test_what_the_reader_has_spoilt_is_said_before_it_runs_and_can_be_put_right(body: str, said: str) -> None:
@@ -218,7 +242,40 @@ def test_what_the_reader_has_spoilt_is_said_before_it_runs_and_can_be_put_right(
     assert (player.number, player.changes) == (1, [])
 
 
-def test_harmless_play_is_not_remarked_on() -> None:
+def test_a_change_is_told_as_of_its_own_time_and_only_while_it_is_true() -> None:
+    player = play(ASK + "```claim\nup(n2)\n```\nEnd.\n")
+    player.command("kill n2")
+    go_on(player)
+    assert on_the_page(player)[-3].startswith("This run would end like this")
+    go_on(player)
+    assert on_the_page(player)[-3].startswith("The last run ended like this")
+    player = play("```claim\nup(n2)\n```\n" + ELECT)
+    player.command("kill n2")
+    go_on(player)
+    assert on_the_page(player)[-3].startswith("The cluster is not")
+    player.command("restart n2")
+    assert not any("n2 is down" in each for each in on_the_page(player))
+
+
+def test_the_claims_about_a_new_cluster_are_not_tried_on_the_old_one() -> None:
+    player = play(ASK + "```cluster\n```\n```claim\nup(n1)\n```\nEnd.\n")
+    player.command("put y 1")
+    go_on(player)
+    assert (player.number, player.changes) == (1, [])
+
+
+@pytest.mark.parametrize("commands", [["kill n2"], ["put y 1", "kill n2"], ["kill n2", "put y 1"]])
+def test_pages_warn_of_commands_that_were_not_asked_for_until_those_are_undone(commands: list[str]) -> None:
+    player = play(AIM + "End.\n")
+    for each in commands:
+        player.command(each)
+    go_on(player)
+    assert ("may not fit" in on_the_page(player)[-1]) == (len(commands) > 1)
+    player.repeat()
+    assert on_the_page(player) == ["End."]
+
+
+def test_harmless_play_does_not_hold_the_lesson_up() -> None:
     player = play(ELECT + WRITE + "End.\n", pages=1)
     player.command("put y 5")
     go_on(player)
