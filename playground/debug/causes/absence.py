@@ -50,7 +50,11 @@ def absences(graph: Graph, point: Point) -> Iterator[Absence]:
     # A periodic check says whom it misses, and the timeout of a request misses those that were asked.
     words = re.findall(r"\w+", " ".join(point.actions))
     asked = [each.target for each in point.cause.sent] if point.cause else []
-    for peer in [each for each in graph.nodes if each in words and each != point.node] or dict.fromkeys(asked):
+    peers = [each for each in graph.nodes if each in words and each != point.node] or [*dict.fromkeys(asked)]
+    if not peers and any(since == point.at for since, _, _ in graph.bands(point.node, point.service)):
+        # A leader that steps down names nobody, and misses any of the servers.
+        peers = [each for each in graph.nodes if each not in (point.node, *graph.recording.spec.clients)]
+    for peer in peers:
         last = point
         for last in point.earlier():
             if last.received and last.received.sender.node == peer:
@@ -74,7 +78,9 @@ def _silence(graph: Graph, point: Point, peer: str, last: Point, kind: str = "")
         if state in (DOWN, PAUSED) and since <= point.at and until > last.at:
             fault = stopped_by(graph, peer, since, state)
             text = f"{peer} sent {f'no further {kind}' if kind else 'nothing more'}: it was {state}"
-            said = f"{point.node} hears nothing more from {peer}, which is {state}."
+            is_stopped = fault is not None and any(type(each) is faults.StopService for each in fault.faults)
+            how = f"where {point.service} is stopped" if is_stopped else f"which is {state}"
+            said = f"{point.node} hears nothing more from {peer}, {how}."
             found.append(Absence(text, fault or last, fault, said=said))
             break
     going = [each for each in missing if (each.sender.node, each.target) == (point.node, peer)]

@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 
 from algorithms.machine import Answer, Effect, Note, Record, Send
 from playground.debug.causes.evidence import retake, since_a_state
-from playground.debug.causes.graph import Graph, Point
+from playground.debug.causes.graph import Flight, Graph, Point
 from playground.session.plugin.registry import system_of
 
 DEEPEST = 5
@@ -51,18 +51,31 @@ class _History(NamedTuple):
 
 def relied_on(graph: Graph, point: Point) -> list[Reliance]:
     """Newest first. Empty if the machine cannot be copied."""
+    return _reliances(point, _decider(graph, point))[:MOST]
+
+
+def news_in(flight: Flight) -> Point | None:
+    """The sender's last turn with a note without which the message would have said something else."""
+
+    def contents(effects: Sequence[Effect]) -> list[object]:
+        return [each.message for each in effects if type(each) is Send and each.target == flight.target]
+
+    return next((each.point for each in _reliances(flight.sender, contents) if each.point.notes), None)
+
+
+def _reliances(point: Point, decision: Callable[[Sequence[Effect]], list[object]]) -> list[Reliance]:
     turns = since_a_state(point) if point.turn is not None else []
     if len(turns) < 2:
         return []
     machine = pickle.loads(turns[0].state)
     histories = _changes(machine, turns[1:-1])
-    state, decision = pickle.dumps(machine), _decider(graph, point)
+    state = pickle.dumps(machine)
     taken, found = decision(retake(machine, point)), dict[Point, list[str]]()
     for path, history in histories.items():
         others = (history.previous,) if history.first is history.previous else (history.previous, history.first)
         if any(_with(state, path, value, point, decision) not in (None, taken) for value in others):
             found.setdefault(history.point, []).append(_name(path))
-    newest = sorted(found, key=lambda each: -each.number)[:MOST]
+    newest = sorted(found, key=lambda each: -each.number)
     return [Reliance(each, tuple(dict.fromkeys(found[each]))) for each in newest]
 
 

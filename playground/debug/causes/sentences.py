@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import msgspec
+
 from algorithms.machine import Failed, Ok, Record, Unknown
 from playground.io.escaping import brief
 from playground.io.wording import field_words, json_text, spaced, stated_fields, value_words
@@ -27,6 +29,8 @@ def outcome_words(outcome: Record) -> str:
             words = f"failed: {reason}"
         case Unknown(reason):
             words = f"outcome unknown: {reason}"
+        case _ if msgspec.structs.astuple(outcome)[:1] == ((),):  # "found" alone would say the opposite.
+            words = f"{spaced(type(outcome).__name__)} nothing"
         case _:
             words = f"ok, with {text}" if (text := json_text(outcome)) else _phrase(outcome)
     return brief(words, LONGEST)

@@ -19,7 +19,7 @@ from playground.session.language import parse
 MOST_LINES = 8
 FEWEST_LINES = 4
 """Turns that only pass a message on are told only to reach this many lines, as for a machine that writes no notes."""
-LONGEST_PAIR = 140
+LONGEST_PAIR = 160
 """A turn's second remark is told only if both fit into this many characters."""
 
 

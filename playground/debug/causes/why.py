@@ -1,6 +1,7 @@
 """Answers "why?" with a chain of reasons, newest first, each a moment of the run.
 
-A turn follows from the turn that sent its message or set its timer. The chain ends at a command, at a fault that
+A turn follows from the turn that sent its message or set its timer, and a heartbeat from the decision that it passes
+on. The chain ends at a command, at a fault that
 explains a timeout, at the start of an operation, or at a boot. For the first decision of a server in it, the state that
 the decision relied on is followed too. People read the `summary` first.
 """
@@ -18,7 +19,7 @@ from playground.debug.causes.absence import Absence, absences, delayed_by, lost_
 from playground.debug.causes.evidence import evidence
 from playground.debug.causes.graph import Flight, Graph, Point
 from playground.debug.causes.missed import missed_write
-from playground.debug.causes.reliance import relied_on
+from playground.debug.causes.reliance import news_in, relied_on
 from playground.debug.causes.replicas import diverged
 from playground.debug.causes.summary import (
     Reason,
@@ -80,11 +81,12 @@ def chain(graph: Graph, point: Point) -> list[Reason]:
     faults: list[Point | None] = []
     told: list[tuple[str, str]] = []
     current: Point | None = point
+    carried: Flight | None = None
     has_decided = False
     while current is not None and len(told) < LONGEST:
         what = current.node, current.received.kind if current.received else current.trigger
         if told.count(what) > 1 and not current.actions:  # One more round of a poll or a retry.
-            current = current.cause
+            carried, current = current.received, current.cause
             continue
         told.append(what)
         reasons += _turn(graph, current, is_asked_about=current is point)
@@ -99,9 +101,22 @@ def chain(graph: Graph, point: Point) -> list[Reason]:
             faults.append(fault)
         if current.turn and current.timer and any(type(each) is Invoke for each in current.turn.effects):
             break
-        current = _timeout(graph, current, reasons, faults) if current.timer else current.cause
+        if not current.timer:
+            current, carried = current.cause, flight
+        else:
+            current, carried = _news(current, carried) or _timeout(graph, current, reasons, faults), None
     last = sorted(dict.fromkeys(filter(None, faults)), key=lambda each: -each.number)
+    if last:  # How things stood before the first fault does not tell what the fault led to.
+        is_old = [each.weight is Weight.BACKGROUND and each.point.number < last[-1].number for each in reasons]
+        reasons = [each._replace(said="") if old else each for each, old in zip(reasons, is_old, strict=True)]
     return reasons + [_fault(graph, each) for each in last]
+
+
+def _news(point: Point, carried: Flight | None) -> Point | None:
+    """If the point is a heartbeat: the decision that its message passes on. That says more than who set the timer."""
+    origin, repeats = setter(point)
+    news = news_in(carried) if carried and repeats and not point.notes else None
+    return news if news and (origin is None or news.number > origin.number) else None
 
 
 def _fault(graph: Graph, point: Point, label: str = "", weight: Weight = Weight.ESSENTIAL) -> Reason:
@@ -246,6 +261,8 @@ def of_violation(graph: Graph, check: CheckResult) -> Explanation:
         )
     else:
         reasons = [] if finding.at is None else of_event(graph, at, nodes, check.service).reasons
+        if reasons and reasons[0].point.at < at == graph.recording.until:
+            reasons = []  # It was found in the final state. What the nodes did last has no bearing on it.
     if finding.lasting:  # The turn itself was in order. What undid it came later.
         reasons = [each._replace(said="") if each.weight is Weight.RELIED_ON else each for each in reasons]
     if omissions := _omissions(graph, finding, check.service):
@@ -280,14 +297,13 @@ def _last_change(graph: Graph, subject: str, probe: Probe, since: int) -> Explan
     for point in graph.play():
         if point.at >= since and [value := _tried(probe, graph.session)] != values[-1:]:
             values, change = [*values[-1:], value], point if values else None
-    now = probe(graph.session)
+    now, subject = probe(graph.session), ROLE.sub(r"\1's role in \2", subject)
     if change is None:
         return Explanation(graph, f"{subject} is {_told(now)}, as it has been from the start", [])
     return Explanation(graph, _change(subject, values[0], now, f"{change.at / 1e6:.6f} s"), chain(graph, change))
 
 
 def _change(subject: str, before: object, now: object, when: str) -> str:
-    subject = ROLE.sub(r"\1's role in \2", subject)
     if now is None:
         return f"{subject} was {_told(before)} until {when}, and has had no value since"
     old, new = _told(before), _told(now)

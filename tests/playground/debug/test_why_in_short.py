@@ -6,10 +6,15 @@ import re
 import pytest
 
 from algorithms.replicated import rules
+from algorithms.ring.commands import Found
 from playground.cli.handlers.causes import as_json, explain
+from playground.debug.causes.sentences import outcome_words
 from playground.debug.causes.summary import MOST_LINES
+from playground.debug.causes.why import why
 from playground.runs.scenario import load, read_scenario
+from playground.session.default_cluster import showcase
 from playground.session.planted_bugs.mutation import Mutation, planted
+from playground.session.session import Session
 
 READ_AFTER_A_TRANSFER = """
 title = "A read after a transfer of leadership that came to nothing"
@@ -84,3 +89,34 @@ def test_the_short_answer_is_a_few_sentences_from_the_fault_on(name, subject):
     assert [each["at"] for each in story] == sorted(each["at"] for each in story)
     assert any(each["text"].startswith(("Killed", "Cut")) for each in story)
     assert [each["text"] for each in story if not each["text"].endswith(".") or re.search(r"#\d|→", each["text"])] == []
+
+
+def after(commands, subject, service):
+    session = Session(showcase(), 1)
+    for each in (500_000, *commands):
+        session.run_until(session.world.now + each) if isinstance(each, int) else session.do(each)
+    return told(why(session.recording(), subject, service))
+
+
+@pytest.mark.slow
+def test_a_heartbeat_leads_to_the_decision_that_it_passes_on():
+    lines = after(("kill n3", 901_000), "n4", "broker")
+    assert lines[0] == "Killed n3."
+    assert any("fences broker n3" in each and "leader from n3 to n4" in each for each in lines), lines
+    assert not any("election" in each or "orders-3" in each for each in lines), lines
+
+
+@pytest.mark.slow
+def test_a_leader_steps_down_because_of_the_cut():
+    assert after(("isolate n3", 1_000_000), "role(n3, raft)", "raft")[0].startswith("Cut n3 off")
+
+
+@pytest.mark.slow
+def test_a_machine_whose_service_is_stopped_is_not_called_down():
+    lines = after(("stop raft on n3", 500_000), "leader(raft)", "raft")
+    assert any(each.endswith("from n3, where raft is stopped.") for each in lines), lines
+
+
+def test_a_read_without_a_value_has_found_nothing():
+    assert outcome_words(Found()) == "found nothing"
+    assert outcome_words(Found(("a",))) == 'found ["a"]'
