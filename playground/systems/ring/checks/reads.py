@@ -94,9 +94,16 @@ class Reads:
             written.dropped = written.dropped or f"{read} shows it as replaced, though no write had replaced it"
 
     def _where(self, written: Written, coordinator: str, answered: tuple[str, ...]) -> str:
-        """The nodes that had the write, and those that were read instead."""
-        cells = self.evidence.holdings.cells_of(written.key)
-        holders = [f"{node}{as_hint(cell)}" for node, cell, held in cells if knows(held.clock, written.dot)]
+        """The nodes that had the write, and those that were read instead.
+
+        A hint has all versions of its key. If the node that it is for has the write, it is there for a later one.
+        """
+        stores = self.evidence.holdings.cells_of(written.key)
+        cells = [(node, cell) for node, cell, held in stores if knows(held.clock, written.dot)]
+        copies = {node for node, cell in cells if not as_hint(cell)}
+        holders = [
+            f"{node}{as_hint(cell)}" for node, cell in cells if not as_hint(cell) or cell.split("/")[1] not in copies
+        ]
         holders.sort(key=lambda holder: (len(holder.split()[0]), holder))
         if not holders:
             return "no node had the write"
@@ -142,17 +149,23 @@ class Reads:
         return found.result(NO_RESURRECTION, f"{counted(replaced, 'replaced write')}, none came back")
 
     def _at_the_homes(self) -> Findings:
-        """Replaced versions that the home nodes have now."""
+        """Replaced versions that the home nodes have now, unless the replacement has yet to reach them."""
         evidence, said = self.evidence, Findings(self.evidence.world)
         for key, frontier in evidence.ledger.frontier.items():
             there = evidence.held(key)
             for by in frontier:
                 for each in there:
-                    if each.dot != by.dot and knows(by.clock, each.dot):
+                    if each.dot != by.dot and knows(by.clock, each.dot) and not self._is_on_its_way(by):
                         holders = _holders(evidence.at_home(key), each)
                         sentence = f"{names(holders)} {'hold' if len(holders) > 1 else 'holds'} {_replaced(each, by)}"
                         said.add(NO_RESURRECTION, sentence, tuple(holders), self.revivals.cause(each.dot, by))
         return said
+
+    def _is_on_its_way(self, by: Written) -> bool:
+        """Whether the write waits in a hint, and no home node has had it. What it replaces has then never been gone."""
+        hints, homes = self.evidence.holdings.hints.get(by.key, {}), self.evidence.at_home(by.key)
+        is_hinted, is_home = (any(knows(held.clock, by.dot) for held in each.values()) for each in (hints, homes))
+        return is_hinted and not is_home and not by.forgotten
 
 
 def _stale(asking: Asking, source: str, versions: Versions, written: Written) -> str:

@@ -199,3 +199,24 @@ def test_replaced_writes_that_stay_away_are_counted(stage) -> None:
     seen = play.put("k", "a")
     play.put("k", "b", seen=seen)
     assert play.verdict(GONE).detail == "1 replaced write, none came back"
+
+
+def test_a_hint_for_a_node_that_has_the_write_is_not_named_as_its_place(stage) -> None:
+    play = stage()
+    homes, away = play.homes("k"), play.outsider("k")
+    play.put("k", "a", at=homes[:2], via=homes[0])
+    play.act(away, Save(f"hint/{homes[0]}/k", Hint(homes[0], "k", play.held(homes[0], "k"))))
+    play.get("k", (homes[2], away), via=homes[2])
+    assert f"the write was stored on {min(homes[:2])} and {max(homes[:2])}," in play.failed()[FRESH]
+
+
+def test_a_value_whose_replacement_waits_in_a_hint_has_not_come_back(stage) -> None:
+    play = stage()
+    homes, away = play.homes("k"), play.outsider("k")
+    play.put("k", "b", seen=play.put("k", "a", via=homes[0]), at=(away,), via=away)
+    play.act(away, Save(f"hint/{homes[0]}/k", Hint(homes[0], "k", play.held(away, "k"))))
+    play.run(0.005)
+    assert play.verdict(GONE).verdict == "pass"
+    play.act(away, Erase(f"hint/{homes[0]}/k"))
+    play.run(0.005)
+    assert GONE in play.failed()
