@@ -20,7 +20,7 @@ from tui.systems.broker.replica_logs import DOOMED
 KEY = {
     "■": "readable", "□": "not readable", "=": "on all in sync",
     "x": "aborted", "?": "undecided", "C": "commit", "A": "abort",
-    "♛": "leader", "~": "out of sync", "+": "copying", "-": "leaving", "╌?": "no reader",
+    "♛": "leader", "~": "out of sync", "+": "arriving", "-": "leaving", "╌?": "no reader",
     "▮": "unread", "→": "changes hands",
 }  # fmt: skip
 """The signs that the last row explains, if they are in the picture."""

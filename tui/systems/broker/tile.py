@@ -140,12 +140,12 @@ def _logs(
     """The logs of the `shown` partition, and of its neighbours if there is room. Returns the rows used."""
     least, y = rows_of_logs(shown), 0
     spare = canvas.height - least
+    partitions = [each for each in partitions if each.key.topic == shown.key.topic]  # The heading names one topic.
     if canvas.width >= DETAILED and spare > 3:
-        _about(canvas, shown)
+        _about(canvas, shown, partitions)
         y = 2 if spare > 5 else 1
     rows = least + (spare - y > 1)
     count = max(1, (canvas.height - y - min(6, len(partitions))) // (rows + 1)) if scene.followed is None else 1
-    partitions = [each for each in partitions if each.key.topic == shown.key.topic]  # The heading names one topic.
     first = partitions.index(shown) // count * count
     for partition in partitions[first : first + count]:
         draw_logs(canvas.part(0, y, canvas.width, rows), scene, state, partition, groups)
@@ -167,9 +167,11 @@ def _in_full(scene: Scene, partitions: Sequence[Partition], needs_one: bool) -> 
     return named[scene.memory.item]
 
 
-def _about(canvas: Canvas, partition: Partition) -> None:
-    replicas = counted(len(partition.record.replicas), "replica")
+def _about(canvas: Canvas, partition: Partition, of_topic: Sequence[Partition]) -> None:
+    """A partition that moves has its old and its new replicas, so the topic may have no single number."""
+    fewest, *_, most = sorted(len(each.record.replicas) for each in (partition, *of_topic))
+    replicas = f"{f'{fewest} to ' if fewest < most else ''}{counted(most, 'replica')}"
     flow = Flow(canvas.part(0, 0, canvas.width, 1)).say(visible(partition.key.topic), canvas.colors.text, bold=True)
     rule = f"a safe write (acks=all) needs {partition.needs} in sync"
-    options = (f"has {replicas}; {rule}", f"has {replicas}")
+    options = (f"has {replicas} per partition; {rule}", f"has {replicas}; {rule}", f"has {replicas}")
     flow.say(next((each for each in options if flow.x + len(each) <= canvas.width), ""))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 
 from algorithms.broker import rules
-from algorithms.broker.groups.group import COMPLETING, EMPTY, STABLE, Group
+from algorithms.broker.groups.group import COMPLETING, EMPTY, PREPARING, STABLE, Group
 from algorithms.broker.messages.consumer_group import ConsumerGroup, partitions_of
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import counted
@@ -41,7 +41,7 @@ class GroupAccount:
         self.target = 0
         """With the consumer protocol: the last assignment epoch, and what each client had yet to give up."""
         self.revoking: dict[str, tuple[TopicPartition, ...]] = {}
-        self.is_assigning = self.is_behind = self.cannot_rebalance = False
+        self.has_stopped = self.is_behind = self.cannot_rebalance = False
 
 
 class GroupNarrator:
@@ -142,19 +142,28 @@ class GroupNarrator:
 
     def _tell_assignment(self, state: BrokerState, group: Group, known: GroupAccount) -> None:
         by = (known.coordinator,)
-        owners = sorted(each.client for each in group.members.values() if each.assignment)
-        is_eager = group.protocol != COOPERATIVE
-        if group.state == COMPLETING and not known.is_assigning and owners and is_eager:
+        known.has_stopped &= (is_open := group.state in (PREPARING, COMPLETING))
+        if is_open and not known.has_stopped and (owners := _given_up(state, group)):
+            known.has_stopped = True
             effect = f"{group.name} reads nothing until the rebalance ends"
             text = f"{they(owners, 'has', 'have')} given up all partitions, so {effect}."
             self._say(text, (*by, *owners), Health.DEGRADED, is_outcome=True)
-        known.is_assigning = group.state == COMPLETING
         is_new = group.state == STABLE and group.generation > known.generation
         if is_new and state.groups[group.name].is_telling:
             self._narrator.is_expecting = not known.absent
         elif is_new:
             known.generation = group.generation
             self._say(_assignment(state, group), (*by, *known.members), is_outcome=True)
+
+
+def _given_up(state: BrokerState, group: Group) -> list[str]:
+    """The members that have dropped their partitions to join again; none while another one may still read."""
+    servers = state.servers
+    owners = [each for each in group.members.values() if each.assignment]
+    late = [each.client for each in owners if group.state == PREPARING and each.joining is None]
+    if group.protocol == COOPERATIVE or any(servers.reached(name, servers.names) for name in late):
+        return []
+    return sorted({each.client for each in owners} - {*late})
 
 
 def _sessions(group: Group) -> dict[str, int]:

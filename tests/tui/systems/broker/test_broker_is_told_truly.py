@@ -174,3 +174,20 @@ def test_machines_that_are_added_at_once_get_different_partitions_and_each_move_
         assert [sum(name in each.replicas for each in partitions) for name in ("n6", "n7")] == [3, 3]
         asked = " ".join(each.text for each in board.run.monitor.story if "asks the brokers" in each.text)
         assert len(re.findall(r"p\d", asked)) == 6
+
+
+@pytest.mark.slow
+def test_a_consumer_is_said_to_give_up_its_partitions_while_the_group_still_waits_for_a_dead_one():
+    with closing(Watched()) as watched:
+        watched.do("kill c1", then=100 * MS)
+        watched.do("consume orders --group billing on c3", then=400 * MS)
+        assert watched.run.monitor.story[-1].text.startswith("c2 has given up all partitions")
+        watched.do(then=1_000 * MS)
+        assert sum("given up all" in each.text for each in watched.run.monitor.story) == 1
+
+
+@pytest.mark.slow
+def test_a_topic_has_no_single_number_of_replicas_while_a_partition_moves():
+    with closing(Watched()) as watched:
+        watched.do("isolate n5", "broker: reassign orders/0 n1 n2 n5", then=200 * MS)
+        assert "orders has 3 to 4 replicas" in watched.text("broker", (118, 40))
