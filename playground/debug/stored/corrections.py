@@ -59,6 +59,7 @@ CORRECTIONS = (
     Correction("0.4.0", ("raft", "paxos"), "changes of members or of the leader that no server accepted in time"),
     Correction("0.4.0", ("broker",), "the check of a consumer whose fetches are held back, cut or throttled"),
     Correction("0.4.0", ("broker",), "the check of lost writes just after a leader has restarted without its log"),
+    Correction("0.4.0", ("ring",), "the check of resurrections while the newer write waits in a hint"),
 )
 
 
