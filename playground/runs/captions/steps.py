@@ -70,10 +70,12 @@ def captions(
         actions = getattr(step, "actions", ())
         if clause:
             found.append(Caption(place, _finished(clause, actions[0].command if actions else None), bool(actions)))
-        for name in names if actions else ():
-            if re.search(rf"(?<![\w-]){re.escape(name)}(?![\w-])", write_step(step)):
-                names[name].used_in = names[name].used_in or number
-                names[name].is_struck |= any(_ends_a_role(each.command) for each in actions)
+        text = write_step(step) if actions else ""
+        used = [each for name, each in names.items() if re.search(rf"(?<![\w-]){re.escape(name)}(?![\w-])", text)]
+        is_alone = not used[1:] and not any(concerned(each.command)[1:] for each in actions)
+        for name in used:
+            name.used_in = name.used_in or number * is_alone  # "The machine of step 3" must be the only one there.
+            name.is_struck |= any(_ends_a_role(each.command) for each in actions)
     return found
 
 

@@ -124,3 +124,11 @@ def test_a_leader_is_not_old_while_it_may_still_lead():
 )
 def test_an_answer_says_what_its_value_is(command, outcome, words):
     assert answer_words(parse(command), outcome, load_system("keeper"))[0] == words
+
+
+def test_a_step_that_names_two_machines_does_not_stand_for_one_of_them():
+    steps = [line.step for line in load("keeper-observer").lines]
+    assert [each.text for each in captions(steps, ("keeper",)) if each.acts][-2:] == [
+        "Kill the leader and a follower.",
+        "Restart the machine that was a follower before step 6.",
+    ]
