@@ -64,6 +64,9 @@ STAND_IN = Rule(
     "@ ask[s] {stand_in} to store the write of {key} as a hint, because the owner {owner} does not answer.",
 )
 """Another node takes a write in place of an owner that does not answer."""
+STANDS_IN_ITSELF = STAND_IN.worded(
+    "@ stand[s] in for the owner {owner}, which does not answer, and store[s] the write of {key} as a hint."
+)
 HINT = Rule("ring.4.6.hint", "", "@ store[s] the write of {key} as a hint, because the owner {owner} does not answer.")
 """The coordinator itself keeps a write for an owner that does not answer."""
 HINTS_DELIVERED = Rule("ring.4.6.delivered", "Dynamo 4.6", "@ [has|have] delivered all [its|their] hints to {peer}.")

@@ -76,7 +76,8 @@ def _replace(state: State, operation: Operation, home: str) -> None:
     else:
         operation.stand_ins[stand_in] = home
         _send(state, operation, stand_in, home)
-        state.explain(rules.STAND_IN, owner=home, stand_in=stand_in, key=operation.key)
+        rule = rules.STANDS_IN_ITSELF if stand_in == state.name else rules.STAND_IN
+        state.explain(rule, owner=home, stand_in=stand_in, key=operation.key)
 
 
 def _find_stand_in(state: State, operation: Operation) -> str | None:
