@@ -17,7 +17,7 @@ from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.records import RecordBatch
 from algorithms.broker.replica import Replica
 from algorithms.broker.state import State
-from algorithms.broker.storage import LOG
+from algorithms.broker.storage import LOG, Checkpoint
 from algorithms.broker.topics import INTERNAL, TRANSACTIONS_TOPIC, TopicPartition
 from algorithms.broker.transactions.transaction import Transaction
 from algorithms.broker.view import BrokerClientView
@@ -106,6 +106,12 @@ def saved_batches(world: World, service: str, name: str, partition: TopicPartiti
     journals = world.node(name).disk.saved(service).journals if name in world.nodes else ()
     records = next((each.records for each in journals if each.name == f"{LOG}{partition}"), ())
     return [each for each in records if isinstance(each, RecordBatch)]
+
+
+def saved_start(world: World, service: str, name: str, partition: TopicPartition) -> int:
+    """Where that log starts."""
+    saved = (each.value for each in world.node(name).disk.saved(service).cells) if name in world.nodes else ()
+    return next((it.log_start_offset for it in saved if isinstance(it, Checkpoint) and it.partition == partition), 0)
 
 
 def has_diverging_follower(world: World, service: str) -> bool:

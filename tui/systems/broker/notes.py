@@ -15,7 +15,7 @@ from tui.drawing.flow import Flow
 from tui.frame.scene import Scene
 from tui.systems.broker.partitions import Partition
 from tui.systems.broker.readers import Group, Reader, clients_of
-from tui.systems.broker.replica_logs import DOOMED
+from tui.systems.broker.replica_logs import REMOVED, STRAY
 
 KEY = {
     "■": "readable", "□": "not readable", "=": "on all in sync",
@@ -56,9 +56,11 @@ def draw_notes(
     transactions = _transactions(state)  # Their markers take offsets, so the log's length would not count records.
     acknowledged = sum(each.produced_records for each in clients_of(scene).values())
     if acknowledged and not named and not transactions and all(each.is_led for each in partitions):
-        stored = sum(state.end_of(each.partition, each.leader) for each in state.partitions)
+        stored = sum(state.records_of(each.partition, each.leader) for each in state.partitions)
+        removed = sum(state.end_of(each.partition, each.leader) for each in state.partitions) - stored
+        rest = f", {removed:,} removed" if removed else ""
         verb = "sent" if state.timeline.spec.client.acks == "0" else "acknowledged"
-        flow.line().say(f"{acknowledged:,} {verb}, {stored:,} in the log", colors.text)
+        flow.line().say(f"{acknowledged:,} {verb}, {stored:,} in the log{rest}", colors.text)
     for each in [each for each in transactions if each.state in OPEN][:2]:
         words = f"{OPEN[each.state]} in {counted(len(each.partitions), 'partition')}"
         flow.line().facts([(f"transaction {visible(each.transactional_id)}:", words)])
@@ -68,8 +70,9 @@ def draw_notes(
         flow.line().say(f"controller {state.leader} picks the leaders")
     drawn = dict(canvas.marks.legend.values())
     flow.line()
-    if DOOMED in canvas.marks.legend:
-        flow.key(*canvas.marks.legend[DOOMED], "will be dropped")
+    for meaning, words in ((STRAY, "newest leader lacks it"), (REMOVED, "removed")):  # Their signs have other uses.
+        if meaning in canvas.marks.legend:
+            flow.key(*canvas.marks.legend[meaning], words)
     for sign, words in KEY.items():
         if sign in drawn:
             flow.key(sign, drawn[sign], words)

@@ -19,7 +19,8 @@ from tui.tiles.member import Member, with_remarks
 NOTE = 19
 """Columns for the words after a replica's log."""
 
-DOOMED = "a record that the new leader does not have: it will be dropped"
+STRAY = "a record that the newest leader does not have"
+REMOVED = "a record that was deleted or compacted away"
 
 MOST_REPLICAS = 7
 
@@ -28,13 +29,14 @@ class Copy(NamedTuple):
     """A replica's log."""
 
     batches: Sequence[RecordBatch]
+    start: int
     end: int
 
     def batch_at(self, offset: int) -> RecordBatch | None:
         """The batch that has this record; None if it was deleted or compacted away."""
         place = bisect_right(self.batches, offset, key=lambda each: each.base_offset)
         batch = self.batches[place - 1] if place else None
-        if batch is None or offset > batch.last_offset:
+        if batch is None or not batch.records or not self.start <= offset <= batch.last_offset:
             return None
         return batch if not batch.offset_deltas or offset - batch.base_offset in batch.offset_deltas else None
 
@@ -96,7 +98,8 @@ def draw_logs(canvas: Canvas, scene: Scene, state: BrokerState, partition: Parti
 
 def _copy(state: BrokerState, partition: Partition, name: str) -> Copy:
     batches = state.batches(partition.key, name)
-    return Copy(batches, state.end_of(partition.key, name) or (batches[-1].next_offset if batches else 0))
+    end = state.end_of(partition.key, name) or (batches[-1].next_offset if batches else 0)
+    return Copy(batches, state.start_of(partition.key, name), end)
 
 
 def _followed_offset(scene: Scene, partition: Partition) -> int | None:
@@ -139,11 +142,13 @@ def _record(
     colors, glyphs, batch = cell.colors, cell.look.glyphs, copies[name].batch_at(offset)
     color = cell.color_of(name) if cell.is_up(name) else mix(cell.ground, cell.color_of(name), 0.45)
     if batch is None:
-        cell.sign(0, 0, glyphs.missing, colors.faint, "a record that was deleted or compacted away")
-    elif _is_doomed(partition, copies, batch, offset):
-        cell.sign(0, 0, "✕", colors.vermilion, DOOMED)
-    elif not is_safe and _awaits_a_leader(partition, copies, offset):
-        cell.sign(0, 0, "=", color, "a record that all in-sync replicas have: the next leader makes it readable")
+        cell.sign(0, 0, glyphs.missing, colors.faint, REMOVED)
+    elif partition.log is not None and offset < partition.log.log.start_offset:
+        cell.sign(0, 0, glyphs.open_block, colors.gold, "a deleted record that this replica still has")
+    elif _is_stray(partition, copies, batch, offset):
+        cell.sign(0, 0, "✕", colors.vermilion, STRAY)
+    elif not is_safe and _awaits_a_leader(partition, copies, batch, offset):
+        cell.sign(0, 0, "=", color, "a record that all in-sync replicas have, while there is no leader")
     elif is_followed:
         style = ink(colors.bright, mix(cell.ground, colors.bright, 0.25), bold=True)
         cell.put(0, 0, glyphs.block if is_safe else glyphs.open_block, style)
@@ -158,13 +163,14 @@ def _record(
         cell.sign(0, 0, glyphs.open_block, colors.gold, "a record above the high watermark: nobody may read it yet")
 
 
-def _awaits_a_leader(partition: Partition, copies: dict[str, Copy], offset: int) -> bool:
+def _awaits_a_leader(partition: Partition, copies: dict[str, Copy], batch: RecordBatch, offset: int) -> bool:
     """Followers learn of the watermark late, so without a leader nobody knows whether it has passed such a record."""
-    ends = [each.end for name, each in copies.items() if name in partition.record.in_sync_replicas]
-    return not partition.is_led and offset < min(ends, default=0)
+    theirs = (each.batch_at(offset) for name, each in copies.items() if name in partition.record.in_sync_replicas)
+    epochs = (None if each is None else each.partition_leader_epoch for each in theirs)
+    return not partition.is_led and {*epochs} == {batch.partition_leader_epoch}
 
 
-def _is_doomed(partition: Partition, copies: dict[str, Copy], batch: RecordBatch, offset: int) -> bool:
+def _is_stray(partition: Partition, copies: dict[str, Copy], batch: RecordBatch, offset: int) -> bool:
     """Whether the leader has another record at this offset, or none and a newer epoch."""
     leaders = copies.get(partition.record.leader)
     if leaders is None or batch.partition_leader_epoch >= partition.record.leader_epoch:
@@ -180,7 +186,7 @@ def _standing(row: Canvas, partition: Partition, copies: dict[str, Copy], name: 
     record, colors, end = partition.record, row.colors, copies[name].end
     behind = max(each.end for each in copies.values()) if record.leader not in copies else copies[record.leader].end
     kept = end
-    while (last := copies[name].batch_at(kept - 1)) and _is_doomed(partition, copies, last, kept - 1):
+    while (last := copies[name].batch_at(kept - 1)) and _is_stray(partition, copies, last, kept - 1):
         kept -= 1
     lacks = f", {behind - kept:,} behind" if behind > kept else ""
     if trouble:

@@ -19,7 +19,7 @@ from algorithms.machine import counted
 from playground.status.state import Leader, Member, Past, ServiceState
 from playground.status.values import Health, Status
 from playground.status.words import lasting, listed, they
-from playground.systems.broker.lookup import brokers, client_of, controllers, has_restarted, saved_batches
+from playground.systems.broker.lookup import brokers, client_of, controllers, has_restarted, saved_batches, saved_start
 from playground.systems.broker.state.brokers import Brokers
 from playground.systems.broker.state.groups import GroupState
 from playground.systems.broker.state.settling import unrest
@@ -276,6 +276,23 @@ class BrokerState(ServiceState):
         """The end of this broker's log of the partition; 0 if it has none."""
         replica = self.states[broker].replicas.get(partition) if broker in self.states else None
         return replica.log.end_offset if replica is not None else 0
+
+    def start_of(self, partition: TopicPartition, broker: str) -> int:
+        """The first offset that this broker has not deleted. Its `batches` may begin earlier."""
+        if broker in self.states and partition in self.states[broker].replicas:
+            return self.states[broker].replicas[partition].log.start_offset
+        return saved_start(self.world, self.service, broker, partition)
+
+    def records_of(self, partition: TopicPartition, broker: str) -> int:
+        """How many records deletion and compaction have left in this broker's log."""
+        start, count = self.start_of(partition, broker), 0
+        for batch in self.batches(partition, broker):
+            if batch.base_offset >= start:
+                count += len(batch.records)
+            else:
+                deltas = batch.offset_deltas or range(len(batch.records))
+                count += sum(batch.base_offset + each >= start for each in deltas)
+        return count
 
     def batches(self, partition: TopicPartition, broker: str) -> Sequence[RecordBatch]:
         """This broker's log of the partition: from its memory, or from its disk if it is down."""

@@ -10,6 +10,7 @@ import pytest
 from helpers.screen import hunting
 from helpers.screen.boards import Watched
 from helpers.screen.hunting import MS, Hunt, spec_of
+from helpers.screen.pictures import played, text_of
 from msgspec.structs import replace
 
 from tui.input.actions import add_machine
@@ -191,3 +192,43 @@ def test_a_topic_has_no_single_number_of_replicas_while_a_partition_moves():
     with closing(Watched()) as watched:
         watched.do("isolate n5", "broker: reassign orders/0 n1 n2 n5", then=200 * MS)
         assert "orders has 3 to 4 replicas" in watched.text("broker", (118, 40))
+
+
+def logs_at(board, ms):
+    """The signs in each replica's log, and the whole picture."""
+    board.run.run_to(ms * MS)
+    text = text_of(board, "broker", (70, 18))
+    rows = re.findall(r"^.(n\d)((?:  [·■□✕=])+)", text, re.MULTILINE)
+    return {name: signs.replace(" ", "") for name, signs in rows}, text
+
+
+def test_deleted_records_are_not_readable_although_their_segment_is_still_on_the_disk():
+    with played("broker-seek-and-delete-records") as board:
+        logs, text = logs_at(board, 3_000)
+        assert "down" in text
+        assert [*logs.values()] == ["··■"] * 3
+        assert "· removed" in text
+
+
+def test_records_that_were_deleted_while_a_replica_was_down_are_not_readable_there_and_not_counted():
+    with played("broker-seek-and-delete-records") as board:
+        board.run.run_to(6_000 * MS)
+        board.do("delete records orders/0 3")
+        assert sorted(logs_at(board, 7_000)[0].values()) == ["···", "···", "··□"]
+        state = board.run.session.state("broker")
+        (record,) = state.partitions
+        assert sorted(state.records_of(record.partition, name) for name in record.replicas) == [0, 0, 1]
+
+
+def test_two_records_at_one_offset_are_not_said_to_be_on_all_replicas_nor_to_be_dropped():
+    with played("broker-fast-double-failover") as board:
+        logs, text = logs_at(board, 2_700)
+        assert logs == {"n5": "■□", "n4": "■✕"}
+        assert "✕ newest leader lacks it" in text
+
+
+def test_records_that_compaction_has_removed_are_not_in_the_log():
+    with played("broker-deleted-key") as board:
+        logs, text = logs_at(board, 5_000)
+        assert logs["n1"] == "···■■■"
+        assert "6 acknowledged, 3 in the log, 3 removed" in text
