@@ -132,6 +132,10 @@ class Tombstones:
         clock, _ = self._forgotten.get(key, (None, 0))
         return clock is not None and all(covers(clock, each.dot) for each in versions.siblings)
 
+    def forgotten(self) -> dict[str, VectorClock]:
+        """The keys that the node forgot recently, each with its last clock."""
+        return {key: clock for key, (clock, _) in self._forgotten.items()}
+
     def forget(self, key: str, versions: Versions, until: int) -> None:
         """Refuse what `versions` has replaced until this time."""
         self._forgotten[key] = versions.clock, until

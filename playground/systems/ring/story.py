@@ -26,9 +26,10 @@ from algorithms.ring.messages import (
     WriteRequest,
 )
 from algorithms.ring.table import Ring
-from algorithms.ring.versions import Versions
+from algorithms.ring.versions import VectorClock, Versions, covers
 from nodes.agenda import Arrival
 from nodes.observation import Turn
+from playground.io.escaping import visible
 from playground.session.events.chapter import Chapter, rules_in
 from playground.session.events.common_sentences import GATEWAYS
 from playground.session.events.happening import Sort
@@ -36,6 +37,7 @@ from playground.session.events.service_log import ServiceNotes
 from playground.status.story import Narrator, cites
 from playground.status.values import Health
 from playground.status.words import listed, they
+from playground.systems.ring.lookup import alive
 from playground.systems.ring.movement import copies_of
 from playground.systems.ring.state import KEY_CELL as KEY_CELL
 from playground.systems.ring.state import RingState
@@ -124,9 +126,12 @@ class RingLog(ServiceNotes):
 
 
 class RingNarrator(Narrator):
-    """Tells of suspicions, hints, and ranges that move."""
+    """Tells of suspicions, hints, ranges that move, and deleted values that come back."""
 
-    cues = (rules.SUSPECTED, rules.DEAD, rules.ALIVE, rules.HINTS_DELIVERED, rules.HINTS_EXPIRED, rules.EPOCH)
+    cues = (
+        rules.SUSPECTED, rules.DEAD, rules.ALIVE, rules.HINTS_DELIVERED, rules.HINTS_EXPIRED, rules.EPOCH,
+        rules.TOMBSTONE,
+    )  # fmt: skip
     episodes: ClassVar = dict.fromkeys((Accept, Accepted), "rebalance")
 
     def __init__(self, *given: Any) -> None:
@@ -145,6 +150,8 @@ class RingNarrator(Narrator):
         self._sides: list[list[str]] = []
         """The sides of a partition, until they have found each other again."""
         self._is_estranged = False
+        self._forgotten: dict[tuple[str, str], VectorClock] = {}
+        """By node and key: what the latest tombstones that were dropped had replaced."""
 
     def episode_of(self, packet: Arrival, payload: Record) -> str:
         """A hint travels like any other write, but under the number of its parcel.
@@ -170,6 +177,7 @@ class RingNarrator(Narrator):
         self._tell_suspicion(state, turn)
         self._tell_hints(state)
         self._tell_expiry(state, turn)
+        self._tell_resurrection(state, turn)
         if state.is_split:
             self._tell_split(state)
         elif self._sides:
@@ -234,6 +242,20 @@ class RingNarrator(Narrator):
             self._dropping.append(turn.node)
             self.say(f"{turn.node} drops hints that are too old by its clock.", (turn.node,), Health.DEGRADED)
         self._dropping = self._dropping if self._hinted else []
+
+    def _tell_resurrection(self, state: RingState, turn: Turn | None) -> None:
+        """To the nodes it is a value like any other, so nothing else on the screen would show it."""
+        if turn is not None and turn.node in state.states and cites(turn, rules.TOMBSTONE):
+            dropped = state.states[turn.node].tombstones.forgotten()
+            self._forgotten |= {(turn.node, key): clock for key, clock in dropped.items()}
+            self._forgotten = dict([*self._forgotten.items()][-MAX_KEYS:])
+        for (name, key), clock in self._forgotten.items():
+            held = state.states[name].storage.keys.get(key) if name in state.states else None
+            if held is not None and any(covers(clock, each.dot) for each in alive(held)):
+                text = f"A deleted value of {visible(key)} is back: {name} had dropped its tombstone."
+                self.say(text, (name,), Health.DEGRADED, is_outcome=True)
+                self._forgotten = {place: it for place, it in self._forgotten.items() if place[1] != key}
+                break
 
     def _tell_split(self, state: RingState) -> None:
         """A kill can leave only nodes that have made up their minds. That is no news of the split."""

@@ -124,6 +124,10 @@ RING = {
     "<n> drops hints that are too old by its clock": lambda f, name: (
         f.world.node(name).clock.read(f.world.now) > f.settings.hint_lifetime
     ),
+    "A deleted value of <*> is back": lambda f, key: any(
+        not each.deleted for name in f.up for each in f.state(name).storage.get(key).siblings
+    ),
+    "<n> had dropped its tombstone": lambda f, name: name in f.up,
     "hints to hand back": deliverable,
     "<#> hints? must still go to <ns>": lambda f, count, _: count == deliverable(f),
     "The running nodes have handed over their hints for <ns>": lambda f, names: (

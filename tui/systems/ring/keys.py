@@ -107,9 +107,8 @@ def key_face(
     stops = [(sign, name, tokens_of(table, at, (name,))[0] / TOP)
              for table, found in walks if table for name, sign in found.items()]  # fmt: skip
     later, own = later if later != homes else (), [held.get(home, NOTHING) for home in homes]
-    verb = (
-        "lives" if all(map(live_values, own)) and not later else "deleted" if all(map(is_deleted, own)) else "belongs"
-    )
+    verb = "lives" if all(map(live_values, own)) else "deleted" if all(map(is_deleted, own)) else "belongs"
+    verb = "belongs" if later else verb
     return KeyFace(key, at / TOP, len(live_values(all_)), f"{verb} on", tuple(replicas), later, tuple(stops))
 
 

@@ -41,11 +41,13 @@ def _example(scene: Scene, spread: Spread) -> str:
 
 
 def draw_key_row(canvas: Canvas, face: KeyFace) -> None:
-    """The key and its replicas in the last row."""
+    """The key and its replicas in the last row. The verb is not about other nodes, so these are set apart."""
     colors, y = canvas.colors, canvas.height - 1
     x = canvas.text(0, y, f"{canvas.look.glyphs.chosen} {visible(face.key)[-12:]} ", colors.bright, bold=True)
     has_something = (each for each in face.replicas if each.values or each.copy is not Copy.HINT)
     replicas = list({(each.node, each.copy): each for each in has_something}.values())  # One sign for a node's hints.
+    strays = [it for it in replicas if it.token is None and it.copy is not Copy.HINT and not _plus(face, it)]
+    replicas = [each for each in replicas if each not in strays]
     room = canvas.width - x - sum(len(each.node) + 2 + len(_plus(face, each)) for each in replicas) + 1
     wordings = (f"{face.verb} ", "on " * (face.verb == "lives on"), "")
     x = canvas.text(x, y, next(each for each in wordings if len(each) <= max(0, room)))
@@ -54,6 +56,10 @@ def draw_key_row(canvas: Canvas, face: KeyFace) -> None:
             break
         x = canvas.text(x, y, _plus(face, replica), colors.gold)
         x = _sign(canvas, canvas.name(x, y, replica.node), y, replica) + 1
+    words = "but still on " if face.verb == "deleted on" else "and still on "
+    for stray in (each for each in strays if {*each.values} - {"deleted"}):
+        if x + len(words + stray.node) < canvas.width:
+            x, words = _sign(canvas, canvas.name(canvas.text(x, y, words), y, stray.node), y, stray) + 1, ""
 
 
 def _plus(face: KeyFace, replica: Replica) -> str:
@@ -67,7 +73,8 @@ def _sign(canvas: Canvas, x: int, y: int, replica: Replica) -> int:
         meaning = "hints: writes that a node keeps for a replica that did not answer"
         return canvas.sign(x, y, canvas.look.glyphs.kinds[Kind.HINT], colors.gold, meaning)
     color = {"✓": colors.mint, "✕": colors.vermilion}.get(SIGNS[replica.copy], colors.gold)
-    return canvas.sign(x, y, SIGNS[replica.copy], color, f"a replica of the key that {WORDS[replica.copy] or 'has it'}")
+    who = "another node" if replica.token is None else "a replica of the key"
+    return canvas.sign(x, y, SIGNS[replica.copy], color, f"{who} that {WORDS[replica.copy] or 'has it'}")
 
 
 def rows_of_key(face: KeyFace | None) -> int:

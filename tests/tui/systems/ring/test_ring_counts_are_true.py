@@ -5,10 +5,11 @@ from contextlib import closing
 import pytest
 from helpers.screen.boards import Watched
 from helpers.screen.hunting import MS, Hunt, spec_of
-from helpers.screen.pictures import LESSON, TILE, text_of
+from helpers.screen.pictures import LESSON, TILE, played, text_of
 from msgspec.structs import replace
 
 from algorithms.placement.ring import Member
+from algorithms.ring import rules
 from algorithms.ring.table import differences
 from playground.systems.ring.report import section_of
 
@@ -138,3 +139,35 @@ def test_a_node_whose_hints_expire_is_named_once():
     hunt.do("kill n1", then=1_500 * MS)
     told = [each.text for each in hunt.monitor.story if "drops hints that are too old by its clock" in each.text]
     assert (len(told) == len({*told}) > 0, hunt.wrong) == (True, [])
+
+
+def test_a_key_is_not_deleted_on_a_former_member_that_still_has_it():
+    with played("ring-removed-node-returns") as board:
+        board.run.run_to(3_000 * MS)
+        board.view.chosen = {"ring": "x"}
+        assert "x deleted on n3✓ n4✓ n2✓ but still on n5✕" in text_of(board, "ring", (44, 16))
+        assert text_of(board, "ring", TILE).rstrip().endswith("x deleted on n3✓ n4✓ n2✓")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("command", "times"), [("restart {}", 1), ("put k1 new", 0)])
+def test_the_story_tells_once_of_a_deleted_value_that_is_back_and_not_of_a_new_one(command, times):
+    with watched(tombstone_grace=500 * MS, hinted_handoff=False) as board:
+        sleeper = next(name for name, each in state_of(board).stores.items() if "k1" in each.keys)
+        board.do(f"kill {sleeper}", then=1_500 * MS)
+        board.do("delete k1", then=4_000 * MS)
+        board.do(command.format(sleeper), then=3_000 * MS)
+        assert sum("k1" in each.copies for each in state_of(board).stores.values()) == 3
+        assert sum("A deleted value of k1 is back" in each.text for each in board.run.monitor.story) == times
+
+
+def test_a_coordinator_that_stands_in_does_not_ask_itself():
+    with watched() as board:
+        notes = []
+        board.run.session.world.add_observer(
+            lambda seen: notes.extend((seen, it) for it in getattr(seen, "effects", ()))
+        )
+        board.do("kill n3 n4 n5", *(f"put k{number} v" for number in range(20)), then=3_000 * MS)
+        said = [(turn.node, it.words) for turn, it in notes if getattr(it, "rule", "") == rules.STAND_IN.id]
+        cases = {(words.values["stand_in"] == node, words.rule) for node, words in said}
+        assert cases == {(False, rules.STAND_IN), (True, rules.STANDS_IN_ITSELF)}
