@@ -36,7 +36,7 @@ LEAST_ROOM = 44
 class Entry(NamedTuple):
     """An entry with the leader that made it. A final one can no longer be lost, whether its server knows it or not.
 
-    `is_final` is None if a snapshot has replaced the log that would tell.
+    `is_final` is None if nothing tells: a snapshot has replaced the log that would, or no server runs.
     """
 
     term: int
@@ -176,10 +176,6 @@ def _row(row: Canvas, scene: Scene, logs: Logs, name: str, cells: Sequence[Cell]
         words = next((each for each in wordings if len(f"{log.last} {each}") <= row.width), "")
         cells = _cells(logs._replace(copies={name: log}), min(30, row.width - len(words) - 1), log.last)
         row.fitted(cells[-1].x + cells[-1].width + 1, 0, words, row.colors.gold)
-    elif log.last < cells[-1].index and _open_tail(log) > IN_TRANSIT:
-        end = next(each.x + each.width + 1 for each in cells if each.index == log.last)
-        words = f"({logs.terms.open})"
-        row.text(end, 0, words if end + len(words) <= row.width else "", row.colors.gold)
     for cell in cells:
         entry = log.entry(cell.index)
         if entry is not None:
@@ -209,13 +205,15 @@ def _entry(row: Canvas, scene: Scene, logs: Logs, name: str, cell: Cell, entry: 
     if not log.is_on_disk(cell.index) and (cell.has_value or entry.is_final):
         ends, style, meaning = "()", ink(colors.text if is_followed else colors.dim, row.ground), "not on disk yet"
     elif entry.is_final is None:
-        ends, style, meaning = "  ", ink(colors.text, row.ground), "older than another server's snapshot"
+        ends, style, meaning = "  ", ink(colors.text, row.ground), f"perhaps {terms.final}: no server runs to tell"
+        if any(cell.index <= each.compacted for each in logs.copies.values()):
+            meaning = "older than another server's snapshot"
     elif entry.is_final and cell.index <= log.known:
         ends, style, meaning = "  ", _filled(row, color), terms.final
     elif entry.is_final:
         ends, style, meaning = "  ", _tinted(row, color), f"{terms.final}, but its node does not know that"
     else:
-        style = ink(color, row.ground, True) if cell.has_value else ink(colors.text, colors.line, underline=True)
+        style = ink(color, row.ground, True) if cell.has_value else _underlined(row)
         ends, meaning = "[]", f"{terms.open}: it may be lost"
     text = text.join(ends) if cell.has_value else text
     row.put(cell.x, 0, text, style)
@@ -229,6 +227,10 @@ def _color(canvas: Canvas, term: int, author: str) -> str:
 
 def _filled(canvas: Canvas, color: str) -> Style:
     return ink(canvas.colors.ink, mix(canvas.ground, color, 0.82))
+
+
+def _underlined(canvas: Canvas) -> Style:
+    return ink(canvas.colors.text, canvas.colors.line, underline=True)
 
 
 def _tinted(canvas: Canvas, color: str) -> Style:
@@ -316,7 +318,7 @@ def explain_cells(flow: Flow, terms: Terms) -> None:
     strong = ink(color, canvas.ground, bold=True)
     flow.line().key(f"{terms.term[0]}1", strong, f"{terms.term} 1")
     flow.key(" x ", _filled(canvas, color), f"{terms.final} up to {COMMIT_POINT}")
-    flow.key("[x]", strong, terms.open)
+    flow.key("[x]", _underlined(canvas), terms.open)  # A value has the brackets, and a bare index the line.
     if flow.rows_left > 3 and canvas.width < 96:
         flow.line()
     flow.key("(x)", ink(canvas.colors.dim, canvas.ground), "not on disk yet")

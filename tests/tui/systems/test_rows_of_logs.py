@@ -58,3 +58,24 @@ def test_a_term_is_marked_only_where_it_begins_in_that_row():
         rows = [re.findall(r"\bt\d+", row) for row in text_of(board, "raft").splitlines()]
         assert ["t1", "t2", "t3"] in rows
         assert all(len(marks) == len(set(marks)) for marks in rows)
+
+
+def test_a_chosen_value_stays_chosen_while_a_higher_ballot_replaces_it():
+    with played("paxos-inherited-log") as board:
+        seen = ""
+        while not board.run.session.timelines["paxos"].committed:
+            board.run.step()
+            seen += text_of(board, "paxos")
+        assert ("[x=1]" in seen, "(x=2)" in seen, "[x=2]" in seen) == (True, True, False)
+
+
+def test_a_chosen_value_is_not_called_open_when_no_server_runs():
+    with played("paxos-inherited-log") as board:
+        board.do("kill n1 n2 n3")
+        assert re.search("n2 +b2  x=2", text_of(board, "paxos"))
+
+
+def test_no_row_is_called_uncommitted_just_because_it_has_room_for_the_word():
+    with played("raft-figure-7") as board:
+        board.do(then=50 * MS)
+        assert not re.search(r"n\d .*t1 1 .*uncommitted", text_of(board, "raft"))

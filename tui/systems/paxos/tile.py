@@ -58,22 +58,25 @@ def logs_of(scene: Scene, states: Mapping[str, State]) -> Logs:
     writing = {name: _being_written(scene.world.node(name), service) if name in states else set() for name in stored}
     surest = max(states.values(), key=lambda each: each.commit_index, default=None)
 
-    def has_quorum(slot: int, accepted: Mapping[str, Proposal]) -> bool:
-        """A value is chosen once a quorum has it on disk in one ballot, even if nobody knows that yet."""
-        if surest is None:
-            return False
-        acceptors = surest.configuration_for(slot).acceptors
-        ballots = Counter(
-            each.ballot for name, each in accepted.items() if name in acceptors and slot not in writing[name]
-        )
-        return max(ballots.values(), default=0) >= surest.quorums_for(slot).phase_2
+    @cache
+    def journal(name: str) -> list[Proposal]:
+        """It still has what the acceptor has since replaced by the proposal of a higher ballot."""
+        found = scene.world.node(name).disk.durable.journals.get((service, "log"))
+        return [each for each in found.records if isinstance(each, Proposal) and each.slot > committed] if found else []
+
+    def has_quorum(state: State, slot: int, accepted: Mapping[str, Proposal]) -> bool:
+        """A value is chosen for good once a quorum has had it on disk in one ballot, even if nobody knows that yet."""
+        acceptors = [name for name in state.configuration_for(slot).acceptors if name in stored]
+        votes = {(name, each.ballot) for name in acceptors for each in journal(name) if each.slot == slot}
+        votes |= {(name, accepted[name].ballot) for name in acceptors if name in accepted and slot not in writing[name]}
+        return max(Counter(ballot for _, ballot in votes).values(), default=0) >= state.quorums_for(slot).phase_2
 
     def is_chosen(proposal: Proposal) -> bool | None:
         slot = proposal.slot
-        if any(slot <= each.base for each in stored.values()):
+        if any(slot <= each.base for each in stored.values()) or (surest is None and slot > committed):
             return None
         accepted = {name: each.accepted[slot] for name, each in stored.items() if slot in each.accepted}
-        if slot > committed and slot not in decided and not has_quorum(slot, accepted):
+        if surest and slot > committed and slot not in decided and not has_quorum(surest, slot, accepted):
             return False
         return max(accepted.values(), key=lambda each: each.ballot).value == proposal.value
 
