@@ -7,7 +7,8 @@ same lanes, however fast it runs.
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from itertools import groupby
 
 from msgspec.structs import replace
 
@@ -23,6 +24,7 @@ from playground.session.load import load_of
 from playground.session.plugin.registry import system_of
 from playground.session.spec import Spec
 from playground.session.timelines import narrator_of
+from playground.status.outages import SILENCE
 from playground.status.requests import Requests
 from playground.status.state import ServiceState
 from playground.status.timeline import Timeline
@@ -90,7 +92,10 @@ class Monitor:
         """The instants at which the service's health changed, each with the health from then on."""
         watched = self.services[service]
         lane, health = watched.timeline.healths, watched.status().health
-        return tuple(lane) if lane and lane[-1][1] is health else (*lane, (self._world.now, health))
+        if lane and lane[-1][1] is health:
+            return tuple(lane)
+        changes = (*lane, *watched.while_idle(), (self._world.now, health))
+        return tuple(next(same) for _, same in groupby(changes, key=lambda change: change[1]))
 
     @property
     def story(self) -> Sequence[Line]:
@@ -173,7 +178,7 @@ class ServiceMonitor:
         """The status at the last look, which costs nothing to read."""
         self._cues = frozenset(rule.id for rule in self.narrator.cues)
         self._timer = self.narrator.timer
-        self._next_look = 0
+        self._next_look, self._last_seen = 0, self._world.now
         self._disturbed_at: int | None = None
         """The instant of a fault that no look has followed yet."""
         self._outage: tuple[int, int] | None = None
@@ -184,6 +189,12 @@ class ServiceMonitor:
 
     def observe(self, seen: Observation) -> None:
         """Take a turn of the service, or something that happened to a node or a link."""
+        if seen.at - self._last_seen > CALM_LOOK and (
+            type(seen) is Injected or (type(seen) is Turn and seen.node in self._clients)
+        ):  # Neither has changed a server yet.
+            for at, health in self.while_idle():
+                self.timeline.note_health(at, health)
+        self._last_seen = seen.at
         if type(seen) is not Turn:
             self._disturb(seen)
             return
@@ -199,6 +210,14 @@ class ServiceMonitor:
                 self.narrator.timer_set[seen.node] = seen.at
         if seen.at >= self._next_look or (self._outage is not None and self.requests.succeeded > self._outage[1]):
             self.look()
+
+    def while_idle(self) -> Iterator[tuple[int, Health]]:
+        """The health at the looks that a pause in the turns has left out. Only the clients' waits change in one."""
+        if self._disturbed_at is None:
+            state, begin = self.state(), self._last_seen
+            status, longest = self.narrator.status(state), max(SILENCE, self.requests.outages.patience)
+            for at in range(begin, min(self._world.now, begin + longest + 2 * CALM_LOOK), CALM_LOOK):
+                yield at, self._with_clients(state, status, at).health
 
     def _disturb(self, seen: Observation) -> None:
         """A fault is reported before it has an effect. The look comes after the command, or with the next turn."""
@@ -330,6 +349,16 @@ class ServiceMonitor:
             who = they(unserved, "has", "have", 3)
             sentence = f"{f'{leads}, but ' if leads else ''}{who} not been served for {lasting(stalled)}."
         return replace(status, headline=OUTAGE, sentence=sentence)
+
+
+def is_unserved(world: World, service: str) -> bool:
+    """Whether the service is down, or has served nobody since an outage began, even if the clients have given up."""
+    owners = (getattr(each, "__self__", None) for each in world.observers)
+    return any(
+        each.status().health is Health.DOWN or each.requests.outages.unfinished(world.now)
+        for each in owners
+        if isinstance(each, ServiceMonitor) and each.timeline.servers.service == service
+    )
 
 
 def _cut_off(state: ServiceState, clients: Sequence[str]) -> str:

@@ -1,14 +1,18 @@
 """Moments at which the keeper, primary-backup, Redis, the balancer or the synod could be told wrongly."""
 
+import re
 from contextlib import closing
 
+import pytest
 from helpers.screen.boards import Watched
 from helpers.screen.hunting import MS, Hunt, spec_of
+from helpers.screen.pictures import SIZES, TILE, played, text_of
 
 from algorithms.keeper.rules import SESSION_EXPIRED
 from algorithms.keeper.zxid import zxid_of
 from nodes.observation import Turn, Watch
 from playground.status.story import cites
+from playground.status.values import Health
 
 
 def story_of(hunt):
@@ -180,3 +184,34 @@ def test_a_backlog_is_not_gone_while_a_worker_that_has_left_the_pool_has_it():
     assert "The backlog is gone." not in story_of(hunt)
     hunt.do("resume n5", then=1_000 * MS)
     assert "The backlog is gone." in story_of(hunt)
+
+
+@pytest.mark.parametrize("command", ["kill n5", 'unseen: propose "red" at n2 on c2'])
+def test_the_lane_of_an_idle_service_is_healthy_from_its_last_turn_and_stays_so_later(command):
+    with played("paxos-value-adoption") as board:
+        board.do(then=15_000 * MS)
+        lane = board.run.monitor.lane("unseen")
+        assert (lane[-1][0] < 2_000 * MS, lane[-1][1]) == (True, Health.OK)
+        board.do(command, then=500 * MS)
+        assert board.run.monitor.lane("unseen")[: len(lane)] == lane
+
+
+@pytest.mark.slow
+def test_a_balancer_that_has_served_nobody_since_an_outage_shows_no_latency():
+    with played("balancer-retry-storm") as board:
+        for step in (8_500, 6_000):
+            board.do(then=step * MS)
+            assert ["median" in text_of(board, name, TILE) for name in ("eager", "budget")] == [False, True]
+
+
+def test_a_remark_on_a_znode_is_whole_or_ends_with_an_ellipsis():
+    with played("keeper-orphan-lock-node") as board:
+        board.do(then=1_300 * MS)
+        sizes = (*SIZES, *((width, 16) for width in range(20, 32)))
+        remarks = {
+            each for size in sizes for each in re.findall(r"lock-\S* +(c\d.*\S)", text_of(board, "keeper", size))
+        }
+        assert {each.partition(" ◕")[0] for each in remarks if not each.endswith("…")} == {
+            "c1 waits",
+            "c2 waits for c1",
+        }

@@ -10,9 +10,8 @@ from msgspec import Struct
 from algorithms.balancer.settings import BalancerSettings
 from algorithms.balancer.view import BalancerView, WorkerView
 from playground.runs.statistics import percentile
+from playground.runs.story.monitor import is_unserved
 from playground.session.spec import ServiceSpec
-from playground.status.timeline import Timeline
-from playground.status.values import Health
 from playground.systems.balancer.report import imbalance
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
@@ -89,7 +88,7 @@ def _queues(moment: Moment, spec: ServiceSpec) -> Iterator[Queue]:
 def _score(moment: Moment, spec: ServiceSpec) -> tuple[str, ...]:
     balancers = _balancer_views(moment, spec.name)
     took = sorted(each for view in balancers for each in view.latencies)
-    if any(health is Health.DOWN for _, health in Timeline.of(moment.world, spec.name).healths[-1:]):
+    if is_unserved(moment.world, spec.name):
         took = []  # The answers from before an outage would make it look fast.
     p50, p99 = (f"{each / 1_000:.0f}" for each in (median(took), percentile(took, 99))) if took else ("-", "-")
     uneven = imbalance([each.served + each.jobs for each in _queues(moment, spec) if each.role is Role.WORKER])

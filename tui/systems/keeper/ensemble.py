@@ -108,7 +108,9 @@ def _recipes(clients: Sequence[KeeperClientView]) -> dict[str, tuple[str, bool]]
     owners = {recipe.znode: client.name for client in clients for recipe in client.recipes if recipe.znode}
 
     def words(recipe: RecipeView) -> str:
-        return HAS.get(recipe.state) or f"waits for {owners.get(recipe.waits_for, 'its turn')}"
+        return HAS.get(recipe.state) or (
+            f"waits for {owners[recipe.waits_for]}" if recipe.waits_for in owners else "waits"
+        )
 
     recipes = ((client.name, recipe) for client in clients for recipe in client.recipes if recipe.znode)
     return {recipe.znode: (f"{name} {words(recipe)}", recipe.state in HAS) for name, recipe in recipes}
