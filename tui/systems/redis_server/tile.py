@@ -98,7 +98,7 @@ def _writes(row: Canvas, writes: list[Write]) -> None:
         mark, color = "", colors.text
         if each.is_doomed:
             mark, color = "✕", colors.vermilion
-            row.explain(mark, color, "a write that the newest primary lacks, and that will be dropped")
+            row.explain(mark, color, "a write that the newest primary lacks")
         elif not each.is_synced:
             mark, color = "~", colors.gold
             row.explain(mark, color, "a write that is not synced yet, and that a power loss can undo")
