@@ -171,11 +171,11 @@ class Truth:
             )
 
     def check_logs(self, text):
-        """A small tile writes the word after a server's log. A large one has it only in its legend."""
+        """A small tile has the word in its heading while some log has such a tail. That may be a dead server's."""
         states = self.states("raft")
-        for name in re.findall(r"^\W+(n\d+) [^\n]*\buncommitted", text, re.MULTILINE):
-            if name in states:
-                self.claim("uncommitted", states[name].log.last_index > self.committed or self._is_stale(name), name)
+        if "┃ uncommitted" in text and len(states) == len(self.servers):
+            tails = (state.log.last_index > self.committed or self._is_stale(name) for name, state in states.items())
+            self.claim("uncommitted", any(tails), "in the heading")
 
     def _is_stale(self, name):
         logs = [state.log for state in self.states("raft").values()]
