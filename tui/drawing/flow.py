@@ -44,7 +44,10 @@ class Flow:
         # Of the first paragraph only these words are taken back, and never the very first, or nothing would be left.
         left, top = (0, self._top) if self._top else (self.x, self.y)
         for word in text.split():
+            x, y = self.x, self.y
             self._make_room(cell_len(word))
+            if y < self.canvas.height == self.y and not (left or top):
+                self.canvas.text(min(x, self.canvas.width) - 1, y, "…", color, bold)
             self._word(word, color, bold)
         for y in range(top, self.canvas.height) if self.y >= self.canvas.height and (left or top) else ():
             self.canvas.text(left if y == top else 0, y, " " * self.canvas.width)

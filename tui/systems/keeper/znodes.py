@@ -98,20 +98,15 @@ def _row(row: Canvas, ensemble: Ensemble, branch: Branch, column: int, is_chosen
     owner = ensemble.trees[ensemble.shown].sessions.get(znode.ephemeral_owner)
     if znode.path in ensemble.recipes:
         words, has = ensemble.recipes[znode.path]
-        _say(flow, words, colors.mint if has else "", has)
+        flow.say(words, colors.mint if has else "", has)
     elif znode.data:
         flow.facts([("", _quoted(znode.data, flow.canvas.width // 2))])
     if owner is not None and znode.path not in ensemble.recipes:
         flow.facts([("lives with", visible(owner.client))])
     _watchers(flow, ensemble.watchers.get(znode.path, ()))
     for words, names in _other_copies(ensemble, znode).items():
-        _say(flow, f"{words} on {' '.join(names)}", colors.gold)
+        flow.say(f"{words} on {' '.join(names)}", colors.gold)
     flow.say(KINDS.get(znode.kind, ""))
-
-
-def _say(flow: Flow, words: str, color: str, bold: bool = False) -> None:
-    """A row leaves out later remarks that do not fit. Its first one ends with an ellipsis."""
-    flow.say(words if flow.x else clip(words, flow.canvas.width), color, bold)
 
 
 def _quoted(data: str, room: int) -> str:
@@ -124,7 +119,7 @@ def _watchers(flow: Flow, clients: tuple[str, ...]) -> None:
         canvas.explain(sign, canvas.colors.gold, "a watch: its client is told when the znode changes")
         who = " ".join(clients) if len(clients) <= 3 else counted(len(clients), "client")
         verb = "" if canvas.width - flow.x < len(who) + 11 else " watches" if len(clients) == 1 else " watch"
-        _say(flow, f"{sign} {visible(who)}{verb}", canvas.colors.gold)
+        flow.say(f"{sign} {visible(who)}{verb}", canvas.colors.gold)
 
 
 def _other_copies(ensemble: Ensemble, znode: Znode) -> Mapping[str, list[str]]:
