@@ -99,6 +99,7 @@ class RingMachine:
             repaired=state.repaired,
             bytes_taken=state.bytes_taken,
             moving=_progress(state.moving),
+            tombstones_among_keys=len(state.tombstones.since),
         )
 
 

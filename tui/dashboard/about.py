@@ -11,6 +11,7 @@ from nodes.draws import typical
 from playground.runs.captions.answers import answer_words
 from playground.runs.captions.progress import captions_so_far
 from playground.runs.scenario import Scenario
+from playground.session.language import verb_of
 from playground.session.plugin.followed import Tone
 from playground.session.session import Session
 from playground.status.outages import patience_on
@@ -196,13 +197,15 @@ def _overtaker(session: Session, requests: Sequence[int | None], times: Sequence
     """The number of the last step that the answer at `end` may have waited for; 0 if there is none.
 
     An answer that was under way has waited for nothing, and a quick one for no fault. Requests at the start, or at one
-    instant, belong together.
+    instant, belong together. A read that has overtaken the answer always counts, or it would look stale.
     """
     latency = session.spec.network.latency
     is_slow = end - times[step] >= patience_on(latency)
     earlier = (each for each in range(step + 1, len(times)) if times[each] < end - LAST_HOPS * typical(latency))
     found = (each for each in earlier if (is_slow if requests[each] is None else 0 < times[step] < times[each]))
-    return max(found, default=-1) + 1
+    asks = {each: session.answers.requests.get(requests[each] or 0) for each in range(step + 1, len(times))}
+    reads = (each for each, ask in asks.items() if ask and verb_of(ask.request) == "get" and times[each] < end)
+    return max((*found, *reads), default=-1) + 1
 
 
 def _background(scenario: Scenario) -> list[str]:

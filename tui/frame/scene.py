@@ -58,7 +58,7 @@ class Memory:
     edition: int = 0
     """Grows whenever the values that are taken from the world must be taken again."""
     taken_for: object = None
-    taken_of: tuple[int, int] = (0, 0)
+    taken_of: tuple[int, ...] = (0, 0)
     """The world's turns and time at the last edition."""
     taken_at: float = 0.0
     item: str = ""
@@ -169,9 +169,10 @@ class Scene:
         news = _without_figures(self.sentence)  # A table must not contradict the sentence below it.
         wanted = (nodes, news, self.selected, self.chosen, self.everything, self.followed, self.time.is_still)
         is_due = max(self.time.seconds - memory.taken_at, self.time.step) >= FRESH
-        if wanted != memory.taken_for or (is_due and memory.taken_of != (world.turns, world.now)):
+        moment = world.turns, world.now, len(self.session.interventions)  # A wiped disk takes no turn.
+        if wanted != memory.taken_for or (is_due and memory.taken_of != moment):
             memory.edition += 1
-            memory.taken_for, memory.taken_of, memory.taken_at = wanted, (world.turns, world.now), self.time.seconds
+            memory.taken_for, memory.taken_of, memory.taken_at = wanted, moment, self.time.seconds
         return memory.edition
 
 

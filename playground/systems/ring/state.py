@@ -255,9 +255,10 @@ class RingState(ServiceState):
         sentence = f"{self.servers.absence(self.missing)}."
         if hints := kept.total():
             what = "a write" if hints == 1 else "writes"
-            sentence = f"The others keep {counted(hints, 'hint')}: {what} for {listed(self.targets(kept), 3)}."
+            who = "nodes" if any(holder in self.missing for holder, _ in self.hints) else "others"
+            sentence = f"The {who} keep {counted(hints, 'hint')}: {what} for {listed(self.targets(kept), 3)}."
             if hints < (total := self.hints.total()):
-                sentence = f"The others keep {total:,} hints, {hints:,} of them for {listed(self.targets(kept), 3)}."
+                sentence = f"The {who} keep {total:,} hints, {hints:,} of them for {listed(self.targets(kept), 3)}."
         return Status(Health.DEGRADED, self.servers.short_absence(self.missing), sentence)
 
     def holders(self, hints: Iterable[tuple[str, str]]) -> list[str]:

@@ -113,12 +113,12 @@ RING = {
     "<ns> runs?, but not every node knows that yet": lambda f, names: all(
         f.runs(it) and not all_know(f, [it]) for it in names
     ),
-    "The others keep <#> hints?: (a write|writes) for <ns>": lambda f, count, names: (
+    "The (others|nodes) keep <#> hints?: (a write|writes) for <ns>": lambda f, count, names: (
         len(f.ring_sides) == 1
         and count == f.hints().total()
         and (count == f.hints(targets=names).total() or len(names) == 2 < len(f.servers) - len(f.running))
     ),
-    "The others keep <#> hints, <#> of them for <ns>": lambda f, total, count, names: (
+    "The (others|nodes) keep <#> hints, <#> of them for <ns>": lambda f, total, count, names: (
         len(f.ring_sides) == 1 and (total, count) == (f.hints().total(), f.hints(targets=names).total())
     ),
     "<n> drops hints that are too old by its clock": lambda f, name: (

@@ -132,12 +132,19 @@ def test_lost_or_stale_data_is_never_green_also_without_a_result(name, service, 
             assert "!" in board.text(layout.LANES, (120, 1))
 
 
-def test_an_answer_that_comes_only_after_a_later_step_names_that_step():
-    scenario = load("keeper-quorum-lost")
+def steps_of(name):
+    scenario = load(name)
     with closing(Watched(run=presented(scenario, scenario.seed, Pace(UNLIMITED)))) as board:
         play(board.run)
-        steps = [each.text for each in _entries(Board().take(board.run, board.view), 0) if each.number]
-    assert steps == [
+        return [each.text for each in _entries(Board().take(board.run, board.view), 0) if each.number]
+
+
+def test_a_read_that_overtakes_the_answer_to_a_write_does_not_look_stale():
+    assert steps_of("raft-deposed-leader-read")[:2] == ["c1 writes x = 1: ok (after step 2).", "c2 reads x: nothing."]
+
+
+def test_an_answer_that_comes_only_after_a_later_step_names_that_step():
+    assert steps_of("keeper-quorum-lost") == [
         "c1 creates the znode /alive (ephemeral): ok.",
         "Kill n1 and n2.",
         "c1 writes /alive = again: ok, version 1 (after step 4).",

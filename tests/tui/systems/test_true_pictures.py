@@ -297,3 +297,21 @@ def test_a_request_of_a_scenario_names_its_machine():
         board.do(then=2_000 * MS)
         told = [line.text for line in lines_of(board.run, ())][::-1]
         assert told[-2:] == ["Ran `keeper: shut down n5 on c1`.", "Stopped keeper on n5."]
+
+
+def test_a_torn_entry_does_not_count_and_a_wiped_disk_shows_at_once():
+    with closing(Watched()) as board:
+        board.do("disk n2 lie", then=2_000 * MS)
+        board.do("power-loss n2", then=1_000 * MS)
+        last, behind = re.search(r"n2 t1.* (\d+) +\((\d+) behind", board.text("raft")).groups()
+        leader = board.run.session.world.machine(board.run.session.leader("raft"), "raft")
+        assert int(last) + int(behind) == leader.state.log.last_index
+        board.do("disk n2 wipe")
+        assert re.search("n2 +empty", board.text("raft"))
+
+
+def test_a_keeper_that_is_down_is_not_shown_with_an_empty_log(cluster):
+    board = cluster('services = ["keeper"]', "nodes = 3")
+    board.do("create /a 1", then=500 * MS)
+    board.do("kill n1", then=10 * MS)
+    assert re.search(r"create /a +\? +■ +■", text_of(board, "keeper", ZOOM))

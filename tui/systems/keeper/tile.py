@@ -210,9 +210,13 @@ def draw_transactions(canvas: Canvas, scene: Scene) -> None:
             if name in states:
                 sign = _sign(canvas, states[name].log, states[name].last_committed, zxid)
                 canvas.text(left + place * pitch, y, sign, canvas.color_of(name))
+            else:
+                canvas.sign(left + place * pitch, y, "?", colors.dim, "a server that is down: its log is not shown")
     glyphs, style = canvas.look.glyphs, ink(colors.text, canvas.ground)
     keys = Flow(canvas.part(0, len(zxids) + 1, canvas.width, 1))
     keys.key(glyphs.block, style, "applied").key(glyphs.open_block, style, "only in its log")
+    if len(states) < len(servers):
+        keys.key("?", ink(colors.dim, canvas.ground), "down")
     canvas.explain(glyphs.block, style, "a transaction that this server has applied to its tree")
     canvas.explain(glyphs.open_block, style, "a transaction that this server has logged, and not applied yet")
 

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from functools import cache
+from itertools import takewhile
 from typing import NamedTuple
 
+from algorithms.machine import Torn
 from algorithms.raft import messages, rules
 from algorithms.raft.log import members
 from algorithms.raft.machine import RaftMachine
@@ -108,7 +110,7 @@ def _on_disk(node: Node, service: str) -> Stored:
     snapshot = next((cell.value for cell in saved.cells if isinstance(cell.value, messages.Snapshot)), None)
     journal = next((each for each in saved.journals if each.name == "log" and each.records), None)
     if journal is not None:
-        return Stored(journal.first - 1, 0, journal.records)
+        return Stored(journal.first - 1, 0, tuple(takewhile(lambda each: type(each) is not Torn, journal.records)))
     return Stored(snapshot.last_included_index, snapshot.last_included_term, ()) if snapshot else Stored(0, 0, ())
 
 
