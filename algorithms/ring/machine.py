@@ -99,7 +99,6 @@ class RingMachine:
             repaired=state.repaired,
             bytes_taken=state.bytes_taken,
             moving=_progress(state.moving),
-            tombstones_among_keys=len(state.tombstones.since),
         )
 
 

@@ -71,7 +71,6 @@ class RingView(Record, frozen=True):
     bytes_taken: int
     """Bytes of values that came from peers because ranges moved."""
     moving: Progress | None
-    tombstones_among_keys: int = 0
 
 
 class Asking(Record, frozen=True):

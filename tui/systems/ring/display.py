@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from algorithms.machine import Record
+from algorithms.machine import Record, counted
 from algorithms.ring.commands import FileFound
 from algorithms.ring.view import RingView
 from nodes.world import World
 from playground.session.language.names import next_name
 from tui.input.key_commands import CannotNow
-from tui.systems.display import Display
+from tui.systems.display import NOTHING, Display, Inspection
 from tui.systems.ring.messages import MESSAGES
 from tui.systems.ring.tile import draw_tile
 from tui.systems.ring.words import result_words
@@ -37,6 +37,13 @@ def outcome(request: str, outcome: Record) -> tuple[str, bool] | None:
     return (f"{request}: {words}", True) if words else None
 
 
+def inspect(view: Record) -> Inspection:
+    """The picture counts no tombstones, so the view's `keys` may be more."""
+    if not isinstance(view, RingView):
+        return NOTHING
+    return Inspection((("stored", f"{counted(view.keys, 'key')}, deleted ones included"),))
+
+
 DISPLAY = Display(
     name="ring",
     help="The ring of all hash values, to scale. Each arc belongs to the token at its clockwise end. Choose a key with "
@@ -44,6 +51,7 @@ DISPLAY = Display(
     "hints. N removes the selected node.",
     picture=draw_tile,
     messages=MESSAGES,
+    inspect=inspect,
     outcome=outcome,
     actions={"grow": add_node, "shrink": remove_node},
 )
