@@ -180,7 +180,7 @@ def _remarks(canvas: Canvas, picture: Picture) -> None:
         pairs, kinds = {frozenset((it.source, it.target)) for it in disturbed}, set(map(disorder, disturbed))
         # A tile counts only the links between its servers, so another count is avoided where a name will do.
         ends = sorted(frozenset.intersection(*pairs))
-        which = f"link {' '.join(ends)}" if ends[1:] else f"some links of {ends[0]}" if ends else f"{len(pairs)} links"
+        which = f"link {' '.join(ends)}" if ends[1:] else f"links of {ends[0]}" if ends else f"{len(pairs)} links"
         remarks.append(f"{which} disturbed{f': {kinds.pop()}' if len(kinds) == 1 else ''}")
     if len(remarks) == 1 and len(picture.topology.sides) == 1 and not (disturbed or picture.topology.stranded):
         remarks[0] += ", other links work"

@@ -336,8 +336,10 @@ class ServiceMonitor:
         if self._world.now - self.narrator.last_outcome < min(stalled, LONG * self.requests.outages.patience):
             sentence = f"{leads} now, but the clients have yet to get through." if leads else status.sentence
             return replace(status, headline=RECOVERING, sentence=sentence)
-        if status.health is not Health.OK and status.episode and not (leads and status.episode == "repair"):
-            return status  # A leader needs no follower that is being repaired, so that is not the cause.
+        # Requests wait neither for a follower's repair nor for hints, so those are not the cause.
+        is_aside = status.episode == "hand-off" or (leads and status.episode == "repair")
+        if status.health is not Health.OK and status.episode and not is_aside:
+            return status
         unserved, servers = self.requests.unserved(self._world.now), state.servers
         if not unserved:
             sentence = f"The clients' requests have failed for {lasting(stalled)}."

@@ -52,6 +52,8 @@ class Beats(NamedTuple):
             return "No key moved." if is_done else "No key has to move."
         names = listed([visible(key[:NAMED]) + "…" * (len(key) > NAMED) for key in keys], NAMED)
         who = names if total <= NAMED else f"{len(keys):,} of {'the first ' * (keys_now > total)}{total:,} keys"
+        if total > max(NAMED, keys_now):  # Some have been deleted since.
+            who = f"{len(keys):,} of the {total:,} keys of that time"
         goal = {"joins": f"to {node}", "leaves": f"away from {node}", "": "to other nodes"}
         go = "moved" if is_done else "travels" if len(keys) == 1 else "travel"
         return f"{who} {go} {goal['' if self.settings.placement == 'modulo' else verb]}."

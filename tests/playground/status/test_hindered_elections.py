@@ -202,3 +202,8 @@ def test_a_client_that_has_a_new_session_loses_only_an_old_one():
     hunt.do("restart app1", "create /b 1 on app1", "kill app2", then=3_000 * MS)
     assert "An old session of app1 expires" in story(hunt)
     assert "The session of app2 expires" in story(hunt)
+
+
+def test_hints_are_not_named_as_the_cause_of_an_outage():
+    status = after("slow * -- * 200ms", then=3_000, kind="ring").monitor.status("ring")
+    assert (status.health.value, status.headline) == ("down", "outage")

@@ -343,7 +343,7 @@ def test_a_machine_is_labelled_with_all_its_cuts(board):
 def test_the_machines_name_the_fault_of_links_if_all_have_the_same():
     with closing(Watched()) as board:
         board.do("slow n1 -- n2 n3 20ms")
-        assert "some links of n1 disturbed: +20 ms " in board.text("machines", (120, 4))
+        assert " links of n1 disturbed: +20 ms " in board.text("machines", (120, 4))
         board.do("lose n4 -> n5 50%")
         assert "3 links disturbed ─" in board.text("machines", (120, 4))
 

@@ -315,3 +315,18 @@ def test_a_keeper_that_is_down_is_not_shown_with_an_empty_log(cluster):
     board.do("create /a 1", then=500 * MS)
     board.do("kill n1", then=10 * MS)
     assert re.search(r"create /a +\? +■ +■", text_of(board, "keeper", ZOOM))
+
+
+def test_a_log_that_is_only_shorter_is_behind_even_if_its_end_is_uncommitted():
+    with closing(Watched()) as board:
+        board.do(then=1_000 * MS)
+        board.do("disk n1 n2 n3 full", then=3_000 * MS)
+        text = board.text("raft")
+        assert (text.count(" behind)"), "(last " in text) == (2, False)
+
+
+@pytest.mark.slow
+def test_keys_that_were_deleted_after_a_move_are_said_to_be_of_that_time():
+    with played("ring-double-view") as board:
+        board.do(then=15_000 * MS)
+        assert re.search(r"\d+ of the \d+ keys of that time", text_of(board, "ring", ZOOM))
