@@ -36,7 +36,7 @@ POINT = "point"
 
 
 class Leaders(NamedTuple):
-    """Who led, in order, and the longest time from one leader's loss of its quorum, or its end, to the next (us)."""
+    """Who led, in order, and the longest time without a leader that could commit (us)."""
 
     names: tuple[str, ...]
     gap: int

@@ -201,10 +201,11 @@ def _overtaker(session: Session, requests: Sequence[int | None], times: Sequence
     """
     latency = session.spec.network.latency
     is_slow = end - times[step] >= patience_on(latency)
-    earlier = (each for each in range(step + 1, len(times)) if times[each] < end - LAST_HOPS * typical(latency))
+    meanwhile = [each for each in range(step + 1, len(times)) if times[each] < end]
+    earlier = (each for each in meanwhile if times[each] < end - LAST_HOPS * typical(latency))
     found = (each for each in earlier if (is_slow if requests[each] is None else 0 < times[step] < times[each]))
-    asks = {each: session.answers.requests.get(requests[each] or 0) for each in range(step + 1, len(times))}
-    reads = (each for each, ask in asks.items() if ask and verb_of(ask.request) == "get" and times[each] < end)
+    asks = {each: session.answers.requests.get(requests[each] or 0) for each in meanwhile}
+    reads = (each for each, ask in asks.items() if ask and verb_of(ask.request) == "get")
     return max((*found, *reads), default=-1) + 1
 
 
