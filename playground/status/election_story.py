@@ -97,7 +97,7 @@ class ElectionNarrator(Narrator):
             why = ""
             self.timer_set.pop(name, None)  # It has not waited for a leader while it led.
             if own.term > term and own.leader and own.leader != name:
-                why = f"learns that {own.leader} leads {noun} {own.term} and "
+                why = f"learns that {own.leader} has won {noun} {own.term} and "
             elif name not in own.voters:
                 why = "no longer has a vote and "
             elif turn is not None and turn.node == name and type(turn.event) is TimerFired:
@@ -154,26 +154,27 @@ class ElectionNarrator(Narrator):
         own, reached = state.everyone[name], state.reached(name)
         if spare(own.to_win, reached) < 0:
             if self._has_quorum and not self._is_hopeless_told:
-                count = f"{len(reached)} of {len(own.voters)} {state.voters_noun}"
-                self.say(f"{name} wants to lead, but reaches only {count} and cannot win.", (name,), Health.DEGRADED)
+                count = f"{len(reached)} of {len(own.voters)} {state.vote_noun}s"
+                self.say(f"{name} wants to lead, but can get at most {count}.", (name,), Health.DEGRADED)
                 self._is_hopeless_told = True
         elif not leader and not self._rounds:
             silence = self.world.now - self.timer_set.get(name, self.world.now)
             why = f"has heard no leader for {lasting(silence)}" if silence >= SHORTEST_SILENCE else "times out"
             why = why if name in self.timer_set else "has heard no leader"
+            calls = "tries to start an election" if own.role == ASKING else "calls an election"
             if not self._leader_told[0] and own.aim <= 1:
                 self.say(f"{name} calls the first election.", (name,), Health.DEGRADED)
             elif type(turn.event) is TimerFired:
-                self.say(f"{name} {why} and calls an election.", (name,), Health.DOWN)
+                self.say(f"{name} {why} and {calls}.", (name,), Health.DOWN)
             else:
-                self.say(f"{name} calls an election.", (name,), Health.DEGRADED)
+                self.say(f"{name} {calls}.", (name,), Health.DEGRADED)
             self._rounds.append(own.aim)
         elif not leader and own.aim > self._rounds[-1] and len(self._rounds) < MOST_ROUNDS:
             again = f"{name} tries {state.term_noun} {own.aim}"
-            rivals = state.splitting(self._rounds[-1], name)
+            is_split = state.is_split(self._rounds[-1], name)
             split = f"The {state.vote_noun}s of {state.term_noun} {self._rounds[-1]} are split"
             is_won = any(each.term == self._rounds[-1] for each in self.timeline.elected)
-            text = f"{again}." if is_won else f"{split if rivals else 'Nobody leads yet'}, so {again}."
+            text = f"{again}." if is_won else f"{split if is_split else 'Nobody leads yet'}, so {again}."
             self.say(text, (name,), Health.DOWN)
             self._rounds.append(own.aim)
 

@@ -202,7 +202,7 @@ class ElectionState(ServiceState):
             health = Health.DEGRADED if missing else Health.OK
             return Status(health, "changing members", f"{leads} and changes the members.", "change of members")
         if not missing and self.servers.runs(old := self.leaders[-1].node) and old != self.leader:
-            return Status(Health.DEGRADED, "catching up", f"{leads}; {old} still thinks that it leads.")
+            return Status(Health.DEGRADED, "stale leader", f"{leads}; {old} still thinks that it leads.")
         if not missing:
             inside = (self.leader, *own.voters, *own.learners)
             if out := [name for name, it in self.members.items() if name not in inside and it.role != "observing"]:
@@ -248,8 +248,8 @@ class ElectionState(ServiceState):
         }
         return max(ranks, key=ranks.__getitem__, default="")
 
-    def splitting(self, term: int, name: str) -> list[str]:
-        """The candidates among which the voters that `name` reaches have split this term; empty if they have not.
+    def is_split(self, term: int, name: str) -> bool:
+        """Whether the voters that `name` reaches have divided this term's votes so that no candidate can win.
 
         `name` may have just gone on to the next term. If another has voted for it, it had voted for itself too.
         """
@@ -259,7 +259,7 @@ class ElectionState(ServiceState):
             choices[name] = name
         rivals = [each for each in choices if each in choices.values()]
         hopes = ([each for each, choice in choices.items() if choice in (rival, None)] for rival in rivals)
-        return rivals if rivals[1:] and all(spare(everyone[name].to_win, each) < 0 for each in hopes) else []
+        return len(rivals) > 1 and all(spare(everyone[name].to_win, each) < 0 for each in hopes)
 
     def _campaign(self, name: str) -> str:
         own = self.everyone[name]

@@ -38,6 +38,9 @@ class Requests:
         """When the request began that succeeded last."""
         self.last_client = ""
         """Whose request that was."""
+        self.last_outage = 0
+        """How long the outage was that it ended; 0 if there was none, or if the clients had stopped asking."""
+        self._served_at = 0
         self.last_failed = 0
         """When the newest request began that has ended without a proper answer."""
         self._open: dict[tuple[str, int], tuple[int, Record]] = {}
@@ -91,12 +94,14 @@ class Requests:
                 self._stale.begin((turn.node, request_id), *call)
 
     def _end(self, client: str, began: int, at: int, is_served: bool) -> None:
-        self.outages.end(client, began, at, is_served)
+        outage = self.outages.end(client, began, at, is_served)
         is_slow = at - began >= self.outages.patience
         if is_slow:
             self._waits.append((began, at))
         if is_served:
             self.succeeded, self.last_served, self.last_client = self.succeeded + 1, began, client
+            if outage or at != self._served_at:  # One turn can answer a whole batch.
+                self.last_outage, self._served_at = len(outage), at
         else:
             self._failed[client], self.last_failed = at, max(self.last_failed, began)
         self._count(at, FAILED if not is_served else SLOW if is_slow else OK)

@@ -67,7 +67,7 @@ def draw_charts(canvas: Canvas, picture: Picture) -> None:
 
 
 def _name(canvas: Canvas, y: int, picture: Picture, service: str) -> None:
-    (sign, color), is_selected = badge(canvas, picture.run.monitor.status(service)), service == picture.view.service
+    (sign, color), is_selected = badge(canvas, picture.status(service)), service == picture.view.service
     x = canvas.text(0, y, f"{sign} ", color, bold=True)
     x = canvas.text(x, y, picture.called(service), canvas.colors.bright if is_selected else "", bold=is_selected)
     canvas.target(0, y, x, "service", service)
@@ -76,7 +76,7 @@ def _name(canvas: Canvas, y: int, picture: Picture, service: str) -> None:
 def _healths(canvas: Canvas, picture: Picture, label: int) -> None:
     for y, service in enumerate(picture.run.log.services):
         _name(canvas, y, picture, service)
-        canvas.fitted(label, y, picture.run.monitor.status(service).sentence, canvas.colors.text)
+        canvas.fitted(label, y, picture.status(service).sentence, canvas.colors.text)
 
 
 def _charts(canvas: Canvas, picture: Picture, performances: Mapping[str, Performance], label: int, tall: int) -> None:

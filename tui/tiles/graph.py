@@ -225,7 +225,7 @@ def draw_faults(canvas: Canvas, scene: Scene, points: Mapping[str, Point], has_w
     for source, target in (*disturbed, *cuts):
         x, y = map(int, between(points[source], points[target], 0.5))
         if (source, target) not in cuts:
-            canvas.sign(x, y, canvas.look.glyphs.disturbed, colors.gold, "a link that is slow, or loses messages")
+            canvas.sign(x, y, canvas.look.glyphs.disturbed, colors.gold, "a link with a fault, such as delay or loss")
             if has_words and len(disturbed) <= MOST_LABELS:
                 end = canvas.text(x + 1, y, f" {clip(disturbed[source, target], LONGEST_LABEL)} ", colors.gold)
                 written.update((column, y) for column in range(x - 1, end))

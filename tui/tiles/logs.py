@@ -135,17 +135,18 @@ def _open_tail(log: Log) -> int:
 def draw_outline(canvas: Canvas, scene: Scene, logs: Logs) -> None:
     """A heading, and a row of indexes for each server."""
     title, term, final, not_final = logs.terms
+    cells = cache(lambda width: _cells(logs, width, logs.last))
+    rows = canvas.part(0, 1, canvas.width, canvas.height)
+    draw_rows(rows, scene, lambda row, name: _row(row, scene, logs, name, cells(row.width)))
     point = f"{final} up to {COMMIT_POINT}"
     headings = [f"{title}  {term[0]}: {term}  {point}", f"{title}  {point}", point]
     is_known = not any((entry := log.entry(log.known + 1)) and entry.is_final for log in logs.copies.values())
     if has_dim_entries(logs):
         headings = [f"{title}  {point}  {DIM}", f"{point}  {DIM}", DIM]
     elif is_known and any(_open_tail(log) > IN_TRANSIT for log in logs.copies.values()):
-        headings.insert(0, f"{title}  {final} {COMMIT_POINT} {not_final}")
+        known, is_drawn = max(log.known for log in logs.copies.values()), COMMIT_POINT in canvas.page.plain()
+        headings.insert(0, f"{title}  {final} {f'{COMMIT_POINT} {not_final}' if is_drawn else f'up to {known}'}")
     canvas.fitted(0, 0, next((each for each in headings if len(each) <= canvas.width), title))
-    cells = cache(lambda width: _cells(logs, width, logs.last))
-    rows = canvas.part(0, 1, canvas.width, canvas.height)
-    draw_rows(rows, scene, lambda row, name: _row(row, scene, logs, name, cells(row.width)))
 
 
 def has_dim_entries(logs: Logs) -> bool:
@@ -270,7 +271,7 @@ def draw_logs(canvas: Canvas, scene: Scene, logs: Logs, columns: Sequence[Column
             canvas.name(0, y, name)
             _row(canvas.part(left, y, right - left, 1), scene, logs, name, cells)
         else:
-            wall_row(canvas, y, "cut off")
+            wall_row(canvas, y)
     for column in shown:
         for y, text in zip((0, *ys), (column.title, *(column.values.get(name, "") for name in rows)), strict=True):
             canvas.text(right + column.width - cell_len(text), y, text, canvas.colors.text if y else "")

@@ -165,11 +165,10 @@ def wall_column(canvas: Canvas, x: int, top: int, height: int) -> None:
         canvas.sign(x, y, "╳", canvas.colors.vermilion, WALL)
 
 
-def wall_row(canvas: Canvas, y: int, label: str = "") -> None:
+def wall_row(canvas: Canvas, y: int) -> None:
     canvas.explain("╳", canvas.colors.vermilion, WALL)
     canvas.text(0, y, "╳" * canvas.width, mix(canvas.ground, canvas.colors.vermilion, 0.8))
-    if label:
-        canvas.centred(canvas.width // 2, y, f" {label} ", canvas.colors.vermilion, bold=True)
+    canvas.centred(canvas.width // 2, y, " partition ", canvas.colors.vermilion, bold=True)
 
 
 def rows_of(scene: Scene, height: int) -> list[str]:
@@ -197,7 +196,7 @@ def draw_rows(canvas: Canvas, scene: Scene, draw: Callable[[Canvas, str], None])
             canvas.name(0, y, name)
             draw(canvas.part(names, y, canvas.width, 1), name)
         else:
-            wall_row(canvas, y, "cut off")
+            wall_row(canvas, y)
     if len(shown) < len(servers):
         canvas.text(0, len(shown), f"and {len(servers) - len(shown)} more" if shown else f"{len(servers)} servers")
 

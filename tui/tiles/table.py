@@ -51,4 +51,4 @@ def _paragraphs(canvas: Canvas, names: Sequence[str], facts: Mapping[str, Facts]
             canvas.chip(0, place * pitch, name)
             Flow(canvas.part(left, place * pitch, canvas.width, pitch - (pitch > 3))).facts(facts.get(name, ()))
         else:
-            wall_row(canvas, place * pitch, "cut off")
+            wall_row(canvas, place * pitch)

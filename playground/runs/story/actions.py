@@ -109,8 +109,9 @@ def _partition(groups: tuple[tuple[str, ...], ...], servers: Sequence[str]) -> s
         one_side, other_side, bridge = (_side(each, servers) for each in (one, other, bridges))
         return f"Cut {one_side} off from {other_side}, with {bridge} as a bridge between them."
     is_whole = all(name in few or name in many for name in servers)
-    others = "servers" if all(name in servers for name in many) else "machines"
-    rest = f"the other {others}" if is_whole else _side(many, servers)
+    clients = [name for name in many if name not in servers]
+    others = listed(["the other servers", *(["their clients"] if clients[2:] else clients)])
+    rest = others if is_whole else _side(many, servers)
     return f"Cut {_side(few, servers)} off from {rest}."
 
 

@@ -181,8 +181,8 @@ class ServiceMonitor:
         self._next_look, self._last_seen = 0, self._world.now
         self._disturbed_at: int | None = None
         """The instant of a fault that no look has followed yet."""
-        self._outage: tuple[int, int] | None = None
-        """An outage that has been told: when it began, and how many requests had succeeded by then."""
+        self._outage: int | None = None
+        """During an outage that has been told: how many requests had succeeded before it."""
         self._faults = self._last_fault = 0
         self._has_started = False
         self._remembered = (-1, -1, -1), self.latest
@@ -208,7 +208,7 @@ class ServiceMonitor:
                 return
             if type(effect) is SetTimer and effect.name == self._timer and type(seen.event) is not TimerFired:
                 self.narrator.timer_set[seen.node] = seen.at
-        if seen.at >= self._next_look or (self._outage is not None and self.requests.succeeded > self._outage[1]):
+        if seen.at >= self._next_look or (self._outage is not None and self.requests.succeeded > self._outage):
             self.look()
 
     def while_idle(self) -> Iterator[tuple[int, Health]]:
@@ -253,13 +253,12 @@ class ServiceMonitor:
         """A long outage has lines of its own, unless the state names its cause."""
         requests = self.requests
         if self._outage is None and status.headline == OUTAGE and status.stalled >= LONG * requests.outages.patience:
-            self._outage = self._world.now - status.stalled, requests.succeeded
+            self._outage = requests.succeeded
             self.narrator.say(status.sentence, list(requests.waiting(self._world.now)), Health.DOWN)
-        elif self._outage is not None and requests.succeeded > self._outage[1]:
+        elif self._outage is not None and requests.succeeded > self._outage:
+            after = f", after an outage of {lasting(requests.last_outage)}" if requests.last_outage else ""
             # A first request may have waited for the service to be set up, which is no fault's outcome.
-            lasted, has_served = lasting(self._world.now - self._outage[0]), self._outage[1] > 0
-            text = f"A request of {requests.last_client} succeeds, after an outage of {lasted}."
-            self.narrator.say(text, is_outcome=has_served)
+            self.narrator.say(f"A request of {requests.last_client} succeeds{after}.", is_outcome=self._outage > 0)
             self._outage = None
 
     def status(self) -> Status:
@@ -299,7 +298,9 @@ class ServiceMonitor:
             return replace(status, health=Health.DEGRADED)  # Such as a cut-off leader that acknowledges alone.
         if status.health is Health.DOWN or (status.health is not Health.OK and state.has_stuck_shards):
             stalled = requests.outages.unserved_for(now)
-            is_long = status.health is Health.DOWN or stalled >= requests.outages.patience
+            is_long = stalled >= requests.outages.patience
+            if status.health is Health.DOWN or (is_long and self._outage is not None):  # A cause ends no outage.
+                return replace(status, health=Health.DOWN, stalled=stalled)
             return replace(status, stalled=stalled if is_long else 0)
         # Requests that were given up before the latest change say nothing about the service as it is now.
         # Nor does one that has only just begun.

@@ -64,6 +64,7 @@ COMMON = {
     "Requests of <ns> have just failed or timed out": lambda f, names: all(
         f.world.now - f.failed_at[it] < SECOND for it in names
     ),
+    "A request of <n> succeeds": lambda f, name: f.turn.node == name and f.answered_at == f.world.now,
     "A request of <n> succeeds, after an outage of <t>": lambda f, name, time: (
         f.turn.node == name and f.answered_at == f.world.now and f.world.now - f.answered_before >= 0.94 * time
     ),
@@ -86,6 +87,10 @@ def needs(f, name, count, rivals):
         count -= len(f.voters_of(name)) // 2 + 1 - len(f.votes[name, f.term(name)] | {name})
         return not f.leads(name) and count in (0, 1) and all(f.state(each).role == "candidate" for each in rivals or ())
     return not f.leads(name) and f.has_majority(name)
+
+
+def is_asking(f, name):
+    return getattr(f.state(name), "role", "") in ("pre_candidate", "probing")
 
 
 def is_tight(f, name):
@@ -148,6 +153,7 @@ ELECTIONS = {
             for name in names
         )
     ),
+    "stale leader": lambda f: sum(map(f.leads, f.running)) > 1,
     "<n> still thinks that it leads": lambda f, name: f.leads(name) and f.runs(name),
     "<n> still leads, but no {majority} answers it, so nothing new commits": lambda f, name: (
         f.leads(name) and f.is_leaderless
@@ -161,9 +167,7 @@ ELECTIONS = {
     "Only <#> of <#> (old |new )?{voters} can work together, and <#> {is} needed(, so nothing new commits)?": too_few,
     "No server is running, so nothing new commits": lambda f: not any(map(f.runs, f.voters)),
     "<n> times out in <t>": lambda f, name, time: any(f.timer_in(name, it, time) for it in ("election", "zab silence")),
-    "<n> asks whether the others have lost the leader too": lambda f, name: (
-        f.state(name).role in ("pre_candidate", "probing")
-    ),
+    "<n> asks whether the others have lost the leader too": is_asking,
     "<n> is elected, and brings its followers up to date": lambda f, name: f.state(name).leading is not None,
     "<n> has enough {votes} and is about to lead": lambda f, name: f.service != "raft" and not f.leads(name),
     "<n> needs <#> more {votes}(, and <ns> competes? with it)?": needs,
@@ -175,7 +179,7 @@ ELECTIONS = {
     "<ns> follows? <n> and {has} caught up": lambda f, names, leader: all(
         f.state(name).leader == leader and f.talk(name, leader) for name in names
     ),
-    "<n> learns that <n> leads {term} <#> and steps down": lambda f, name, leader, term: (
+    "<n> learns that <n> has won {term} <#> and steps down": lambda f, name, leader, term: (
         not f.leads(name) and f.state(name).leader == leader and f.term(name) == term
     ),
     "<n> learns of the newer {term} <#> and steps down": lambda f, name, term: (
@@ -185,10 +189,16 @@ ELECTIONS = {
         not f.leads(name) and f.has_timed_out(name)
     ),
     "<n> steps down": lambda f, name: not f.leads(name),
-    "<n> wants to lead, but reaches only <#> of <#> {voters} and cannot win": lambda f, name, *counts: (
+    "<n> wants to lead, but can get at most <#> of <#> {votes}": lambda f, name, *counts: (
         counts == reached(f, name) and not f.has_majority(name)
     ),
-    "<n> (has heard no leader( for <t>)?|times out) and calls an election": lambda f, name, _: f.has_timed_out(name),
+    "<n> (has heard no leader( for <t>)?|times out) and calls an election": lambda f, name, _: (
+        f.has_timed_out(name) and not is_asking(f, name)
+    ),
+    "<n> (has heard no leader( for <t>)?|times out) and tries to start an election": lambda f, name, _: (
+        f.has_timed_out(name) and is_asking(f, name)
+    ),
+    "<n> tries to start an election": is_asking,
     "<n> calls (an|the first) election|<n> tries {term} <#>": lambda f, one, other, _: f.has_sent(one or other),
     "Nobody leads yet, so <n> tries {term} <#>": lambda f, name, _: f.is_leaderless and f.has_sent(name),
     "The {votes} of {term} <#> are split, so <n> tries {term} <#>": lambda f, old, name, new: (

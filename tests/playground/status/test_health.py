@@ -196,3 +196,11 @@ def test_an_outage_names_its_clients_and_says_if_they_reach_no_server():
     watched.strike(FAULTS["clients alone"])
     *_, last = watched.watch(SECOND)
     assert (last.headline, last.sentence) == ("outage", "c1 and c2 are cut off from every server that runs.")
+
+
+def test_an_outage_does_not_end_because_some_partitions_get_a_cause_for_it():
+    watched = Watched("broker")
+    watched.strike(FAULTS["clients alone"])
+    list(watched.watch(600 * MS))
+    watched.session.do("kill n5")
+    assert (watched.status.health, watched.status.headline) == (Health.DOWN, "3 of 5 cannot commit")

@@ -46,7 +46,7 @@ def test_full_disks_stay_the_cause_after_the_leader_has_stepped_down():
 def test_the_time_in_which_a_server_led_is_no_silence():
     hunt = after("deafen n3", then=700)
     hunt.do("kill n1 n2", "restart n4 n5", "heal", "fire election on n3", then=5 * MS)
-    assert "n3 has heard no leader and calls an election." in story(hunt)
+    assert "n3 has heard no leader and tries to start an election." in story(hunt)
 
 
 def test_votes_that_no_disk_has_saved_are_not_split():
@@ -207,3 +207,10 @@ def test_a_client_that_has_a_new_session_loses_only_an_old_one():
 def test_hints_are_not_named_as_the_cause_of_an_outage():
     status = after("slow * -- * 200ms", then=3_000, kind="ring").monitor.status("ring")
     assert (status.health.value, status.headline) == ("down", "outage")
+
+
+def test_the_time_in_which_no_client_asks_is_no_part_of_an_outage():
+    hunt = after("isolate app1 app2", then=600)
+    hunt.do("kill app1 app2", "heal", then=1_500 * MS)
+    hunt.do("restart app1", then=500 * MS)
+    assert story(hunt).endswith("A request of app1 succeeds.")

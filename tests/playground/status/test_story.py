@@ -55,7 +55,7 @@ def test_a_killed_leader_and_its_return_are_told_phase_by_phase():
     assert_told(
         told["raft"],
         f"The leader {old} is down, so nothing new commits.",
-        r"n\d has heard no leader for (1[5-9]|2\d)\d ms and calls an election.",
+        r"n\d has heard no leader for (1[5-9]|2\d)\d ms and tries to start an election.",
         f"{session.leader('raft')} wins term 2 with 3 of 5 votes.",
     )
     assert_told(
@@ -80,7 +80,7 @@ def test_a_leader_in_the_minority_steps_down_and_drops_what_it_could_not_commit(
     told = after(session, monitor, "put x 2", SECOND)["raft"]
     assert not any("still" in line for line in told), "A line stays on the screen when that is no longer so."
     assert f"{old} has heard no majority for too long and steps down." in told
-    assert told.count(f"{old} wants to lead, but reaches only 1 of 5 voters and cannot win.") == 1
+    assert told.count(f"{old} wants to lead, but can get at most 1 of 5 votes.") == 1
     told = after(session, monitor, "heal", SECOND)["raft"]
     assert f"{old} drops its uncommitted entries from index 3 on, and takes the leader's." in told
 
@@ -185,6 +185,7 @@ def test_why_explains_the_very_turn_that_a_line_tells_of():
     [
         ("kill n1 n2", "Killed n1 and n2."),
         ("partition n3 n5 | n1 n2 n4", "Cut n3 and n5 off from the other servers."),
+        ("partition n3 n5 | n1 n2 n4 c1", "Cut n3 and n5 off from the other servers and c1."),
         ("partition n1 n2 n4 | n3 n5 c1", "Cut n3, n5 and c1 off from the other servers."),
         ("partition n1 | n2 n3", "Cut n1 off from n2 and n3."),
         ("partition n1 n2 n3 | n3 n4 n5", "Cut n1 and n2 off from n4 and n5, with n3 as a bridge between them."),

@@ -354,3 +354,9 @@ def test_a_stopped_service_is_marked_only_on_its_own_lane():
         assert ["✕" in row for row in board.text("lanes", (120, 3)).splitlines()] == [False, True, False]
         board.do("kill n4", then=200 * MS)
         assert ["✕" in row for row in board.text("lanes", (120, 3)).splitlines()] == [True, True, True]
+
+
+def test_the_heading_of_the_logs_gives_the_commit_index_once_its_bar_is_out_of_sight(board):
+    board.do("disk n1 n2 n3 full", then=1_500 * MS)
+    known = board.run.session.world.machine("n3", "raft").state.commit_index
+    assert f"logs  committed up to {known} " in board.text("raft")
