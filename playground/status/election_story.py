@@ -154,8 +154,9 @@ class ElectionNarrator(Narrator):
         own, reached = state.everyone[name], state.reached(name)
         if spare(own.to_win, reached) < 0:
             if self._has_quorum and not self._is_hopeless_told:
-                count = f"{len(reached)} of {len(own.voters)} {state.vote_noun}s"
-                self.say(f"{name} wants to lead, but can get at most {count}.", (name,), Health.DEGRADED)
+                is_plain = own.to_win == state.quorums[:1]  # Otherwise it counts other voters than the screen does.
+                count = f"can get at most {len(reached)} of {len(own.voters)}" if is_plain else "cannot get enough"
+                self.say(f"{name} wants to lead, but {count} {state.vote_noun}s.", (name,), Health.DEGRADED)
                 self._is_hopeless_told = True
         elif not leader and not self._rounds:
             silence = self.world.now - self.timer_set.get(name, self.world.now)

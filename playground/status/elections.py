@@ -161,7 +161,8 @@ class ElectionState(ServiceState):
     @property
     def status(self) -> Status:
         if self.lack_of_room:
-            return Status(Health.DOWN, "disk full", f"{self.lack_of_room}, so too few are left to commit.")
+            health = Health.DEGRADED if self.leader else Health.DOWN  # A leader may still answer reads.
+            return Status(health, "disk full", f"{self.lack_of_room}, so too few are left to commit.")
         if self.leader:
             return self._led()
         if self.eligible:
@@ -184,6 +185,10 @@ class ElectionState(ServiceState):
             if spare(own.to_commit if self.leader else own.to_win, able) >= 0:
                 return ""
         return self.servers.full_disks(full)
+
+    @property
+    def has_stuck_shards(self) -> bool:
+        return bool(self.lack_of_room)
 
     def _led(self) -> Status:
         own, present = self.everyone[self.leader], self.reached(self.leader)
@@ -222,7 +227,8 @@ class ElectionState(ServiceState):
     def _election(self) -> Status:
         due, first = self.servers.first_timer(self.timer, self.eligible)
         if name := self._favourite():
-            headline = f"election, {self.term_noun} {self.everyone[name].aim}"
+            own = self.everyone[name]
+            headline = "pre-vote" if own.role == ASKING else f"election, {self.term_noun} {own.aim}"
             return Status(Health.DOWN, headline, self._campaign(name), "election", due=due)
         old = self.timeline.seat.last
         if old in self.members and self.members[old].leads and first and self.servers.hears(first, old):

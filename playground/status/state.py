@@ -148,7 +148,7 @@ class ServiceState:
 
     @property
     def has_stuck_shards(self) -> bool:
-        """Whether some of those parts take no writes. The `status` says why, and a stray success changes nothing."""
+        """Whether some or all data takes no writes. The `status` says why, and a stray success changes nothing."""
         return False
 
     @property

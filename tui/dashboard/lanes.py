@@ -21,7 +21,11 @@ SHORTEST = 4_000_000
 TO_COME = 0.5
 """After going back, the future has this share of its colour."""
 
-LINES = {Health.OK: ("─", "healthy"), Health.DEGRADED: ("╍", "degraded"), Health.DOWN: ("▄", "down")}
+LINES = {
+    Health.OK: ("─", "healthy"),
+    Health.DEGRADED: ("╍", "degraded, for at least a moment"),
+    Health.DOWN: ("▄", "down, for at least a moment"),
+}
 
 FAULTS = {
     Sort.DOWN: ("✕", "a machine or a service went down"),

@@ -39,9 +39,11 @@ def draw_machines(canvas: Canvas, picture: Picture) -> None:
     slot = max(0, min(WIDEST, (room - wall * walls) // servers))
     x = 1 + max(0, room - wall * walls - slot * servers) // (2 if topology.is_split else 4)
     inner = canvas.part(0, 0, canvas.width - 1, canvas.height)
+    is_open = not (topology.stranded or any(side.clients for side in topology.sides))
+    effect = "nothing crosses" if not topology.shared else "clients can cross" if is_open else "some clients cross"
     for place, group in enumerate(groups):
         if 0 < place <= walls:
-            x = _wall(inner, x, wall, "clients can cross" if topology.shared else "nothing crosses")
+            x = _wall(inner, x, wall, effect)
         x = _group(inner, x, slot, group, picture)
     _remarks(canvas, picture)
 

@@ -35,6 +35,8 @@ class Campaign(NamedTuple):
     goal: str
     tally: Tally
     since: int
+    term: int | None = None
+    """What it asks for. Over a slow link, voters still refuse its requests for earlier terms."""
 
 
 def refusals_of(scene: Scene, campaigns: Sequence[Campaign], reasons: Reasons) -> dict[str, Refusal]:
@@ -48,9 +50,11 @@ def refusals_of(scene: Scene, campaigns: Sequence[Campaign], reasons: Reasons) -
         if line.at < began and not is_news:
             break
         refusal = _refusal(line.words, reasons)
-        if refusal is None:
+        if refusal is None or line.words is None:
             continue
         campaign = going.get(refusal.candidate)
+        if campaign and campaign.term not in (None, line.words.values.get("term")):
+            continue
         if line.at >= campaign.since if campaign else is_news:
             granted = campaign.tally.granted if campaign else ()
             voters = (name for name in line.node.split() if name not in granted and scene.world.node(name).up)
@@ -85,7 +89,7 @@ def voting(member: Member, words: str, tally: Tally) -> Member:
 def tell_election(flow: Flow, campaigns: Sequence[Campaign], refusals: Mapping[str, Refusal]) -> None:
     """A sentence for each campaign, then one for each reason for a refusal."""
     colors = flow.canvas.colors
-    for name, goal, tally, _ in campaigns[:2]:
+    for name, goal, tally, *_ in campaigns[:2]:
         flow.line(2).say(f"{name} asks for {goal}, and needs {tally.needed} of {tally.voters}.", colors.text)
     voters: dict[Refusal, list[str]] = {}
     for voter, refusal in sorted(refusals.items()):

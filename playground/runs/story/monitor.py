@@ -185,6 +185,8 @@ class ServiceMonitor:
         """During an outage that has been told: how many requests had succeeded before it."""
         self._faults = self._last_fault = 0
         self._has_started = False
+        self._leader = ""
+        """At the last look. After a leader has stepped down, the next turn may be a whole timeout away."""
         self._remembered = (-1, -1, -1), self.latest
 
     def observe(self, seen: Observation) -> None:
@@ -208,7 +210,8 @@ class ServiceMonitor:
                 return
             if type(effect) is SetTimer and effect.name == self._timer and type(seen.event) is not TimerFired:
                 self.narrator.timer_set[seen.node] = seen.at
-        if seen.at >= self._next_look or (self._outage is not None and self.requests.succeeded > self._outage):
+        is_served_again = self._outage is not None and self.requests.succeeded > self._outage
+        if seen.at >= self._next_look or is_served_again or self.timeline.leader != self._leader:
             self.look()
 
     def while_idle(self) -> Iterator[tuple[int, Health]]:
@@ -234,7 +237,7 @@ class ServiceMonitor:
     def look(self, turn: Turn | None = None) -> None:
         """Bring the story and the lane up to date. `turn` is the cue, if there is one."""
         now, state = self._world.now, self.state()
-        self.narrator.is_expecting = False
+        self.narrator.is_expecting, self._leader = False, self.timeline.leader
         self.narrator.narrate(state, turn)
         status = self.latest = self._assess(state)
         self._has_started = not status.is_starting
@@ -298,10 +301,9 @@ class ServiceMonitor:
             return replace(status, health=Health.DEGRADED)  # Such as a cut-off leader that acknowledges alone.
         if status.health is Health.DOWN or (status.health is not Health.OK and state.has_stuck_shards):
             stalled = requests.outages.unserved_for(now)
-            is_long = stalled >= requests.outages.patience
-            if status.health is Health.DOWN or (is_long and self._outage is not None):  # A cause ends no outage.
+            if status.health is Health.DOWN or len(requests.outages.present(now)) >= LONG * requests.outages.patience:
                 return replace(status, health=Health.DOWN, stalled=stalled)
-            return replace(status, stalled=stalled if is_long else 0)
+            return replace(status, stalled=stalled if stalled >= requests.outages.patience else 0)
         # Requests that were given up before the latest change say nothing about the service as it is now.
         # Nor does one that has only just begun.
         changed_at = max(self.narrator.last_outcome, self._last_fault)

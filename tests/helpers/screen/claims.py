@@ -134,7 +134,9 @@ ELECTIONS = {
         not any(map(f.runs, half)) for name in f.up for half in (f.voters, *f.halves(name))
     ),
     "no {majority}": lambda f: not any(map(f.has_majority, f.running)),
-    "no leader|Nobody leads|leader is (cut off|paused)|election, {term} <#>": lambda f, _: f.is_leaderless,
+    "no leader|Nobody leads|leader is (cut off|paused)": lambda f: f.is_leaderless,
+    "election, {term} <#>": lambda f, term: f.is_leaderless and (f.service != "raft" or term in map(f.term, f.running)),
+    "pre-vote": lambda f: f.is_leaderless and any(is_asking(f, name) for name in f.running),
     "no spare {votes}": lambda f: any(f.works(name) and is_tight(f, name) for name in f.running),
     "<n> leads {term} <#>( and reaches all <#> {voters})?": lambda f, name, term, count: (
         f.works(name) and f.term(name) == term and (not count or count == len(f.reach(name, f.voters)) == len(f.voters))
@@ -190,8 +192,9 @@ ELECTIONS = {
     ),
     "<n> steps down": lambda f, name: not f.leads(name),
     "<n> wants to lead, but can get at most <#> of <#> {votes}": lambda f, name, *counts: (
-        counts == reached(f, name) and not f.has_majority(name)
+        counts == reached(f, name) and not f.has_majority(name) and 2 * counts[0] <= counts[1] == len(f.voters)
     ),
+    "<n> wants to lead, but cannot get enough {votes}": lambda f, name: not f.has_majority(name),
     "<n> (has heard no leader( for <t>)?|times out) and calls an election": lambda f, name, _: (
         f.has_timed_out(name) and not is_asking(f, name)
     ),

@@ -214,3 +214,18 @@ def test_the_time_in_which_no_client_asks_is_no_part_of_an_outage():
     hunt.do("kill app1 app2", "heal", then=1_500 * MS)
     hunt.do("restart app1", then=500 * MS)
     assert story(hunt).endswith("A request of app1 succeeds.")
+
+
+def test_a_leader_of_an_idle_cluster_is_said_to_step_down_at_the_instant_at_which_it_does():
+    run = Run(load("raft-change-to-a-dead-majority"), 1)
+    monitor = Monitor(run.session.world, run.session.spec)
+    run.play_to(4_000 * MS)
+    ends = [each.since for each in run.session.timelines["raft"].leaderships if not each.node]
+    assert [line.at for line in monitor.story if "steps down" in line.text] == ends[1:]
+
+
+def test_a_removed_server_gets_no_count_of_votes_among_the_voters_that_it_remembers():
+    hunt = after("members n1 n2 n3", then=1_000)
+    hunt.do("partition n1 n3", then=1_000 * MS)
+    assert not hunt.wrong
+    assert "wants to lead" in story(hunt)

@@ -360,3 +360,22 @@ def test_the_heading_of_the_logs_gives_the_commit_index_once_its_bar_is_out_of_s
     board.do("disk n1 n2 n3 full", then=1_500 * MS)
     known = board.run.session.world.machine("n3", "raft").state.commit_index
     assert f"logs  committed up to {known} " in board.text("raft")
+
+
+def test_the_wall_does_not_speak_for_the_clients_that_stay_behind_it(board):
+    board.do("partition app1 n1 | n2 n3 n4 n5")
+    assert "some clients cross" in board.text("machines", (130, 4))
+
+
+@pytest.mark.slow
+def test_a_late_refusal_of_an_earlier_term_is_no_answer_to_the_present_campaign(board):
+    board.do("slow n3 -> * 400ms", then=1_000 * MS)
+    board.do("lose * -- * 100% of AppendEntries")
+    campaigns = 0
+    for _ in range(60):
+        board.do(then=40 * MS)
+        text = board.text("raft", (200, 40))
+        if asked := re.search(r"n3 asks for \S+ \w+ term (\d+)", text):
+            campaigns += 1
+            assert all(int(each) >= int(asked[1]) for each in re.findall(r"refuses? n3: \w+ is in term (\d+)", text))
+    assert campaigns

@@ -168,9 +168,9 @@ def _tally(state: State) -> Tally:
 
 def _campaign(scene: Scene, state: State) -> Campaign:
     timer = scene.world.node(state.name).timers.get((scene.spec.name, "election"))
-    term = state.current_term
-    goal = f"votes in term {term}" if state.role == "candidate" else f"pre-votes for term {term + 1}"
-    return Campaign(state.name, goal, _tally(state), scene.world.now if timer is None else timer.set_at)
+    term = state.current_term + (state.role != "candidate")
+    goal = f"votes in term {term}" if state.role == "candidate" else f"pre-votes for term {term}"
+    return Campaign(state.name, goal, _tally(state), scene.world.now if timer is None else timer.set_at, term)
 
 
 def _member(
