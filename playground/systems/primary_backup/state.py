@@ -90,7 +90,8 @@ class PrimaryBackupState(ServiceState):
         if silent := [each.name for each in members[primary].view().backups if each.given_up]:
             sentence = f"{primary} is the primary, and has not heard {listed(silent)} lately."
             return Status(Health.DEGRADED, f"{counted(len(silent), 'backup')} silent", sentence)
-        rest = " and copies its state to the backups" if members[primary].others else ", without backups"
+        others = members[primary].others
+        rest = f" and copies its state to the backup{'s' * (len(others) > 1)}" if others else ", without backups"
         return Status(Health.OK, "healthy", f"{primary} is the primary{rest}.")
 
 

@@ -42,8 +42,7 @@ class PrimaryBackupNarrator(Narrator):
 
     def narrate(self, state: PrimaryBackupState, turn: Turn | None) -> None:
         if self._primary and not self.servers.runs(self._primary) and not state.primaries:
-            rest = " The backups wait for its heartbeats." if any(map(self.servers.runs, state.machines)) else ""
-            self.say(f"The primary {self.servers.absence([self._primary])}.{rest}", (self._primary,), Health.DOWN)
+            self.say(f"The primary {self.servers.absence([self._primary])}.", (self._primary,), Health.DOWN)
         self._primary = state.leader
         if turn is not None:
             self._tell_turn(state, turn)

@@ -39,7 +39,7 @@ PRIMARIES = {
         f.state(each).configuration.epoch <= f.state(name).configuration.epoch for each in f.primaries
     ),
     "<n> is the primary": lambda f, name: f.primaries == [name],
-    "<n> is the primary and copies its (state|writes) to the (backups|replicas)": lambda f, name: (
+    "<n> is the primary and copies its (state|writes) to the (backups?|replicas)": lambda f, name: (
         f.primaries == [name] and f.reach(name) == f.servers and not DISKS["disk full"](f)
     ),
     "<n> hears no primary and (takes over|tries to take over) in <t>": lambda f, name, time: (
@@ -51,7 +51,6 @@ PRIMARIES = {
         (timer := f.world.timer(name, f.service, it)) and timer.due <= f.world.now for it in ("takeover", "down")
     ),
     "Nothing replaces it": lambda f: not f.settings.failover,
-    "The (backups|replicas) wait for its heartbeats": lambda f: f.running and not f.primaries,
     "<n> (has heard no primary for <t> and takes over|becomes the first primary)": lambda f, name, _: (
         f.leads(name) and f.has_timed_out(name)
     ),
