@@ -100,9 +100,9 @@ class RingTracer(Tracer):
         self._asked[self._operation] = [tuple(operation.asked)]
         self._place(node, state, operation.owners)
         if skipped := [name for name in operation.owners if name not in operation.asked and not state.is_alive(name)]:
-            self.trail.tell_once(
-                ("skips", node), f"{node} does not ask {listed(skipped)}, which it takes for down.", node
-            )
+            rest = f" {they([*operation.stand_ins], 'stands', 'stand')} in." if operation.stand_ins else ""
+            text = f"{node} does not ask {listed(skipped)}, which it takes for down.{rest}"
+            self.trail.tell_once(text, text, node)
         letter, asked = "W" if self.is_write else "R", listed(list(operation.asked), 5)
         action = f"sends the write to {asked}" if self.is_write else f"asks {asked}"
         whom = "the key's old replicas, and as many of its new ones," if operation.next_owners else "them"
@@ -156,7 +156,7 @@ class RingTracer(Tracer):
             text = f"{node} stops waiting: too few of the replicas that it needs have answered."
         else:
             text = f"{node} refuses the {self.noun}: {response.reason}."
-        self.trail.tell_once(("refused", node), text, node, tone="waiting")
+        self.trail.tell_once(text, text, node, tone="waiting")
 
     def _at_server(self, turn: Turn) -> None:
         raise NotImplementedError
@@ -166,7 +166,8 @@ class RingTracer(Tracer):
 
     def _count(self) -> str:
         """Not every answer counts: a key that is moving needs a quorum of its old replicas and one of its new ones."""
-        if len(self._heard) + self._is_waiting() > self._wanted:
+        is_moving = {*self._state(self._operation[0]).coming_list(self.key, len(self.replicas))} - {*self.replicas}
+        if is_moving or len(self._heard) + self._is_waiting() > self._wanted:
             return ""
         return f" That is {len(self._heard)} of {'W' if self.is_write else 'R'}={self._wanted}."
 
@@ -186,7 +187,7 @@ class RingTracer(Tracer):
     def ahead(self) -> Sequence[str]:
         stages = (
             (not self.replicas, "The coordinator hashes the key, and finds its replicas."),
-            (not self._is_answered, "It waits until enough replicas have answered."),
+            (not self._is_answered, "The coordinator waits until enough replicas have answered."),
             (True, f"{self.trail.client} gets its answer."),
         )
         return [text for is_open, text in stages if is_open and self.trail.outcome is None]
@@ -257,23 +258,23 @@ class WriteTracer(RingTracer):
             return f"{source} delivers its hint, so {node} has the write."
         return f"{node} gets the write from {source}, as a repair."
 
+    def _hinted(self, node: str) -> list[str]:
+        hints = self._state(node).hints
+        return [name for name in hints.targets() if (hint := hints.get(name, self.key)) and self._is_in(hint.versions)]
+
     def _look_at_hints(self, turn: Turn) -> None:
-        node, hints = turn.node, self._state(turn.node).hints
-        kept = ((target, hints.get(target, self.key)) for target in hints.targets())
-        targets = [target for target, hint in kept if hint is not None and self._is_in(hint.versions)]
+        node, targets = turn.node, self._hinted(turn.node)
         for target in targets:
             if target not in self._hints.get(node, ()):
-                self.trail.note_write(turn)
+                if node not in self._holders:  # A hint that its disk refuses does not take its own copy away.
+                    self.trail.note_write(turn)
                 text = f"{target} lacks the write, so {node} keeps it for {target} as a hint."
                 if target in self.holders():
                     text = f"{node} keeps a hint for {target}, and does not know that {target} has the write."
                 if not self.trail.can_write(node):
                     text = f"{node} is to keep a hint for {target}, but its disk does not take it."
                 self.trail.tell_once(("hint", node, target), text, node, tone="waiting")
-        if targets:
-            self._hints[node] = targets
-        else:
-            self._hints.pop(node, None)
+        self._hints = {name: kept for name, kept in (self._hints | {node: targets}).items() if kept}
 
     def _succeeds(self, node: str, response: RingResponse) -> None:
         count = they(list(self._heard), "has", "have")
@@ -305,22 +306,23 @@ class WriteTracer(RingTracer):
 
     def remarks(self) -> Sequence[Remark]:
         concerned = dict.fromkeys((*self.replicas, *self._holders, *self._hints, self._operation[0]))
-        return [self._remark(name) for name in concerned if name and self.trail.machine(name)]
+        return [remark for name in concerned if name and self.trail.machine(name) and (remark := self._remark(name))]
 
-    def _remark(self, node: str) -> Remark:
+    def _remark(self, node: str) -> Remark | None:
+        """It is read from the node, since it stays on the screen after the last step."""
         if self.trail.is_syncing(node):
             return Remark(node, "writing to disk", "waiting")
-        if node in self._holders and isinstance(self._request, WriteRequest):
-            is_kept = self._request.version in self._state(node).storage.get(self.key).siblings
+        if self._is_in(held := self._state(node).storage.get(self.key)) and isinstance(self._request, WriteRequest):
+            is_kept = self._request.version in held.siblings
             return Remark(node, f"{self.label} on disk", "good") if is_kept else Remark(node, "overwritten")
-        if node in self._hints:
-            return Remark(node, f"hint for {listed(self._hints[node])}", "waiting")
-        if node in self.replicas:
+        if targets := self._hinted(node):
+            return Remark(node, f"hint for {listed(targets)}", "waiting")
+        if node in self.replicas and node in self._state(node).homes(self.key):
             return Remark(node, "replica")
-        if self._is_waiting():
-            needed = f" of {self._wanted}" if len(self._heard) < self._wanted else ""
+        if node == self._operation[0] and self._is_waiting():
+            needed = f" of {self._wanted}" if self._count() else ""
             return Remark(node, f"{len(self._heard)}{needed} confirmed", "waiting")
-        return Remark(node, "has answered" if self._is_answered else "has given up")
+        return Remark(node, "has answered") if self.trail.has_told(("answers", node)) else None
 
     def unfinished(self) -> str:
         """A change of members can relieve a replica of the key."""
@@ -384,13 +386,9 @@ class ReadTracer(RingTracer):
         how = ("finds no version", "takes the newest of these versions", "finds versions of which none is the newest")
         text = f"{node} {how[min(2, len(found.siblings))]}, and answers {values_of(found)}{self._without()}."
         self.trail.tell_once(("answers", node), text, node)
-        newer = [
-            name
-            for name, versions in self._before.items()
-            if live_values(join(found, versions, wins)) != live_values(found)
-        ]
-        if newer:
-            text = f"That answer is stale: it misses a write that {listed(newer)} had before the read began."
+        joined = {name: live_values(join(found, versions, wins)) for name, versions in self._before.items()}
+        if newer := [name for name, values in joined.items() if values != live_values(found)]:
+            text = f"That answer misses a write that {listed(newer)} had before the read began."
             self.trail.tell_once("stale", text, *newer, tone="bad")
 
     def carried(self, source: str, target: str, message: Record) -> str | None:

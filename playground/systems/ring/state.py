@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from functools import cached_property, lru_cache
-from itertools import permutations
+from itertools import permutations, product
 from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
@@ -51,8 +51,7 @@ class RingState(ServiceState):
     def __init__(self, timeline: Past) -> None:
         super().__init__(timeline)
         self.states = servers(self.world, self.service)
-        rings = (state.ring for state in self.states.values())
-        self.ring = max(rings, key=lambda ring: (ring.epoch, ring.proposer), default=Ring(0, ()))
+        self.ring = table(self.world, self.service) or Ring(0, ())
         everyone = self.ring.everyone
         self.missing = self.servers.missing(everyone)
         self.present = [name for name in everyone if name not in self.missing]
@@ -84,12 +83,9 @@ class RingState(ServiceState):
 
     @property
     def is_estranged(self) -> bool:
-        """Whether each side has declared every node of the other sides dead."""
-        return self.is_split and all(
-            any(self.states[watcher].membership.status(name) == DEAD for watcher in side)
-            for side, other in permutations(self.sides, 2)
-            for name in other
-        )
+        """Whether each node takes every node of the other sides for dead."""
+        pairs = (pair for sides in permutations(self.sides, 2) for pair in product(*sides))
+        return self.is_split and all(self.states[watcher].membership.status(name) == DEAD for watcher, name in pairs)
 
     @cached_property
     def owed(self) -> Counter[tuple[str, str]]:
@@ -134,7 +130,7 @@ class RingState(ServiceState):
         settings, full = self.settings, self.servers.full(self.ring.everyone)
         able, w = [{*side} - {*full} for side in self.sides], settings.w
         if (most := max(map(len, able), default=0)) < w:
-            sentence = f"A write needs {counted(w, 'node')}, and only {most} can work together."
+            sentence = f"A write needs {w} nodes, and only {most} {'member runs' if most == 1 else 'members run'}."
             if full:
                 sentence = f"A write needs {counted(w, 'node')}; {self.servers.full_disks(full)}."
             elif self.is_split:
@@ -205,9 +201,8 @@ class RingState(ServiceState):
         for view in (each for each in views if isinstance(each, RingClientView)):
             if chunks := [each for each in view.outstanding if getattr(each.command, "key", "").startswith(FILES)]:
                 if any(each.tries > 1 for each in chunks):
-                    return Status(
-                        Health.DEGRADED, f"{view.name} is stuck", f"{view.name} waits for a chunk of its file."
-                    )
+                    sentence = f"{view.name} waits for a chunk of its file."
+                    return Status(Health.DEGRADED, f"{view.name} is stuck", sentence)
                 verb = "reads" if isinstance(chunks[0].command, Read) else "writes"
                 return Status(Health.OK, "healthy", f"{view.name} {verb} a file, chunk by chunk.")
         return None
@@ -219,23 +214,22 @@ class RingState(ServiceState):
         return sorted((timer.due, watcher, name) for timer, watcher, name in timers if timer is not None)
 
     def _split(self) -> Status:
+        running = [name for side in self.sides for name in side]
+        due = max((due for due, _, _ in self._verdicts(running)), default=0)
+        if any(self.servers.hears(speaker, listener) for listener, speaker in self.servers.cuts(running)):
+            sentence = f"{self.servers.broken_link(running)}."
+            episode = "failure detection" if due else ""  # Gossip crosses one way, so a verdict may never come.
+            return Status(Health.DEGRADED, self.servers.short_cuts(running), sentence, episode, due=due)
+        if any({*running} - {*self.states[name].everyone} for name in running):  # Nobody probes a stranger.
+            return Status(Health.DEGRADED, SPLIT, "The nodes go by different lists of members.")
         if not self.is_estranged:
-            running = [name for side in self.sides for name in side]
-            due = max({name: due for due, _, name in reversed(self._verdicts(running))}.values(), default=0)
-            if any(self.servers.hears(speaker, listener) for listener, speaker in self.servers.cuts(running)):
-                sentence = f"{self.servers.broken_link(running)}."
-                episode = "failure detection" if due else ""  # Gossip crosses one way, so a verdict may never come.
-                return Status(Health.DEGRADED, self.servers.short_cuts(running), sentence, episode, due=due)
-            sentence = "Some nodes have yet to declare the other side dead."
+            sentence = f"Some nodes have yet to declare the other side{'s' * (len(self.sides) > 2)} dead."
             return Status(Health.DEGRADED, SPLIT, sentence, "failure detection", due=due)
-        if not self.hints:
-            return Status(Health.DEGRADED, SPLIT, "The sides take each other for dead.")
         kept = [sum(count for (holder, _), count in self.hints.items() if holder in side) for side in self.sides]
         shares = ", ".join(f"{count} on {'+'.join(side)}" for count, side in zip(kept, self.sides, strict=True))
-        sentence = f"Each side keeps its own hints: {shares}."
-        if len(sentence) > SENTENCE:
-            sentence = f"Each side keeps its own hints: {sum(kept)} in all."
-        return Status(Health.DEGRADED, SPLIT, sentence)
+        sentence = f"Hints kept on each side: {shares}."
+        is_shown = self.hints and len(sentence) <= SENTENCE
+        return Status(Health.DEGRADED, SPLIT, sentence if is_shown else "The sides take each other for dead.")
 
     def _detection(self, undecided: list[str]) -> Status:
         """Each node has its own view, and one that restarts begins anew. So the sentence says whose view it is."""
@@ -274,9 +268,8 @@ class RingState(ServiceState):
         timers = (self.world.timer(name, self.service, "hints") for name in self.holders(self.owed))
         due = max((timer.due for timer in timers if timer is not None), default=0)
         hints, targets = counted(self.owed.total(), "hint"), listed(self.targets(self.owed))
-        return Status(
-            Health.DEGRADED, "hints to hand back", f"{hints} must still go to {targets}.", "hand-off", due=due
-        )
+        sentence = f"{hints} must still go to {targets}."
+        return Status(Health.DEGRADED, "hints to hand back", sentence, "hand-off", due=due)
 
     def _rebalance(self) -> Status:
         (arrived, total), servers, ring = self.copies, self.servers, self.ring

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import deque
+from collections import Counter, deque
 from typing import Any, ClassVar
 
 from msgspec import Struct
@@ -35,7 +35,7 @@ from playground.session.events.common_sentences import GATEWAYS
 from playground.session.events.happening import Sort
 from playground.session.events.service_log import ServiceNotes
 from playground.status.story import Narrator, cites
-from playground.status.values import Health
+from playground.status.values import Health, Status
 from playground.status.words import listed, they
 from playground.systems.ring.lookup import alive
 from playground.systems.ring.movement import copies_of
@@ -62,11 +62,7 @@ RING = Chapter(
         "peer": "n2",
         "members": ("n1", "n2", "n5"),
     },
-    of_clients=(
-        rules.RETRY,
-        rules.MARKED_DOWN,
-        rules.OUTCOME,
-    ),
+    of_clients=(rules.RETRY, rules.MARKED_DOWN, rules.OUTCOME),
 )
 
 
@@ -143,6 +139,8 @@ class RingNarrator(Narrator):
         self._dead: list[str] = []
         self._hinted: list[str] = []
         """The nodes that have missed writes, until they have them."""
+        self._kept: Counter[tuple[str, str]] = Counter()
+        """The hints that each node had when it last ran. They are no news when it finds them on its disk."""
         self._has_delivered = False
         """Whether hints have been handed over since the last line about a return."""
         self._dropping: list[str] = []
@@ -152,6 +150,14 @@ class RingNarrator(Narrator):
         self._is_estranged = False
         self._forgotten: dict[tuple[str, str], VectorClock] = {}
         """By node and key: what the latest tombstones that were dropped had replaced."""
+        self._revived: dict[str, VectorClock] = {}
+
+    def status(self, state: RingState) -> Status:
+        status = state.status
+        for key, clock in self._revived.items() if status.health is Health.OK else ():
+            if any(_holds(state, name, key, clock) for name in state.present):
+                return Status(Health.DEGRADED, "deleted data is back", f"A deleted value of {visible(key)} is back.")
+        return status
 
     def episode_of(self, packet: Arrival, payload: Record) -> str:
         """A hint travels like any other write, but under the number of its parcel.
@@ -226,15 +232,17 @@ class RingNarrator(Narrator):
                 self._suspected.append(name)
 
     def _tell_hints(self, state: RingState) -> None:
-        stuck = [pair for pair in state.hints - state.owed if pair[1] in state.ring.everyone]
-        if stuck and not self._hinted:
-            holder = state.holders(stuck)[0]  # It may be a stand-in or a coordinator, and speaks for no other.
+        members = state.ring.everyone
+        stuck = [it for it in state.hints - state.owed if it[1] in members and not self.servers.full(it[:1])]
+        if (new := [pair for pair in stuck if state.hints[pair] > self._kept[pair]]) and not self._hinted:
+            holder = state.holders(new)[0]  # It may be a stand-in or a coordinator, and speaks for no other.
             targets = state.targets(pair for pair in stuck if pair[0] == holder)
             text = f"{self.servers.gap(holder, *targets)}, and keeps the missed writes as hints."
             self.say(text, (holder, *targets), Health.DEGRADED)
             self._has_delivered = False
+        self._kept = state.hints + Counter({it: n for it, n in self._kept.items() if not self.servers.runs(it[0])})
         hinted = {*self._hinted, *(target for _, target in stuck)}
-        self._hinted = [name for name in state.ring.everyone if name in hinted]
+        self._hinted = [name for name in members if name in hinted]
 
     def _tell_expiry(self, state: RingState, turn: Turn | None) -> None:
         """Without this, the hints that are handed over later would seem to be all."""
@@ -250,8 +258,8 @@ class RingNarrator(Narrator):
             self._forgotten |= {(turn.node, key): clock for key, clock in dropped.items()}
             self._forgotten = dict([*self._forgotten.items()][-MAX_KEYS:])
         for (name, key), clock in self._forgotten.items():
-            held = state.states[name].storage.keys.get(key) if name in state.states else None
-            if held is not None and any(covers(clock, each.dot) for each in alive(held)):
+            if _holds(state, name, key, clock):
+                self._revived[key] = clock
                 text = f"A deleted value of {visible(key)} is back: {name} had dropped its tombstone."
                 self.say(text, (name,), Health.DEGRADED, is_outcome=True)
                 self._forgotten = {place: it for place, it in self._forgotten.items() if place[1] != key}
@@ -302,10 +310,14 @@ class RingNarrator(Narrator):
             self._dead = [name for name in self._dead if name not in back]
         self._hinted = [name for name in self._hinted if name not in back]
         if back := [name for name in state.present if name in self._dead and name not in (*doubted, *self._hinted)]:
-            self.say(
-                f"{they(back, 'answers', 'answer')} again, and every running node knows it.", back, is_outcome=True
-            )
-        self._dead = [name for name in self._dead if name in doubted]
+            text = f"{they(back, 'answers', 'answer')} again, and every running node knows it."
+            self.say(text, back, is_outcome=True)
+        self._dead = [name for name in self._dead if name in (doubted if self.servers.runs(name) else state.dead)]
+
+
+def _holds(state: RingState, name: str, key: str, clock: VectorClock) -> bool:
+    """Whether the node has a value that a tombstone with this clock had replaced."""
+    return name in state.states and any(covers(clock, it.dot) for it in alive(state.states[name].storage.get(key)))
 
 
 def _change(ring: Ring, is_modulo: bool) -> str:

@@ -13,6 +13,11 @@ CHANGES = ("add node n6", "remove node {a}", "weight {a} 2")
 """Commands that come among the random faults."""
 
 
+def are_estranged(f):
+    pairs = [(a, b) for side in f.ring_sides for other in f.ring_sides if other != side for a in side for b in other]
+    return f.is_estranged and all(f.believes(name, "dead", [watcher]) for watcher, name in pairs)
+
+
 def side_hints(f, text):
     said = {frozenset(names_in(names)): int(count) for count, names in re.findall(r"(\d+) on ([\w+]+)", text)}
     return said == {frozenset(side): f.hints(side).total() for side in f.ring_sides} and f.is_estranged
@@ -76,17 +81,18 @@ RING = {
     ),
     "no member runs|No member is running": lambda f: not f.ring_sides,
     "no write quorum|A write needs <#> nodes?": lacks_quorum,
-    "A write needs <#> nodes, and only <#> can work together": lambda f, needed, count: (
+    "A write needs <#> nodes, and only <#> members? runs?": lambda f, needed, count: (
         lacks_quorum(f, needed) and [count] == [len(each) for each in f.ring_sides]
     ),
     "some writes fail|Some keys lack the <#> working replicas? that a write needs": some_keys_lack_quorum,
     "disk full": lambda f: any(are_full(f, [name]) for name in f.running),
     "<ns> (has a full disk|have full disks)(, and cannot confirm writes)?": are_full,
     "No side has the <#> nodes that a write needs": lambda f, count: all(len(each) < count for each in f.ring_sides),
-    "Some nodes have yet to declare the other side dead": lambda f: len(f.ring_sides) > 1 and not f.is_estranged,
-    "(No answer crosses the split, so t|T)he sides take each other for dead": lambda f: f.is_estranged,
-    "Each side keeps its own hints: <#> in all": lambda f, count: count == f.hints().total(),
-    "Each side keeps its own hints: <*>": side_hints,
+    "Some nodes have yet to declare the other side dead": lambda f: len(f.ring_sides) == 2 and not are_estranged(f),
+    "Some nodes have yet to declare the other sides dead": lambda f: len(f.ring_sides) > 2 and not are_estranged(f),
+    "The nodes go by different lists of members": lambda f: len({f.state(it).everyone for it in f.running}) > 1,
+    "(No answer crosses the split, so t|T)he sides take each other for dead": are_estranged,
+    "Hints kept on each side: <*>": side_hints,
     "<n> {misses} <ns>, and keeps the missed writes as hints": lambda f, name, targets: (
         not f.reach(name, targets) and all(f.hints([name], [each]) for each in targets)
     ),
@@ -199,6 +205,7 @@ STEPS = {
     "<n> does not ask <ns>, which it takes for down": lambda w, name, names: (
         {*names} <= {*operation_of(w, name).owners} - {*operation_of(w, name).asked}
     ),
+    "<ns> stands? in": lambda w, names: {*names} == {*operation_of(w, w.subject).stand_ins},
     "<n> has too few answers in time, so it turns to itself": lambda w, name: (
         operation_of(w, name).asked_others and name in operation_of(w, name).asked
     ),
@@ -237,7 +244,7 @@ STEPS = {
     "<n> takes the newest of these versions, and answers <#>( without waiting for <ns>)?": lambda w, name, value, _: (
         answers(w, name, [value])
     ),
-    "That answer is stale: it misses a write that <ns> had before the read began": lambda w, _: (
+    "That answer misses a write that <ns> had before the read began": lambda w, _: (
         w.copies and answers(w, w.f.turn.node, [])
     ),
     "<n> was behind, so <n> sends it what it lacked .read repair.": lambda w, name, by: name in sent(w, by, "Store"),

@@ -121,7 +121,7 @@ def test_no_side_speaks_for_the_ring():
     hunt = split("ring")
     status = hunt.monitor.status("ring")
     assert (hunt.wrong, status.headline) == ([], "network is split")
-    assert status.sentence.startswith("Each side keeps its own hints: ")
+    assert status.sentence.startswith("Hints kept on each side: ")
     assert "the sides take each other for dead" in story_of(hunt)
     assert "declared dead" not in story_of(hunt)
 

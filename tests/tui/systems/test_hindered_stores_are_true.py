@@ -111,7 +111,7 @@ def test_a_read_is_stale_if_only_nodes_that_are_down_have_the_write():
     hunt.do(f"kill {' '.join(replicas_of(hunt))}", then=800 * MS)
     hunt.follow("get {}")
     hunt.run(2_000 * MS, until="gets its answer")
-    assert "finds no version, and answers nothing. That answer is stale" in steps_of(hunt)
+    assert "finds no version, and answers nothing. That answer misses a write" in steps_of(hunt)
     assert (hunt.wrong, hunt.follower.steps[-1].tone) == ([], "bad")
 
 

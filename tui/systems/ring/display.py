@@ -7,6 +7,7 @@ from algorithms.ring.commands import FileFound
 from algorithms.ring.view import RingView
 from nodes.world import World
 from playground.session.language.names import next_name
+from playground.systems.ring.lookup import table
 from tui.input.key_commands import CannotNow
 from tui.systems.display import NOTHING, Display, Inspection
 from tui.systems.ring.messages import MESSAGES
@@ -22,9 +23,7 @@ def add_node(world: World, _: str, __: str, clients: tuple[str, ...]) -> str:
 
 def remove_node(world: World, service: str, node: str, _: tuple[str, ...]) -> str:
     """Remove the node from the ring. Its process keeps running."""
-    views = [view for name in world.names if isinstance(view := world.view(name, service), RingView)]
-    newest = max((view.ring for view in views), key=lambda ring: ring.epoch, default=None)
-    if newest is not None and all(member.name != node for member in newest.goal):
+    if (ring := table(world, service)) is not None and all(member.name != node for member in ring.goal):
         raise CannotNow(f"{node} is not in the ring; type add node {node} to add it")
     return f"remove node {node}"
 

@@ -74,9 +74,7 @@ def marks_for(names: tuple[str, ...]) -> dict[str, str]:
     free = iter("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ")
     for name in names:
         mark = name[-1:]
-        while mark in taken.values():
+        while mark != "?" and mark in taken.values():
             mark = next(free, "?")
-            if mark == "?":
-                break
         taken[name] = mark
     return taken

@@ -11,6 +11,7 @@ from functools import reduce
 from algorithms.machine import Erase, Record, Save
 from algorithms.placement.ring import HashRing
 from algorithms.ring.hints import Hint
+from algorithms.ring.machine import RingMachine
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.versions import NOTHING, Versions, is_deleted, join, live_values
 from nodes.node import Node
@@ -65,7 +66,8 @@ def key_face(
 ) -> KeyFace:  # fmt: skip
     """The key with its replicas in the order of the walk, then other nodes that have something of it.
 
-    If the cluster `is_connected`, all coordinators choose the same stand-ins, so these are known before any write.
+    If the cluster `is_connected` and knows who is down, the stand-ins are known before any write. Until then, a
+    coordinator keeps the hint itself.
     """
     disks = {name: Cells(node, service) for name, node in nodes.items()}
     held = {name: disk.versions(key) for name, disk in disks.items()}
@@ -98,7 +100,9 @@ def key_face(
     spare = [name for name in ring.walk(ring.range_of(at)) if name not in (*homes, *later) and name in running]
     spare = spare if settings.sloppy_quorum and settings.hinted_handoff else []
     stand_ins = [name for name in spare if any(disks[name].stands_in(home, key) for home in homes)]
-    for home, name in zip(down, spare, strict=False) if is_connected else ():
+    states = (it.state for name in running if isinstance(it := nodes[name].machines[service], RingMachine))
+    is_known = down and all(each.is_alive(name) == (name in running) for each in states for name in ring.nodes)
+    for home, name in zip(down, spare, strict=False) if is_connected and is_known else ():
         if all(to != home for _, to, _ in hints):
             replicas.append(Replica(name, Copy.HINT, (), target=home))
             stand_ins.append(name)
@@ -114,8 +118,7 @@ def key_face(
 
 def tokens_of(ring: HashRing, position: int, homes: tuple[str, ...]) -> tuple[int, ...]:
     """Where the walk from here first reaches each of these nodes. With hash mod n, a node may have no bucket."""
-    first = ring.range_of(position)
-    count = len(ring.bounds)
+    first, count = ring.range_of(position), len(ring.bounds)
     found: dict[str, int] = {}
     for step in range(count):
         number = (first + step) % count

@@ -53,11 +53,10 @@ PROBES = (Ping, PingRequest, Ack, ClientPing, ClientAck)
 
 def ring_kind(message: Record) -> Kind:
     """The kind of a message in `KINDS`."""
-    kind = KINDS[type(message)]
-    if kind is Kind.STORE and isinstance(message, Store) and message.hint_for:
+    if isinstance(message, Store) and message.hint_for:
         return Kind.HINT
     refused = isinstance(message, Promise | Accepted) and not message.granted
-    return Kind.REFUSAL if refused else kind
+    return Kind.REFUSAL if refused else KINDS[type(message)]
 
 
 def ring_words(message: Record) -> str:

@@ -97,7 +97,7 @@ def draw_key(canvas: Canvas, face: KeyFace) -> None:
         x = _sign(canvas, names + 3, y, replica) + 1
         if replica.copy is Copy.HINT:
             x = canvas.text(x, y, "hint for " if values else "would stand in for ", colors.gold)
-            x = canvas.name(x, y, replica.target) + 1
+            x = canvas.text(canvas.name(x, y, replica.target), y, ": " if values else "", colors.gold)
         else:
             x = canvas.text(x, y, _standing(replica, canvas.width - x - len(values)), colors.gold)
         x = canvas.fitted(x, y, values, colors.text if replica.copy is Copy.WHOLE else "") + 1

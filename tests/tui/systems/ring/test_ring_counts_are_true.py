@@ -5,7 +5,7 @@ from contextlib import closing
 import pytest
 from helpers.screen.boards import Watched
 from helpers.screen.hunting import MS, Hunt, spec_of
-from helpers.screen.pictures import LESSON, TILE, played, text_of
+from helpers.screen.pictures import LESSON, TILE, ZOOM, played, text_of
 from msgspec.structs import replace
 
 from algorithms.placement.ring import Member
@@ -159,6 +159,7 @@ def test_the_story_tells_once_of_a_deleted_value_that_is_back_and_not_of_a_new_o
         board.do(command.format(sleeper), then=3_000 * MS)
         assert sum("k1" in each.copies for each in state_of(board).stores.values()) == 3
         assert sum("A deleted value of k1 is back" in each.text for each in board.run.monitor.story) == times
+        assert board.run.monitor.status("ring").headline == ("deleted data is back" if times else f"{sleeper} down")
 
 
 def test_a_coordinator_that_stands_in_does_not_ask_itself():
@@ -171,3 +172,80 @@ def test_a_coordinator_that_stands_in_does_not_ask_itself():
         said = [(turn.node, it.words) for turn, it in notes if getattr(it, "rule", "") == rules.STAND_IN.id]
         cases = {(words.values["stand_in"] == node, words.rule) for node, words in said}
         assert cases == {(False, rules.STAND_IN), (True, rules.STANDS_IN_ITSELF)}
+
+
+def times_told(hunt, words):
+    return sum(words in each.text for each in hunt.monitor.story)
+
+
+def test_no_stand_in_is_foretold_until_the_nodes_know_who_is_down():
+    with watched() as board:
+        board.do("kill replica(k1, 2)")
+        assert "would stand in" not in text_of(board, "ring", ZOOM)
+        board.do(then=1_000 * MS)
+        assert "would stand in" in text_of(board, "ring", ZOOM)
+
+
+def test_hints_that_a_node_finds_on_its_disk_are_no_news():
+    hunt = Hunt("ring", **QUICK)
+    hunt.do("kill n3", then=600 * MS)
+    hunt.do("kill app1 app2", then=400 * MS)
+    hunt.do("kill n1 n2 n4 n5", "restart n1 n2 n4 n5", then=100 * MS)
+    assert times_told(hunt, "as hints") == 1
+
+
+def test_a_node_with_a_full_disk_is_not_said_to_keep_hints():
+    hunt = Hunt("ring", **QUICK)
+    hunt.do("disk n1 n2 n4 n5 full", "kill n3", then=800 * MS)
+    assert not times_told(hunt, "as hints")
+
+
+def test_a_verdict_that_the_tile_counts_down_to_is_told_also_the_second_time():
+    hunt = Hunt("ring", **QUICK)
+    hunt.do("kill n3", then=1_500 * MS)
+    hunt.do("restart n1 n2 n4 n5", then=1_500 * MS)
+    assert (times_told(hunt, "declared dead"), hunt.wrong) == (2, [])
+
+
+def test_new_sides_do_not_inherit_the_verdicts_of_the_old_ones():
+    hunt = Hunt("ring", **QUICK)
+    hunt.do("partition n1 n2 | n3 n4 n5", then=2_000 * MS)
+    hunt.do("partition n1 n3 | n2 n4 n5")
+    assert ("have yet to declare" in hunt.monitor.status("ring").sentence, hunt.wrong) == (True, [])
+
+
+def test_a_cut_in_one_direction_never_becomes_a_split():
+    with watched() as board:
+        board.do("cut n1 n2 n3 n4 -> n5")
+        for _ in range(15):
+            board.do(then=200 * MS)
+            assert state_of(board).status.headline == "4 links are cut"
+
+
+def test_no_verdict_is_awaited_on_a_member_that_one_side_does_not_know():
+    with watched() as board:
+        board.do("add node n6", "partition n1 | n2 n3 n4 n5 n6 app1", then=1_000 * MS)
+        assert state_of(board).status.sentence == "The nodes go by different lists of members."
+
+
+def test_a_followed_key_that_moves_has_no_single_count_and_is_not_overwritten_where_it_was():
+    hunt = Hunt("ring")
+    hunt.do("add node n6", then=100 * MS)
+    hunt.follow("put k1 5")
+    for duration in (50, 2_500):
+        hunt.session.run_until(hunt.world.now + duration * MS)
+        hunt.follower.look()
+    assert "of W=2" not in steps_of(hunt)
+    assert "k1" not in hunt.facts.state("n5").storage.keys
+    assert "n5" not in [each.node for each in hunt.follower.followed().remarks]
+
+
+def test_a_replica_still_has_the_write_when_its_disk_refuses_a_hint():
+    hunt = Hunt("ring", preloaded_keys=0, n=5)
+    hunt.follow()
+    hunt.run(50 * MS, until="sends the write")
+    coordinator = hunt.follower.steps[0].nodes[1]
+    hunt.do(f"kill {'n1' if coordinator != 'n1' else 'n2'}", then=50 * MS)
+    hunt.do(f"disk {coordinator} full", then=100 * MS)
+    assert "its disk does not take it" in steps_of(hunt)
+    assert coordinator in hunt.follower.followed().holders
