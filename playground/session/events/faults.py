@@ -19,7 +19,7 @@ from nodes.faults import (
     Uniform,
     When,
 )
-from playground.io.amounts import duration
+from playground.io.amounts import duration, write_share
 from playground.session.events.happening import Sort
 from playground.session.language.faults import wording_of
 
@@ -48,7 +48,7 @@ def values_of(fault: Fault, in_words: Callable[[int], str] = duration) -> dict[s
     if field:
         time = values[field]
         values["time"] = latency_words(time) if isinstance(time, Latency) else in_words(abs(time))
-    return values
+    return values | {"share": write_share(values.get("probability", 0))}
 
 
 def _short(fault: Fault) -> str:

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, assert_never
 from msgspec.structs import replace
 
 from algorithms.machine import Append, Asked, Note, Record, Save, Send, SetTimer, Words
-from nodes.faults import Fault, Kill, LinkFault, PowerLoss, Restart, StopService
+from nodes.faults import Fault, Kill, LinkFault, PowerLoss, Restart, StartService, StopService
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn
 from playground.session.events import common_sentences
 from playground.session.events.fault_sentences import fault_words, links_words
@@ -83,7 +83,7 @@ class EventLog:
                 )
                 self._goes_down(at, node)
             case Booted(at, node, life):
-                if life > 1 and not isinstance(self._last_fault, Restart):
+                if life > 1 and not isinstance(self._last_fault, Restart | StartService):
                     self.say(at, Sort.UP, node, f"begins life {life}", words=common_sentences.BOOTED.words(number=life))
             case _:
                 assert_never(seen)

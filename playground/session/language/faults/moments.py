@@ -155,13 +155,13 @@ MOMENTS = (
     Description(
         "calm",
         "calm",
-        "end all faults: heal links, disks and clocks, and start every node",
+        "end all faults: heal links and disks, stop drift, and start every node; a skew stays",
         "calm",
         wording=Wording(
             Sort.HEALED,
             "calm: links, disks, clocks and nodes are well",
-            "All faults end: links, disks, clocks and nodes work normally.",
-            "Ended all faults: every machine runs, and every link works.",
+            "All faults end, but no clock is reset.",
+            "Ended all faults of processes, links and disks, and any drift of clocks.",
         ),
         samples=(faults.Calm(),),
     ),

@@ -80,7 +80,7 @@ PROCESSES = (
         wording=Wording(
             Sort.DOWN,
             "lost power: what was not synced is gone",
-            "@ lose[s] power. Writes that were not synced are gone.",
+            "@ lose[s] power. Writes that were not synced may be lost.",
             "Cut the power of {node}: what was not synced may be lost.",
         ),
         samples=(faults.PowerLoss("n5"),),

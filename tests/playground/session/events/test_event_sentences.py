@@ -228,7 +228,7 @@ def test_the_log_of_the_controllers_is_routine_and_that_of_raft_is_not():
         ),
         (
             faults.When("n1", "sends", "Vote", (faults.Mute("n2"),)),
-            "A trigger is set: when n1 sends Vote, n2 can receive messages but no longer send any.",
+            "A trigger is set: when n1 sends Vote, n2 can no longer send messages.",
         ),
         (
             faults.When("n4", "receives", "Vote", (faults.Slow("n2", "n3", 5_000), faults.WipeDisk("n1"))),
