@@ -11,6 +11,7 @@ from textual.events import Click, Key
 from textual.pilot import Pilot
 from textual.widgets import OptionList
 
+from playground.session.default_cluster import showcase
 from playground.session.recording import load
 from playground.session.spec import Spec
 from playground.systems.replicated.lookup import in_role
@@ -260,3 +261,18 @@ async def test_a_list_that_gets_a_scrollbar_cuts_off_no_words() -> None:
         heights = dict(lines._heights)
         lines._clear_caches()
         assert lines._heights == heights
+
+
+async def test_a_machine_joins_although_the_first_client_is_down() -> None:
+    async with opened(showcase()) as (app, pilot):
+        app.main.run.do("kill app1")
+        await pilot.press("n")
+        assert "ring: add node n6 on app2" in texts(app)
+
+
+async def test_a_key_says_that_it_has_changed_nothing_until_a_command_does() -> None:
+    async with opened() as (app, pilot):
+        await pilot.press("H")
+        assert app.main.status.plain == "Nothing changed: all links work."
+        app.main.controls.console.enter("cut n1 n2")
+        assert not app.main.status.plain

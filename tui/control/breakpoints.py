@@ -48,12 +48,13 @@ class BreakpointControl:
             raise BadInput('there is no breakpoint to run to: type "help break"')
         self._playback.refuse_if_held()
         run.paused, run.seeking = False, True
+        self._voice.say("")
         self._playback.go_or_stand()
         return "running to the next breakpoint"
 
     def action_run_on(self) -> None:
         """Run at full speed until a breakpoint is hit."""
-        self._voice.attempt(lambda: self._voice.say(self._continue()))
+        self._voice.attempt(self._continue)
 
     def action_breakpoints(self) -> None:
         """Open the menu that lists, deletes and sets breakpoints."""

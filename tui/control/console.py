@@ -127,7 +127,9 @@ class ConsoleControl:
             if (answer := read(text)) is not None:
                 return answer
         run = self._playback.run
-        return f"{run.now / 1e6:.3f} s  {carry_out(self._situation(), text, run.do)}"
+        answer = carry_out(self._situation(), text, run.do)
+        self._voice.say("")  # It was about the cluster as it was before.
+        return f"{run.now / 1e6:.3f} s  {answer}"
 
 
 def verbs(**table: Reader) -> Reader:

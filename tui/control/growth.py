@@ -6,6 +6,7 @@ from collections.abc import Callable
 
 from textual.actions import SkipAction
 
+from playground.runs.console.aiming import in_view
 from playground.session.session import Session
 from tui.control.playback import Playback
 from tui.control.selection import Selection
@@ -30,7 +31,7 @@ class Growth:
 
         def add() -> None:
             for command in machine.commands:
-                run.do(command, "key")
+                run.do(in_view(run.session, command, self._selection.service), "key")
             self._voice.say(machine.remark)
 
         self._voice.attempt(add)

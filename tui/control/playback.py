@@ -103,9 +103,17 @@ class Playback:
         self._voice.attempt(lambda: self._act(command))
 
     def _act(self, command: str) -> None:
-        """A partition also names the spare clients, which the screen does not show."""
-        words, spare = self.run.do(command, "key").text.split(" "), idle_clients(self.run.session)
-        self._voice.say(" ".join(word for word in words if words[0] != "partition" or word not in spare))
+        """The story tells what has changed, unless the steps of a followed request take its place."""
+        from playground.runs.console.answers import UNCHANGED, carry_out
+        from playground.runs.console.situation import Situation
+
+        run, spare = self.run, idle_clients(self.run.session)
+        run.arrive()
+        run.settle()
+        machines = [name for name in run.session.world.names if name not in spare]
+        situation = Situation(run.session, run.session.spec.services[0].name, machines, run.watched)
+        answer = carry_out(situation, command, lambda line: run.do(line, "key")).partition("\n")[0]
+        self._voice.say(answer if run.following is not None or answer.startswith(UNCHANGED) else "")
 
     def report(self) -> None:
         """Tell which requests have ended and which breakpoint was hit. Raises the exception that ended the run."""

@@ -141,7 +141,7 @@ class Travel:
 
         def arrive(at: int | None) -> str:
             if at is None:
-                raise BadInput(f"there is no {way} {unit}")
+                raise BadInput(f"No {unit} is known {'after' if way == 'next' else 'before'} this moment.")
             return self.go_to_moment(at)
 
         if unit == "outcome":  # They are known without a replay.

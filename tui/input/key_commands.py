@@ -56,7 +56,7 @@ def link_choices(source: str, target: str) -> tuple[Choice, ...]:
         Choice("s", "slow: 20 ms more each way", f"slow {both} 20ms"),
         Choice("v", "very slow: 200 ms more each way", f"slow {both} 200ms"),
         Choice("d", "lossy: 20 % of the packets vanish", f"lose {both} 20%"),
-        Choice("2", "every second packet comes twice", f"duplicate {both} 50%"),
+        Choice("2", "half of the packets come twice", f"duplicate {both} 50%"),
         Choice("h", "heal this link", f"heal {both}"),
     )
 

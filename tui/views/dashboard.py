@@ -13,7 +13,6 @@ from textual.geometry import Region, Size
 from textual.widget import Widget
 
 from playground.session.events.happening import Happening, Sort
-from playground.session.recording import Intervention
 from tui.control.controls import Controls
 from tui.control.view import About
 from tui.dashboard import layout
@@ -38,9 +37,6 @@ from tui.widgets.parts import MOVES, Parts
 
 if TYPE_CHECKING:
     from tui.widgets.typing_line import FilterLine
-
-ECHOES = 5
-"""A message that only repeats one of so many latest commands is left out, because the story tells of the command."""
 
 MESSAGE_SECONDS = 8.0
 
@@ -181,12 +177,8 @@ class DashboardView:
         moment = run.now, len(run.session.interventions)
         if status.times_said != self._said[0]:
             self._said = status.times_said, now, moment
-        said = "" if status.is_warning else status.plain.removesuffix(": ok")
-        # The steps of a followed request take the story's place, and leave out most commands.
-        told = run.session.interventions[-ECHOES:] if self._following is None else ()
-        is_echo = any(_repeats(said, each) for each in told)
         is_old = now - self._said[1] > MESSAGE_SECONDS and not (run.standing and moment == self._said[2])
-        view.message, view.is_refusal = "" if is_echo or is_old else status.plain, status.is_warning
+        view.message, view.is_refusal = "" if is_old else status.plain, status.is_warning
 
     def _tiles(self, size: Size) -> tuple[str, ...]:
         """The selected service always has a tile: it takes the last place if it has none."""
@@ -235,7 +227,7 @@ class DashboardView:
         if (line := view.line) is not None:
             names = self._controls.run.session.world.names
             self._selection.node = next((name for name in line.nodes if name in names), self._selection.node)
-            self._voice.attempt(lambda: self._voice.say(self._controls.travel.go_to_moment(line.at)))
+            self._voice.attempt(lambda: self._controls.travel.go_to_moment(line.at))
         elif view.focus == NODE:
             self.inspector.open_row()
         elif self.zoom_subject == self._selection.node:
@@ -464,7 +456,7 @@ class DashboardView:
                 view.focus, view.line = STORY, next((each for each in lines if f"{each.at} {each.text}" == value), None)
             case "instant":
                 at = min(controls.run.end, int(value) * (x - target.x) // target.width)
-                self._voice.attempt(lambda: self._voice.say(controls.travel.go_to_moment(at)))
+                self._voice.attempt(lambda: controls.travel.go_to_moment(at))
 
     def _press(self, shown: str) -> None:
         """Press the key that a hint names."""
@@ -484,8 +476,3 @@ class DashboardView:
         elif event.part == CHARTS:
             view.focus, view.line, view.scrolled = event.part, None, view.scrolled + event.rows
         self._voice.paint()
-
-
-def _repeats(message: str, command: Intervention) -> bool:
-    """The answer to a short form such as `add consumer` is that of a command which the user has never seen."""
-    return message == command.text or (command.typed.startswith("add ") and message.startswith(command.text))

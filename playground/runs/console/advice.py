@@ -15,7 +15,7 @@ from playground.runs.console.aiming import read
 from playground.runs.console.intents import INTENTS, KEY, Intent
 from playground.runs.console.manual import nowhere, synonym_of, usage
 from playground.runs.console.situation import Situation, capital, sentence
-from playground.session.language import Ask, concerned, parse, write_who
+from playground.session.language import Ask, concerned, parse, write, write_who
 from playground.session.language.names import typo_of
 from playground.session.language.sockets import is_socket_line
 from playground.session.language.table import STEPS, language
@@ -139,8 +139,11 @@ def _one_at_a_time(situation: Situation, line: str) -> str:
     if len(parts) > 1 and not line.startswith("multi"):
         why = 'The console takes one command at a time; "then" is for the steps of a scenario.'
     elif found := re.fullmatch(rf"(kill|pause|isolate|partition|cut|mute|deafen)( .*) for {time}", line):
-        undo = {"kill": f"restart{found[2]}", "pause": f"resume{found[2]}"}.get(found[1], "heal")
-        why, parts = "A fault lasts until you end it.", [found[1] + found[2], f"go +{found[3]}{found[4]}", undo]
+        fault, undo = tidied(situation, found[1] + found[2]), {"kill": "restart", "pause": "resume"}.get(found[1])
+        if undo and situation.accepts(fault):  # By the end, `leader` would be another machine.
+            fault = write(situation.resolved(fault))
+        end = fault.replace(found[1], undo, 1) if undo else "heal"
+        why, parts = "A fault lasts until you end it.", [fault, f"go +{found[3]}{found[4]}", end]
     elif found := re.fullmatch(rf"(?:(at|after|in) {time},? )?(.+?)(?: (at|after|in) {time})?", line):
         word, number, unit = found.group(1, 2, 3) if found[1] else found.group(5, 6, 7)
         if not word or not situation.accepts(found[4]):
@@ -354,9 +357,8 @@ def parts_of(situation: Situation, line: str) -> list[dict[str, str]]:
     parts |= dict(zip(("one", "other"), nodes if len(nodes) < 3 else nodes[:1], strict=False))
     parts |= {"nodes": " ".join(nodes)} if nodes else {}
     parts |= {"down": " ".join(down)} if (down := nodes or [n for n in situation.servers if n not in running]) else {}
-    parts |= dict(
-        zip(("client",), (name for name in situation.machines if name not in situation.servers), strict=False)
-    )
+    clients = [name for name in situation.machines if name not in situation.servers]
+    parts |= {"client": max(clients, key=lambda name: situation.accepts(f"{parts['verb']} {name}"))} if clients else {}
     services = [name for name in situation.services if name in words] or situation.services
     return [parts | _of_service(situation, name, line) for name in services]
 

@@ -8,13 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 
-from nodes.faults import Fault, Kill, Pause, Resume, StartService, StopService
-from nodes.world import World
+from nodes.faults import Fault
+from nodes.observation import Crashed, Injected, Observation
 from playground.runs.captions.commands import command_clause
 from playground.runs.captions.naming import Naming
 from playground.runs.console.aiming import in_view, read
 from playground.runs.console.situation import Situation, capital, sentence
-from playground.runs.story.actions import action_lines, is_void
+from playground.runs.story.actions import action_lines, ends_partition
 from playground.session.language import Ask, Command, concerned, faults_of, parse, write
 from playground.session.language.requests import done as no_value
 from playground.session.language.requests import nodes_of, request_of, verb_of
@@ -36,6 +36,7 @@ from playground.session.session import Session
 from playground.session.timelines import title_of
 from playground.status.words import listed, they
 
+UNCHANGED = "Nothing changed"
 ALL = 12
 """The most names in one list."""
 OF_STORES = ("put", "get", "cas", "append", "delete", "get PATH", "set", "delete PATH")
@@ -46,14 +47,28 @@ def carry_out(situation: Situation, line: str, do: Callable[[str], Done]) -> str
     """`do` gives a line to the cluster. Raises its BadInput."""
     session, aimed = situation.session, in_view(situation.session, line, situation.service)
     before = {name: situation.condition(name) for name in session.world.names}
-    void, parted = _void_faults(session.world), [link for link in session.world.network.links() if link.parted]
-    done = parse(do(aimed).text)
+    void: dict[Fault, str] = {}
+    results: list[str] = []
+
+    def watch(seen: Observation) -> None:
+        """Selectors choose their machines only when the line is carried out."""
+        if isinstance(seen, Injected):
+            void.setdefault(seen.fault, situation.why_void(seen.fault))
+            if ends_partition(seen.fault, session.world):
+                results.append("This ends the earlier partition.")
+        elif isinstance(seen, Crashed):
+            results.append(f"{seen.node} crashed at once: {seen.reason}.")
+
+    session.world.add_observer(watch)
+    try:
+        done = parse(do(aimed).text)
+    finally:
+        session.world.remove_observer(watch)
     typed = read(session, aimed) or done
     if isinstance(done, Ask):
         return "\n".join((_request(situation, done), *_about_request(situation, typed, done, before)))
-    is_replacing = isinstance(done, Partition) and not all(link.parted for link in parted)
-    ended = " This ends the earlier partition." if is_replacing else ""
-    return "\n".join((_fault(situation, typed, done, before, void) + ended, *_about_fault(situation, typed, done)))
+    text = " ".join((_fault(situation, typed, done, before, void), *results))
+    return "\n".join((text, *_about_fault(situation, typed, done)))
 
 
 def answered(session: Session, text: str, is_good: bool) -> str:
@@ -78,36 +93,21 @@ def offer(situation: Situation, purpose: str, line: str) -> str:
 # ---------------------------------------------------------------- faults
 
 
-def _void_faults(world: World) -> list[Fault]:
-    """They are listed before the line is carried out, when its selectors have not chosen their machines yet."""
-    found: list[Fault] = []
-    for name, node in world.nodes.items():
-        found += (Kill(name), Pause(name), Resume(name))
-        found += (kind(name, service) for kind in (StopService, StartService) for service in node.factories)
-    return [each for each in found if is_void(each, world)]
-
-
-def _unchanged(situation: Situation, done: OnNodes, before: dict[str, str]) -> str:
-    name, fault = names_in(done.nodes)[0], faults_of(done)[0]
-    if isinstance(fault, StopService | StartService) and before[name] != "down":
-        state = "stopped" if isinstance(fault, StopService) else "started"
-        return f"Nothing changed: {situation.title(fault.service)} is already {state} on {name}."
-    return f"Nothing changed: {name} is {before[name]}.{offer(situation, 'start it again', f'restart {name}')}"
-
-
-def _fault(situation: Situation, typed: Command, done: Command, before: dict[str, str], void: list[Fault]) -> str:
+def _fault(situation: Situation, typed: Command, done: Command, before: dict[str, str], void: dict[Fault, str]) -> str:
+    faults = [each for each in faults_of(done) if not void.get(each)]
+    if faults_of(done) and not faults:
+        names = names_in(done.nodes) if isinstance(done, OnNodes) else ()
+        way = offer(situation, f"start {'them' if names[1:] else 'it'} again", f"restart {' '.join(names)}")
+        return f"{UNCHANGED}: {listed(list(dict.fromkeys(void.values())), ALL)}.{way}"
     if isinstance(done, OnLinks):
-        names = names_in(done.sources)
+        names, faults = names_in(done.sources), list(faults_of(done))
         is_whole = {*names, *names_in(done.targets)} == set(situation.session.world.names)
-        if done.fault == "heal" and done.both and not done.message and is_whole:
+        if done.fault == "heal" and done.both and not done.message and is_whole and {*names} <= {*situation.servers}:
             return f"Healed all links of {listed(names, ALL)}." if names[1:] else f"Healed all of {names[0]}'s links."
         if not {*names, *names_in(done.targets)} <= set(situation.machines):  # `*` includes spare clients.
             return f"Done: {command_clause(typed, Naming(situation.services))}."
     if isinstance(done, OnPoint | SetLoad):
         return f"Done: {command_clause(done, Naming(situation.services))}."
-    faults = [each for each in faults_of(done) if each not in void]
-    if isinstance(done, OnNodes) and faults_of(done) and not faults:
-        return _unchanged(situation, done, before)
     text = " ".join(each.text for each in action_lines(0, faults, situation.servers))
     is_restart = isinstance(done, OnNodes) and done.fault == "restart"
     if is_restart and (up := [name for name in names_in(concerned(done)) if before[name] != "down"]):
@@ -133,11 +133,9 @@ def _about_fault(situation: Situation, typed: Command, done: Command) -> Iterato
     is_cut_off = fault == "isolate" or (isinstance(typed, Partition) and typed.groups[1:] == ((Some(Choice.REST),),))
     is_a_pair = len(names) == 2 and set(names) == set(names_in(concerned(typed)))
     if is_cut_off and is_a_pair and not (world.network.blocked(*names) or world.network.blocked(*names[::-1])):
-        way = offer(situation, "cut the link between them", f"cut {' '.join(names)}")
-        yield f"{listed(names)} still reach each other.{way}"
+        way = offer(situation, "cut it", f"cut {' '.join(names)}")
+        yield f"The link between {listed(names)} is not cut.{way}"
     down = [name for name in names or situation.machines if not world.node(name).up]
-    for name in down if fault == "restart" else ():
-        yield f"{name} crashed at once: {world.node(name).down_reason}."
     if down and (fault == "heal" or isinstance(done, HealAll)):
         way = offer(situation, f"start {'them' if down[1:] else 'it'}", f"restart {' '.join(down)}")
         yield f"Healing mends only links: {they(down, 'is', 'are', ALL)} still down.{way}"

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from copy import copy
 from dataclasses import dataclass, field
 
 from msgspec.structs import replace
 
+from nodes import faults
 from nodes.random_streams import RandomStream
 from playground.io.errors import BadInput
 from playground.runs.console.aiming import in_view
-from playground.session.language import Ask, Command, Form, names_of, parse, resolve
+from playground.runs.story.actions import is_void
+from playground.session.language import Ask, Command, Form, faults_of, names_of, parse, resolve
 from playground.session.language.faults import description_of
 from playground.session.language.requests import nodes_of, verb_of
 from playground.session.language.table import language
@@ -99,10 +102,30 @@ class Situation:
                     return f"{name} is {self.condition(name)}"
         if isinstance(command, Ask) and command.service and verb_of(command.request) == "transfer":
             for name in names_in(nodes_of(command.request)):
-                if not world.node(name).up:
-                    return f"{name} is down"
+                if world.machine(name, command.service) is None or world.node(name).paused:
+                    return f"{self.title(command.service)} is not running on {name}"
                 if name == self.session.leader(command.service):
                     return f"{name} already leads {self.title(command.service)}"
+        # A command for the network is harmless, and help would lose its examples.
+        whys = [self.why_void(each) for each in faults_of(command)] if isinstance(command, OnNodes) else []
+        return whys[0] if whys and all(whys) else ""
+
+    def why_void(self, fault: faults.Fault) -> str:
+        """Why a fault that is about to strike changes nothing; empty if it may change something."""
+        world = self.session.world
+        if is_void(fault, world) and (name := getattr(fault, "node", "")):
+            if isinstance(fault, faults.ServiceFault) and world.node(name).up:
+                state = "stopped" if isinstance(fault, faults.StopService) else "started"
+                return f"{self.title(fault.service)} is already {state} on {name}"
+            return f"{name} is {self.condition(name)}"
+        if isinstance(fault, faults.Heal) and not world.held:
+            return "" if any(each.blocked or each.is_disturbed for each in world.network.links()) else "all links work"
+        if isinstance(fault, faults.LinkFault) and not world.held:
+            link = world.network.link(fault.source, fault.target)
+            if not link.kinds:  # A copy would share them.
+                (tried := copy(link)).disturb(fault)
+                if all(getattr(link, each) == getattr(tried, each) for each in link.__slots__):
+                    return "the network is like that already"
         return ""
 
 

@@ -51,8 +51,8 @@ def recorded(situation):
 @pytest.mark.parametrize(
     ("line", "command", "words", "others"),
     [
-        ("disconnect n1 n2", "cut n1 n2 -- n3 n4 n5", "n1 and n2 still reach each other", ["cut n1 n2"]),
-        ("partition n1 n2", "partition n1 n2 | n3 n4 n5", "n1 and n2 still reach each other", ["cut n1 n2"]),
+        ("disconnect n1 n2", "cut n1 n2 -- n3 n4 n5", "between n1 and n2 is not cut", ["cut n1 n2"]),
+        ("partition n1 n2", "partition n1 n2 | n3 n4 n5", "between n1 and n2 is not cut", ["cut n1 n2"]),
         ("cut n1 from n2", "cut n1 -- n2", "Cut the link between n1 and n2.", []),
         ("reconnect n2", "keeper: reconnect n2 on app1", "command of the keeper, whose tile is not", ["heal"]),
         ("set x 1", "raft: put x 1 on app1", "Sent to Raft: app1 writes x = 1.", []),
@@ -72,7 +72,8 @@ def test_the_answer_tells_what_happened_and_how_to_get_the_other_meaning(line, c
 
 
 def test_healing_a_node_names_no_client_that_is_out_of_sight():
-    assert said(console(), "heal n1") == "Healed all of n1's links."
+    said(situation := console(), "cut n1 n2")
+    assert said(situation, "heal n1") == "Healed all of n1's links."
 
 
 def test_healing_says_that_it_revives_nobody():
@@ -204,3 +205,29 @@ def test_a_restart_says_so_if_the_machine_crashes_at_once():
     assert "crashed" not in said(situation, "restart n2")
     said(situation, "disk n2 unreadable")
     assert said(situation, "restart n2").endswith("n2 crashed at once: reading the disk failed.")
+
+
+def test_a_service_that_cannot_start_says_that_its_machine_crashes():
+    situation = console()
+    *_, answer = (said(situation, each) for each in ("stop raft on n2", "disk n2 unreadable", "start raft on n2"))
+    assert "n2 crashed at once" in answer
+
+
+@pytest.mark.parametrize("line", ["heal", "heal n1", "cut n3 n4", "slow n1 -- n2 off", "lose n1 -> n2 5%"])
+def test_a_command_for_links_changes_nothing_the_second_time(line):
+    said(situation := console(), "slow n1 -- n2 5ms")
+    assert [said(situation, line).startswith("Nothing changed") for _ in range(2)] == [False, True]
+
+
+@pytest.mark.parametrize(("line", "idle"), [("kill raft", "stop raft on n1"), ("elect n1", "raft: transfer n1")])
+def test_nothing_is_suggested_for_a_service_that_is_stopped(line, idle):
+    said(situation := console(), "stop raft on n1")
+    assert idle not in offers(said(situation, line))
+
+
+def test_the_end_of_a_fault_is_suggested_for_the_machine_that_it_hits():
+    assert said(console(), "kill leader for 2s").endswith("`kill n3` first, then go +2s, then restart n3.")
+
+
+def test_a_share_is_not_rounded_to_all_or_nothing():
+    assert "99.9%" in said(console(), "lose n1 -- n2 99.9%")
