@@ -264,7 +264,7 @@ async def test_a_list_that_gets_a_scrollbar_cuts_off_no_words() -> None:
 
 
 async def test_a_machine_joins_although_the_first_client_is_down() -> None:
-    async with opened(showcase()) as (app, pilot):
+    async with opened(spec=showcase()) as (app, pilot):
         app.main.run.do("kill app1")
         await pilot.press("n")
         assert "ring: add node n6 on app2" in texts(app)

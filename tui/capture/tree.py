@@ -197,6 +197,7 @@ def _troubles(world: World, node: Node) -> Iterator[str]:
         f"disk slow: {duration(disk.latency)}": disk.latency != disk.usual_latency,
         "disk lies": disk.lying,
         "next write fails": disk.fails_next,
+        "disk corrupt": disk.flipped,
         "disk full": disk.full,
         "disk unreadable": disk.unreadable,
     }

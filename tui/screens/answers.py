@@ -9,7 +9,7 @@ from textual.screen import Screen
 
 from playground.checks.verdict import CheckResult
 from playground.debug.causes.graph import Graph
-from playground.debug.causes.why import of_event, of_violation, why
+from playground.debug.causes.why import of_line, of_violation, why
 from playground.debug.stored.loading import NOT_SAVED, playable
 from playground.debug.travel.branches import Branches
 from playground.debug.travel.keyframes import Keyframes
@@ -56,7 +56,7 @@ class Answers:
 
     def event(self, line: Happening) -> Answer:
         """Why a line of the event log happened."""
-        answer = of_event(self._graph(line.at), line.at, tuple(line.node.split()), line.service)
+        answer = of_line(self._graph(line.at), line)
         return partial(Causes, graph=answer.graph, answer=answer), answer.heading
 
     def diagram(self) -> Answer:

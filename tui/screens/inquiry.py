@@ -61,12 +61,14 @@ class Inquiry:
         return self._ask(TRACING, lambda answers: answers.why(subject))
 
     def action_why(self) -> None:
-        """Explain the selected event; elsewhere, a server's role or the last thing that a client did."""
+        """Explain the selected event; elsewhere, a server's role, or else the last thing that a node did."""
         session, node, service = self._controls.run.session, self._selection.node, self._selection.service
         if (line := self._controls.view.picked_event()) is not None:
             self._attempt(TRACING, lambda answers: answers.event(line))
         else:
-            has_role = node not in session.spec.clients and session.system(service).inspection.roles
+            inspection = session.system(service).inspection
+            roles = (inspection.current_role(session.world, service, each) for each in session.spec.nodes)
+            has_role = node not in session.spec.clients and inspection.roles and any(roles)
             self._attempt(TRACING, lambda answers: answers.why(f"role({node}, {service})" if has_role else node))
 
     def action_diagram(self) -> None:

@@ -101,9 +101,10 @@ def fates(graph: Graph, flights: list[Flight], now: int) -> Iterator[Absence]:
         kinds = ", ".join(dict.fromkeys(each.kind for each in group))
         fault = lost_by(graph, first) if fate.startswith("lost") else delayed_by(graph, first, now)
         text = f"{kinds} {numbers} from {first.sender.node} to {first.target}: {fate}"
-        count = "message" if len(group) == 1 else f"{len(group)} messages"
         ending = f"lost: {first.loss}" if fate.startswith("lost") else "held up"
-        said = f"{first.sender.node}'s {count} to {first.target} ({kinds}) {'are' if group[1:] else 'is'} {ending}."
+        # The line has the time of the first message, at which a count of all would be false.
+        noun, verb = ("messages", "are") if group[1:] else ("message", "is")
+        said = f"{first.sender.node}'s {noun} to {first.target} ({kinds}) {verb} {ending}."
         yield Absence(text, first.sender, fault, tuple(group), said if fault else "")
 
 

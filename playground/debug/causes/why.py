@@ -12,7 +12,10 @@ import re
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from algorithms.machine import Invoke, counted
+from msgspec.structs import astuple
+
+from algorithms.kv import Pairs
+from algorithms.machine import Invoke, Record, counted
 from nodes.faults import FireTimer
 from playground.checks.verdict import CheckResult, Finding
 from playground.debug.causes.absence import Absence, absences, delayed_by, lost_by, setter
@@ -36,13 +39,14 @@ from playground.io.escaping import brief
 from playground.io.wording import difference, listed, value_words
 from playground.runs.captions.commands import sentence
 from playground.runs.predicates import evaluate, look_up, tell
+from playground.session.events.happening import Happening, Sort
 from playground.session.language import parse_condition
 from playground.session.language.conditions import Call, Constant, Sum, Word
 from playground.session.language.names import no_such
 from playground.session.recording import Recording
 from playground.session.session import Session
 
-__all__ = ["Explanation", "Reason", "chain", "of_event", "of_message", "of_violation", "why"]
+__all__ = ["Explanation", "Reason", "chain", "of_event", "of_line", "of_message", "of_violation", "why"]
 
 LONGEST = 14
 """The most turns in a chain. One can ask again about the last."""
@@ -237,13 +241,33 @@ def of_event(graph: Graph, at: int, nodes: tuple[str, ...], service: str = "") -
     points = [
         each
         for each in reversed(graph.between(0, at))
-        if (not nodes or each.node in nodes) and (not service or each.service in ("", service))
+        if (not nodes or _is_of(each, nodes)) and (not service or each.service in ("", service))
     ]
     exact = [each for each in points if each.at == at] or points
     point = next((each for each in exact if each.turn is None or each.actions), next(iter(exact), None))
     if point is None:
         return Explanation(graph, f"{', '.join(nodes) or 'the cluster'} has done nothing yet", [])
     return Explanation(graph, str(point), chain(graph, point))
+
+
+def _is_of(point: Point, nodes: tuple[str, ...]) -> bool:
+    return point.node in nodes or any(getattr(each, "node", "") in nodes for each in point.faults)
+
+
+def of_line(graph: Graph, line: Happening) -> Explanation:
+    """Explain a line of the event log or the story. Many of those tell of a loss or a fault, and not of a turn."""
+    nodes = tuple(line.node.split())
+    if line.sort is Sort.LOST and line.words is not None:
+        lost = line.at, line.service, line.words.values.get("target")
+        for flight in graph.flights.values():
+            if flight.sender.node in nodes and (flight.lost_at, flight.sender.service, flight.target) == lost:
+                return of_message(graph, flight)
+    found = of_event(graph, line.at, nodes, line.service)
+    if line.service and any(each.point.at == line.at and each.point.actions for each in found.reasons[:1]):
+        return found
+    if faults := [_fault(graph, each) for each in reversed(graph.faults) if each.at == line.at]:
+        return Explanation(graph, "The faults and repairs of that moment:", faults)
+    return found._replace(heading=f"The nearest turn, which need not be the cause: {found.heading}")
 
 
 def of_violation(graph: Graph, check: CheckResult) -> Explanation:
@@ -298,6 +322,8 @@ def _last_change(graph: Graph, subject: str, probe: Probe, since: int) -> Explan
         if point.at >= since and [value := _tried(probe, graph.session)] != values[-1:]:
             values, change = [*values[-1:], value], point if values else None
     now, subject = probe(graph.session), ROLE.sub(r"\1's role in \2", subject)
+    if change is None and now is None:
+        return Explanation(graph, f"No value of {subject} was found in this run", [])
     if change is None:
         return Explanation(graph, f"{subject} is {_told(now)}, as it has been from the start", [])
     return Explanation(graph, _change(subject, values[0], now, f"{change.at / 1e6:.6f} s"), chain(graph, change))
@@ -306,8 +332,10 @@ def _last_change(graph: Graph, subject: str, probe: Probe, since: int) -> Explan
 def _change(subject: str, before: object, now: object, when: str) -> str:
     if now is None:
         return f"{subject} was {_told(before)} until {when}, and has had no value since"
+    if before is None:
+        return f"{subject} became {_told(now)} at {when}"
     old, new = _told(before), _told(now)
-    if before is not None and max(len(old), len(new)) > WHOLE:
+    if max(len(old), len(new)) > WHOLE:
         place, old, new = difference(before, now)
         subject += f", at {place}," if place else ""
     return f"{subject} changed from {old} to {new} at {when}"
@@ -328,6 +356,8 @@ def _asks(subject: str) -> Probe:
     condition = parse_condition(subject, "why")
     if isinstance(condition, Word | Constant):
         raise BadInput(f'{brief(subject)} never changes; ask about something like "role(n1)", n1.term or "#48"')
+    if isinstance(condition, Call) and subject.startswith("role("):
+        return lambda session: (role := look_up(condition, session)) and tell(role).replace("_", "-")
     if isinstance(condition, Call | Sum):
         return lambda session: tell(look_up(condition, session))
     return lambda session: tell(evaluate(condition, session))
@@ -344,12 +374,20 @@ def _field(subject: str, usual: str) -> Probe:
         value: object = world.view(node, service)
         for name in names:
             fields: tuple[str, ...] = getattr(value, "__struct_fields__", ())
-            if isinstance(value, tuple):
-                value = next((each for place, each in enumerate(value) if str(place) == name), None)
-            elif name in fields:
+            if name in fields:
                 value = getattr(value, name)
+            elif isinstance(value, Pairs):
+                value = next((each.value for each in value.pairs if str(each.key) == name), None)
+            elif isinstance(value, tuple):
+                value = _item(value, name)
             elif value is not None:
                 raise BadInput(no_such("field", name, fields, fields))
         return value
 
     return probe
+
+
+def _item(items: tuple[object, ...], name: str) -> object:
+    """By its place, or as in the inspector by its first field, such as a peer's name."""
+    named = {str(first): each for each in items if isinstance(each, Record) for first in astuple(each)[:1]}
+    return (named | {str(place): each for place, each in enumerate(items)}).get(name)

@@ -107,7 +107,7 @@ INTENTS = (
     Intent(r"^(clock|time|skew)\b.*\bNODE\b", (("set its clock ahead", "skew {one} +{time}"),
                                                ("set it back", "skew {one} -{time}"))),
     Intent(r"^cut (link|connection)\b", (("cut the link between them", "cut {one} {other}"),)),
-    Intent(r"^(more|increase) (load|traffic)|^(load|traffic) (high|up|more)", (("send three times the usual load", "load 3"),)),
+    Intent(r"^(more|increase) (load|traffic)|^(load|traffic) (high|up|more)", (("triple the usual load", "load 3"),)),
     Intent(r"^(terminate|destroy|murder|halt|down|fail|shoot|nuke|turn off|take down|switch off|unplug|die)\b",
            (("kill {nodes}", "kill {nodes}"),)),
     Intent(r"^(disconnect|isolate|separate|block|unlink|sever|break|cut|drop)\b.*\bNODE\b.*\b(from|and|between)\b.*\bNODE$",

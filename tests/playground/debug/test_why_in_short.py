@@ -8,13 +8,17 @@ import pytest
 from algorithms.replicated import rules
 from algorithms.ring.commands import Found
 from playground.cli.handlers.causes import as_json, explain
+from playground.debug.causes.graph import Graph
 from playground.debug.causes.sentences import outcome_words
 from playground.debug.causes.summary import MOST_LINES
-from playground.debug.causes.why import why
+from playground.debug.causes.why import of_line, why
 from playground.runs.scenario import load, read_scenario
 from playground.session.default_cluster import showcase
+from playground.session.events.happening import Happening, Sort
+from playground.session.events.log import EventLog
 from playground.session.planted_bugs.mutation import Mutation, planted
 from playground.session.session import Session
+from playground.session.spec import Spec
 
 READ_AFTER_A_TRANSFER = """
 title = "A read after a transfer of leadership that came to nothing"
@@ -120,3 +124,33 @@ def test_a_machine_whose_service_is_stopped_is_not_called_down():
 def test_a_read_without_a_value_has_found_nothing():
     assert outcome_words(Found()) == "found nothing"
     assert outcome_words(Found(("a",))) == 'found ["a"]'
+
+
+def struck(fault):
+    """A run with a fault of Raft's leader at 1 s, that leader, and the event log."""
+    log = EventLog(Spec().services)
+    session = Session(Spec(), 1, (log,))
+    session.run_until(1_000_000)
+    leader = session.leader("raft")
+    session.do(f"{fault} {leader}")
+    session.run_until(2_000_000)
+    return session.recording(), leader, log
+
+
+def test_a_line_about_a_cut_is_explained_by_the_cut_and_not_by_an_earlier_turn():
+    run, leader, _ = struck("isolate")
+    line = Happening(0, 1_000_000, Sort.NOTE, leader, "The leader is cut off.", service="raft")
+    assert [each.said[:6] for each in of_line(Graph.of(run), line).story] == [f"Cut {leader}"]
+    assert "from follower to pre-candidate" in why(run, f"role({leader}, raft)").heading
+
+
+def test_a_line_about_a_loss_is_explained_by_that_message():
+    run, leader, log = struck("kill")
+    line = next(each for each in log.lines if each.sort is Sort.LOST)
+    assert f"to {leader}, lost" in of_line(Graph.of(run), line).heading
+
+
+def test_a_peer_is_found_by_the_name_that_the_inspector_shows():
+    run, leader, _ = struck("pause")
+    peer = next(name for name in run.spec.nodes if name != leader)
+    assert "changed from 0 to 1" in why(run, f"{leader}.raft.peers.{peer}.match_index").heading
