@@ -102,3 +102,14 @@ async def test_the_inspector_goes_from_turn_to_turn_and_from_node_to_node() -> N
         assert "effects" not in shown(app)
         await press(pilot, "escape")
         assert ("n2 in Raft" in shown(app), app.main.run.paused) == (False, True)
+
+
+def test_a_paused_machine_shows_overdue_timers_and_a_flipped_bit() -> None:
+    with closing(fresh(Spec(), 1, Pace(1.0), paused=True)) as run:
+        run.run_to(500_000)
+        run.do("pause n1")
+        run.do("disk n1 corrupt")
+        run.run_to(1_500_000)
+        rows = rows_of(machine_tree(run.session.world, run.log, "n1", "raft", None), {("timers",): True})
+        words = " ".join(row.words for row in rows)
+        assert ("runs out in" in words, "has run out" in words, "disk corrupt" in words) == (False, True, True)

@@ -191,7 +191,7 @@ def _condition(world: World, node: Node) -> Iterator[Entry]:
 def _troubles(world: World, node: Node) -> Iterator[str]:
     disk, link = node.disk, world.network.link
     wrong = {
-        f"{len(node.inbox)} waiting in the inbox": node.inbox,
+        f"{len(node.inbox)} in the machine's inbox": node.inbox,
         f"clock {signed(node.clock.offset(world.now))}": node.clock.ppm or node.clock.offset(world.now),
         f"slow: {duration(node.service_time)} a turn": node.service_time != node.usual_service_time,
         f"disk slow: {duration(disk.latency)}": disk.latency != disk.usual_latency,
@@ -250,7 +250,8 @@ def _timers(node: Node, service: str, now: int) -> Iterator[Entry]:
     for (owner, name), timer in sorted(node.timers.items(), key=lambda each: each[1].due):
         if owner == service:
             which = f"{service}: {write_key(name)} on {node.name}"
-            words = f"runs out in {duration(max(0, timer.due - now))}, of {duration(timer.due - timer.set_at)}"
+            left = f"runs out in {duration(timer.due - now)}, of {duration(timer.due - timer.set_at)}"
+            words = left if timer.due > now else "has run out, not handled yet"
             yield Entry(name, words=words, commands={"now": f"fire {which}", "later": f"postpone {which} by 100ms"})
 
 

@@ -8,7 +8,7 @@ from tui.control.selection import Selection
 from tui.control.voice import Voice
 from tui.input import key_commands
 from tui.input.actions import idle_clients
-from tui.input.key_commands import CannotNow, Choice
+from tui.input.key_commands import CannotNow
 from tui.widgets.part import LinkDrawn
 
 
@@ -81,7 +81,5 @@ class Faults:
         """Select the link, and offer what can be done to it."""
         self._selection.look_at_link(source, target)
         self._voice.paint()
-        self._menus.open(f"{source} and {target}", key_commands.link_choices(source, target), self._picked)
-
-    def _picked(self, choice: Choice) -> None:
-        self._playback.act(choice.command)
+        choices = key_commands.link_choices(source, target)
+        self._menus.open(f"{source} and {target}", choices, lambda choice: self._playback.act(choice.command))

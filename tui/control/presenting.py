@@ -67,7 +67,7 @@ class Presenting:
         elif replay is not None and run.now == replay.ended and not replay.is_over:
             self._restore_pace(run, replay)
             replay.is_over, self._announced = True, (run, run.now)
-            self._advise(f"End of the episode. {self._key('pause')}: go on. {self._way_back(replay)}")
+            self._advise(f"End of the replay. {self._key('pause')}: go on. {self._way_back(replay)}")
         elif self.is_on and run.paused and self._announced != (run, run.now):
             self._announce(run)
         if self._advice and not run.paused:

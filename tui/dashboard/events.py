@@ -16,6 +16,7 @@ from tui.dashboard.story import NEW
 from tui.drawing.canvas import Canvas
 from tui.drawing.names import color_names
 from tui.drawing.paper import clip
+from tui.drawing.wrapping import wrap
 
 LOUD = (Sort.LEADER, Sort.ELECTION, Sort.DOWN, Sort.UP, Sort.TROUBLE, Sort.LOST, Sort.WRONG, Sort.HEALED)
 
@@ -93,19 +94,9 @@ def _parts(line: Happening, width: int, picked: bool, tag: str, is_tall: bool) -
     if line.sort not in LOUD and not picked and not is_spared:
         return [sentence(line)]
     room = width - INDENT - len(tag) - len(repeats(line))
-    return _wrapped(whole(line) if picked else sentence(line), max(12, room), width - INDENT)
-
-
-def _wrapped(text: str, first: int, others: int) -> list[str]:
-    """Break the text into lines of `first` and then `others` columns."""
-    lines, room = [""], first
-    for word in text.split():
-        if lines[-1] and cell_len(lines[-1]) + 1 + cell_len(word) > room:
-            lines.append(word)
-            room = others
-        else:
-            lines[-1] = f"{lines[-1]} {word}".lstrip()
-    return lines
+    text = " ".join((whole(line) if picked else sentence(line)).split())
+    first = "".join(wrap(text, max(12, room))[:1])
+    return [first, *wrap(text[len(first) :], width - INDENT)]
 
 
 def draw_events(canvas: Canvas, picture: Picture) -> None:

@@ -161,10 +161,11 @@ class MainScreen(SteadyScreen[None]):
         """What the footer calls its keys now, by action. An empty name hides a key that has no meaning here."""
         run, selection, subject = self.run, self.selection, self.view.zoom_subject
         name = run.monitor.title(subject).removeprefix("the ") if subject == selection.service else subject
+        view, zoom = self.view.viewpoint, f"Zoom {name if len(name) < 7 else ''}".strip()
         return {key.action: key.label for key in taught(self.controls.keys)} | {
             "pause": ("Resume" if run.following is None else "Next") if run.standing else "Pause",
             "kill": "Kill" if run.session.world.node(selection.node).up else "Restart",
-            "zoom": "Open" if self.view.viewpoint.focus == NODE else f"Zoom {name if len(name) < 7 else ''}".strip(),
+            "zoom": "Go there" if view.line else "Open" if view.focus == NODE else "Zoom out" if view.is_full else zoom,
             "grow": "Add node" if selection.able("grow") else "",
             "add_consumer": "Add consumer" if takes_consumers(run.session) else "",
         }

@@ -68,7 +68,10 @@ def _from_a_live_client(session: Session, ask: Ask) -> Ask:
     world, spec, row = session.world, session.spec, request_of(type(ask.request))
     if is_hosted(spec) or (row is not None and row.picks_client):
         return ask
-    usual = _resolved(session, ask)
+    try:
+        usual = resolve(ask, world, spec, RandomStream(session.seed, "key"))
+    except BadInput:
+        return ask
     if not isinstance(usual, Ask) or usual.client != spec.clients[0]:
         return ask
     service = next(each for each in spec.services if each.name == usual.service)
@@ -77,10 +80,3 @@ def _from_a_live_client(session: Session, ask: Ask) -> Ask:
     live = (name for name in clients if world.machine(name, service.name) is not None and not world.node(name).paused)
     client = next(live, usual.client)
     return ask if client == usual.client else replace(ask, client=client)
-
-
-def _resolved(session: Session, command: Command) -> Command | None:
-    try:
-        return resolve(command, session.world, session.spec, RandomStream(session.seed, "key"))
-    except BadInput:
-        return None

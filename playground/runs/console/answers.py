@@ -98,7 +98,7 @@ def _fault(situation: Situation, typed: Command, done: Command, before: dict[str
     if faults_of(done) and not faults:
         names = names_in(done.nodes) if isinstance(done, OnNodes) else ()
         way = offer(situation, f"start {'them' if names[1:] else 'it'} again", f"restart {' '.join(names)}")
-        return f"{UNCHANGED}: {listed(list(dict.fromkeys(void.values())), ALL)}.{way}"
+        return f"{UNCHANGED}: {listed(list(dict.fromkeys(void[each] for each in faults_of(done))), ALL)}.{way}"
     if isinstance(done, OnLinks):
         names, faults = names_in(done.sources), list(faults_of(done))
         is_whole = {*names, *names_in(done.targets)} == set(situation.session.world.names)
@@ -156,11 +156,12 @@ def _about_request(situation: Situation, typed: Command, done: Ask, before: dict
     others = [situation.title(each) for each in situation.services if each != service]
     where = "" if service in situation.tiles else ", whose tile is not on the screen"
     is_diverted = service != situation.service and not (isinstance(typed, Ask) and typed.service)
+    is_refused = situation.session.system(situation.service).refuses(done, situation.service)
     if verb == "reconnect":
         yield f"This is a command of {title}{where}; it mends no link.{offer(situation, 'restore all links', 'heal')}"
     elif nodes and others and verb in ("add node", "remove node", "members", "shut down"):
         yield _only_there(situation, verb, nodes[0], title + where, others, before)
-    elif is_diverted and not _takes(situation, done) and (where or verb in OF_STORES):
+    elif is_diverted and is_refused and (where or verb in OF_STORES):
         yield sentence(f"{situation.title(situation.service)} takes no such request, so it went to {title}{where}")
     elif where:
         yield f"The tile of {title} is not on the screen."
@@ -169,10 +170,6 @@ def _about_request(situation: Situation, typed: Command, done: Ask, before: dict
         yield f'"{key}" is taken for a key here.{offer(situation, "stop the machine", f"kill {key}")}'
     if before.get(client := done.client or "") in ("down", "paused"):
         yield f"{client} is {before[client]}, so it cannot send the request now."
-
-
-def _takes(situation: Situation, ask: Ask) -> bool:
-    return not situation.session.system(situation.service).refuses(ask, situation.service)
 
 
 def _only_there(

@@ -74,7 +74,7 @@ async def test_r_shows_the_last_episode_again_and_escape_returns():
             assert restarted - 200_000 < app.main.run.now < restarted
             assert app.main.run.pace.automatic
             assert await to_the_next_stop(app, pilot) == caught_up
-            assert "End of the episode" in shown(app)
+            assert "End of the replay" in shown(app)
         await press(pilot, "escape")
         run = app.main.run
         assert (run.now, texts(app), run.pace, len(run.branches.all)) == (present, commands, Pace(10.0), 1)
