@@ -14,6 +14,7 @@ from textual.widgets import OptionList
 from playground.session.default_cluster import showcase
 from playground.session.recording import load
 from playground.session.spec import Spec
+from playground.session.variation import varied
 from playground.systems.replicated.lookup import in_role
 from tui.app import PlaygroundApp
 from tui.dialogs.menu import Menu
@@ -276,3 +277,10 @@ async def test_a_key_says_that_it_has_changed_nothing_until_a_command_does() -> 
         assert app.main.status.plain == "Nothing changed: all links work."
         app.main.controls.console.enter("cut n1 n2")
         assert not app.main.status.plain
+
+
+@pytest.mark.parametrize(("setting", "keys"), [("nodes=2", "ich"), ('raft.members=["n1"]', "michlb")])
+async def test_no_minority_is_offered_where_there_can_be_none(setting: str, keys: str) -> None:
+    async with opened(spec=varied(Spec(), [setting])) as (app, pilot):
+        await pilot.press("p")
+        assert "".join(each.key for each in app.screen.sides.choices) == keys

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from playground.session.session import Session
+from playground.status.state import ServiceState
 from playground.status.words import listed
 from tui.dashboard.picture import draw_box
 from tui.drawing.canvas import Canvas
@@ -86,13 +87,16 @@ def partition_command(session: Session, *sides: set[str]) -> str:
     return "partition " + " | ".join(" ".join(group) for group in groups if group)
 
 
+def _led_by(session: Session, leader: str) -> ServiceState:
+    return voting(session, sorted(session.timelines, key=lambda name: session.timelines[name].leader != leader))
+
+
 def leader_minority(session: Session, leader: str) -> set[str]:
     """The leader with as many servers as still leave a working majority without it, and with one client of several.
 
     Servers that are down go with the leader first, since the majority has no use for them.
     """
-    timelines = sorted(session.timelines, key=lambda name: session.timelines[name].leader != leader)
-    state = voting(session, timelines)
+    state = _led_by(session, leader)
     servers, across = state.servers.names, {leader}
     last_first = servers[::-1]
     for name in sorted(last_first, key=state.servers.runs):
@@ -105,13 +109,15 @@ def leader_minority(session: Session, leader: str) -> set[str]:
 
 
 def classic_choices(session: Session, selected: str, leader: str) -> tuple[Choice, ...]:
-    """The ready-made partitions. Those about a leader are left out while there is none."""
+    """The ready-made partitions that are possible now."""
     servers = [name for name in session.world.names if name not in session.spec.clients]
-    found = list(partition_choices(selected))  # These come first, so that arrow keys reach what they always have.
+    # These come first, so that arrow keys reach what they always have.
+    found = [each for each in partition_choices(selected) if len(servers) >= {"m": 3, "i": 2}.get(each.key, 1)]
     if leader and len(servers) > 2:
+        found.append(Choice("l", f"Isolate the leader, {leader}", f"isolate {leader}"))
+    if leader and len(_led_by(session, leader).voters or servers) > 2:
         across = leader_minority(session, leader)
         names = listed([name for name in session.world.names if name in across])
-        found.append(Choice("l", f"Isolate the leader, {leader}", f"isolate {leader}"))
         found.append(Choice("s", f"Put the leader in the minority: {names}", partition_command(session, across)))
     if len(servers) > 2:
         bridge = next(name for name in (*servers[len(servers) // 2 :], *servers) if name != leader)
