@@ -23,7 +23,7 @@ from nodes.observation import Turn
 from nodes.world import World
 from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Tracer, Trail, sends, shown
-from playground.status.words import they
+from playground.status.words import listed, they
 from playground.systems.broker.lookup import leading_replica
 from playground.systems.broker.state.brokers import Brokers
 from playground.systems.broker.story.copies import ALL, Copies, named
@@ -70,7 +70,7 @@ class Readers:
                 self.committed[commit[0]] = None
                 group, position = shown(commit[0]), commit[1]
                 was_read = commit[0] in self.groups.values()
-                effect = "will not get this record again" if was_read else "skips this record"
+                effect = "is done with this record" if was_read else "skips this record"
                 effect = "has yet to pass the duplicate" if position <= last else effect
                 text = f"{node} commits offset {position}, the next to read, so {group} {effect}."
                 self._trail.tell(text, node, event.source, tone="good" if was_read else "plain")
@@ -221,7 +221,9 @@ class ProduceTracer(Tracer):
             self.trail.tell_once(("error", error), text, source, tone="waiting")
 
     def refusal(self, reason: str) -> str:
-        """The error's own words stay as they are, since histories contain them."""
+        """A client names its last error, and blames the replicas even if no broker got the record."""
+        if reason.endswith("(delivery.timeout)"):
+            return "its batch was not acknowledged in time (delivery.timeout)"
         return reason.replace("; nothing was written", "")
 
     def carried(self, source: str, target: str, message: Record) -> str | None:
@@ -289,11 +291,9 @@ class ProduceTracer(Tracer):
         copies, is_read = self._copies, bool(self._readers.expected())
         answer = self.trail.outcome is None and self._acks != "0", f"{self.trail.client} gets its acknowledgement."
         watermark = copies is None or not copies.is_committed, "The high watermark moves once all in sync have it."
-        is_orphaned = (
-            copies is not None and not copies.is_committed and not self.trail.machine(copies.newest or self._target)
-        )
+        is_orphaned = copies and not copies.is_committed and not self.trail.machine(copies.newest or self._target)
         stages = (
-            (is_orphaned, "The partition gets a new leader, which may lack the record."),
+            (is_orphaned, "The partition needs a new leader, which may lack the record."),
             (copies is None or copies.offset is None, "The leader appends the record to the partition's log."),
             *((watermark, answer) if self._acks == "all" else (answer, watermark)),
             (is_read, "A consumer fetches the record."),
@@ -310,7 +310,7 @@ class ProduceTracer(Tracer):
         if not copies.leader:
             return f"Only {they(self.holders(), 'has', 'have')} the record, and must drop it to follow the new leader."
         if not copies.is_committed:
-            return f"The record is above the high watermark. Only {they(self.holders(), 'has', 'have')} it."
+            return f"The record is above the high watermark. It is on {listed(self.holders(), 5)}."
         if readers := self._readers.expected():
             who = they([shown(each) for each in readers], "has", "have")
             why = self._readers.hindrance(readers[0], copies.partition, copies.offset)

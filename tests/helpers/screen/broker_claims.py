@@ -1,13 +1,10 @@
-"""What the sentences about the broker claim, in the form of `claims` and `step_claims`."""
+"""What the sentences about the broker claim, in the form of `claims`."""
 
 import re
 
-from algorithms.broker.client.partitioner import partition_of_key
 from algorithms.broker.groups.group import COMPLETING, PREPARING, REBALANCING
-from algorithms.broker.messages import OffsetCommitResponse, ProduceResponse
-from algorithms.machine import Answer, Note, Send
+from algorithms.machine import Note
 from helpers.screen.patterns import NAME
-from helpers.screen.step_claims import has
 
 CHANGES = (
     "add consumer", "remove consumer", "pause c1", "restart c2", "consume orders --group audit on c7",
@@ -214,7 +211,9 @@ BROKER = {
     "no controller": lambda f: not any(map(f.works, f.up)),
     "The brokers must first elect a new controller": lambda f: not any(map(f.works, f.up)) and not no_controller(f),
     "No controller (has|can get) a majority, so no <*>": lambda f, _: no_controller(f),
-    "The controller declares <*> dead (in <t>|soon)": will_fence,
+    "The controller declares <*> dead in <t>": will_fence,
+    "The controller has not heard <*> for too long( by its clock)?": lambda f, text: will_fence(f, text, None),
+    "The controller has not taken <ns> back yet": lambda f, names: not any(map(f.image.is_active, names)),
     "The controller <n> {misses} <ns>": lambda f, name, names: f.works(name) and not f.reach(name, names),
     "The controller <n> declares <*> dead .fenced.: no heartbeat for over <t>( by its <*>)?": is_silent,
     "The controller takes <n> back as a working broker": lambda f, name: not f.image.brokers[name].is_fenced,
@@ -276,10 +275,11 @@ BROKER = {
     "A reassignment asks the brokers to take replicas away from <*>": lambda f, ps: each_of(
         f, ps, lambda it: not it.adding
     ),
-    "<ns> cop(y|ies) <*>: <#> of <#> records": lambda f, names, ps, copied, records: (
-        copied <= records
-        and all(any(name in it.adding and f.talk(name, it.leader) for it in named(f, ps)) for name in names)
+    "<n> copies <*>: <#> of <#> records?": lambda f, name, ps, copied, records: (
+        copied < records <= sum(it.log.end_offset for p in named(f, ps) if (it := f.replica(p.leader, p.partition)))
+        and each_of(f, ps, lambda it: name in it.adding and f.talk(name, it.leader))
     ),
+    "<n> does not count as in sync yet": lambda f, n: any(n in {*p.adding} - {*p.in_sync_replicas} for p in moving(f)),
     "Moving <*> needs more in-sync replicas": lambda f, ps: each_of(f, ps, lambda it: it in moving(f) and lagging(it)),
     "reassignment is stuck": lambda f: any(
         len(f.reach(name)) < len(f.running) or f.is_shut_down(name) for it in moving(f) for name in it.replicas
@@ -320,14 +320,17 @@ BROKER = {
     "<ns> joins? the group <*>, which rebalances": lambda f, names, group: (
         {*names} <= {each.client for each in members(f, group)}
     ),
-    "<ns> {has} given up all partitions, so <*> reads nothing until the rebalance ends": lambda f, names, _: (
+    "<ns> {has} given up all partitions, and reads? nothing until the rebalance ends": lambda f, names: (
         not any(f.machine(name).view().consumed for name in names if f.runs(name))
     ),
-    "(The group <*> is stable: )?<n> gets <*>": is_assigned,
+    "(The group <*> is stable: )?(the old )?<n> gets <*>": is_assigned,
     "(The group <*> is stable: )?<n> reads <*>": lambda f, group, name, ps: (
         f.runs(name) and is_assigned(f, group, name, ps)
     ),
-    "The group <*> is stable: <#> consumers? (read|get)s? <#> partitions?(, and <#> {is} idle)?": counts_shares,
+    "The group <*> is stable: <#> consumers? (read|get)s? <#> partitions?(, and <#> {is} idle)?(, counting .+)?": (
+        counts_shares
+    ),
+    "a member is gone|The group <*> still counts on <*>": lambda f, group, text: is_awaited(f, group, text or ""),
     "The group <*> waits for <*> to join again": is_awaited,
     "The group <*> waits a moment for more members": lambda f, name: any(
         it.state == PREPARING and time_left(f, broker, it.join_opens) > -100_000 for broker, it in coordinated(f, name)
@@ -360,141 +363,11 @@ BROKER = {
     "<n> {misses} <n>, the coordinator of <*>": lambda f, name, it, group: (
         f.runs(name) and not f.talk(name, it) and it in dict(coordinated(f, group))
     ),
-    "<n> assigns the partitions for the new generation": lambda f, name: (
+    "The group <*> waits for (the <*> )?<n> to assign the partitions": lambda f, group, old, name: (
         f.runs(name)
+        and is_awaited(f, group, f"the old {name}" if old else name)
         and any(
             it.state == COMPLETING and not it.is_writing and it.members[it.leader].client == name for it in groups(f)
         )
-    ),
-}
-
-# ---------------------------------------------------------------- one record
-
-
-def place(w):
-    """The replica and the offset of the record, at each broker that is up and has it."""
-    for replica in filter(None, map(w.replica, w.f.up)):
-        for batch in replica.log.batches:
-            records = zip(batch.offsets(), batch.records, strict=True)
-            yield from ((replica, offset) for offset, each in records if each.key == w.token)
-
-
-def home(w):
-    """The metadata of the record's partition."""
-    numbers = [replica.partition.partition for replica, _ in place(w)]
-    return w.f.partitions(numbers[:1] or [partition_of_key(w.token, len(w.f.partitions()))])[0]
-
-
-def has_read(w, name, *_):
-    answers = [each for each in w.f.turn.effects if type(each) is Answer]
-    return (w.f.turn.node == name and w.token in repr(answers)) or is_past(w, w.f.machine(name).consumer, "position")
-
-
-def is_past(w, consumer, field):
-    own = {each.partition: getattr(each, field) for each in consumer.consumed_view()}
-    return any(own.get(replica.partition, -1) > offset for replica, offset in place(w))
-
-
-def has_received(w, kind, source=None):
-    """Of several turns at one instant, only the last is known."""
-    turn = w.f.turn
-    if isinstance(getattr(turn.event, "message", None), kind):
-        return source in (None, turn.event.source)
-    heard = (w.f.heard[name] for name in w.f.session.spec.clients)
-    return any(at == w.f.world.now and source in (None, name) for each in heard for name, at in each.items())
-
-
-def answers_at_once(w):
-    """After a full disk, the answer has waited with the write."""
-    turn = w.f.turn
-    sent = [type(each.message) for each in turn.effects if type(each) is Send]
-    return not w.f.is_out_of_space(w.subject) and (w.token not in repr(turn.event) or ProduceResponse in sent)
-
-
-def is_transactional(w):
-    return all(it.is_transactional for replica, _ in place(w) for it in replica.log.batches if w.token in repr(it))
-
-
-def waits_for(w, names):
-    """A leader that runs has the record, and these replicas do not."""
-    return any(w.f.runs(name) and w.has(name) for name in w.leaders()) and w.lacks(*names)
-
-
-def lasting_copies(w, count, _):
-    """Of the brokers that have it, one that is down or follows a deposed leader counts only while it is in sync."""
-    replicas = list(filter(None, map(w.replica, w.f.up)))
-    newest = max((each.leader_epoch for each in replicas), default=0)
-    current = {it for it in w.f.up if w.replica(it) and w.replica(it).leader_epoch == newest}
-    record = w.f.partitions([partition_of_key(w.token, len(w.f.partitions()))])[0]
-    return count == sum(map(w.has, {*current, *record.in_sync_replicas}))
-
-
-STEPS = {
-    "<n> hashes the key <*>, which puts the record into partition <#> of the <#> in <*>": (
-        lambda w, _, key, number, count, topic: (
-            (key, count) == (w.token, len(w.f.image.of_topic(topic))) and number == partition_of_key(key, count)
-        )
-    ),
-    "<n> holds the record until <*>": lambda w, *_: not w.copies,
-    "<n> (sends it|has no acknowledgement, so it sends the record) to <n>(, <*>| again)": lambda w, _, name, role: (
-        not (role or "").startswith("the leader") or any(each.leading for each in w.f.state(name).replicas.values())
-    ),
-    "<n> appends the record at offset <#>": has,
-    "<n> gets the record again, and appends a duplicate at offset <#>": lambda w, name, offset: (
-        offset in [at for it, at in place(w) if it is w.replica(name)][1:]
-    ),
-    "Idempotence would have prevented that": lambda w: w.replica(w.subject).log.batches[-1].producer_id < 0,
-    "With acks=all, it answers only when in-sync <ns> {has} it too": lambda w, names: w.outcome is None,
-    "Nobody else has it": lambda w: w.copies == 1,
-    "With acks=1, it answers at once, without waiting for a follower": answers_at_once,
-    "No other replica is in sync": lambda w: w.replica(w.subject).leading.in_sync_replicas == (w.subject,),
-    "With acks=0 it waits for nothing, and will never hear of a loss": lambda w: w.outcome.offset < 0,
-    "<n> gets the record, but its disk does not take it": lambda w, name: w.lacks(name),
-    "It counts only if its transaction commits": is_transactional,
-    "Follower <n> gets the record that it has fetched from <n>, and appends it": has,
-    "The (leader|high watermark) still waits for <ns>": waits_for,
-    "Its next fetch tells the leader so": lambda w: any(w.f.talk(name, w.subject) for name in w.leaders()),
-    "(Every in-sync replica has it|Only <n> is in sync), so the high watermark moves past the record: <*>": (
-        lambda w, alone, _: w.copies >= (1 if alone else 2)
-    ),
-    "<ns> {is} no longer in sync, so <n> stops waiting for <ns>": lambda w, names, leader, _: (
-        not (set(names) & set(w.replica(leader).leading.in_sync_replicas))
-    ),
-    "It is in <#> copies, <*>": lasting_copies,
-    "(If <n> fails now, the|The) record may be lost": lambda w, name: not name or name in w.f.up,
-    "The controller makes <n> the leader of <*>/<#>": lambda w, name, topic, number: any(
-        it.leading and (key.topic, key.partition) == (topic, number) for key, it in w.f.state(name).replicas.items()
-    ),
-    "<n> answers: <*>": lambda w, name, _: w.f.service != "broker" or has_received(w, ProduceResponse, name),
-    "<n> drops the (record|write): <*>": lambda w, name, _: w.lacks(name),
-    "Consumer <n>( of the group <*>)? fetches the record, and processes it": has_read,
-    "<n> gets the record a second time <*>": has_read,
-    "<n> commits offset <#>, the next to read, so <*>": lambda w, _, committed, __: (
-        has_received(w, OffsetCommitResponse) and min((offset for _, offset in place(w)), default=0) < committed
-    ),
-    "The record is above the high watermark": lambda w: all(it.high_watermark <= offset for it, offset in place(w)),
-    "Only <ns> {has} (it|the record, and must drop it to follow the new leader)": lambda w, names: (
-        w.has(*names) and len(names) == w.copies
-    ),
-    "No broker has stored the record": lambda w: not w.copies,
-    "The record is below the high watermark, but <*> {has} not read it": lambda w, text: (
-        w.copies and not any(it.group in text and is_past(w, it, "committed") for it in consumers(w.f))
-    ),
-    "<n> {misses} <n>, the leader of <*>": lambda w, name, leader, _: (
-        not w.f.talk(name, leader) and leader in w.leaders()
-    ),
-    "<n> still takes <n> for the leader of <*>": lambda w, name, old, _: any(
-        w.f.machine(name).session.leader(it.partition) == old != it.leader for it, _ in place(w)
-    ),
-    "<*> has no working leader": lambda w, _: not w.f.is_led(home(w)) or not w.f.runs(home(w).leader),
-    "No running consumer reads <*> for <*>": lambda w, _, group: (
-        not any(it.group == group and home(w).partition in it.reading() for it in consumers(w.f))
-    ),
-    "<n> has skipped it": lambda w, name: is_past(w, w.f.machine(name).consumer, "position"),
-    "<n> has older records to read first": lambda w, name: not is_past(w, w.f.machine(name).consumer, "position"),
-    "An open transaction holds <n> back": lambda w, _: any(it.last_stable_offset <= at for it, at in place(w)),
-    "A fault hinders <n>'s fetches from <n>": lambda w, name, leader: w.f.talk(name, leader),
-    "<*> {has} not committed the offset, and may read the record again": lambda w, text: (
-        not any(it.group in text and is_past(w, it, "committed") for it in consumers(w.f))
     ),
 }

@@ -102,7 +102,7 @@ def test_a_group_tells_who_comes_and_goes_and_who_reads_what():
     session, monitor = watched(showcase())
     assert after(session, monitor, "consume orders --group billing on c3", 500 * MS)["broker"] == [
         "c3 joins the group billing, which rebalances.",
-        "c1 and c2 have given up all partitions, so billing reads nothing until the rebalance ends.",
+        "c1 and c2 have given up all partitions, and read nothing until the rebalance ends.",
         "The group billing is stable: c1 reads p0 and p1; c2 reads p2 and p3; c3 reads p4 and p5.",
     ]
     assert after(session, monitor, "kill c2")["broker"][:2] == [

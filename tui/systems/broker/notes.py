@@ -115,7 +115,7 @@ def rows_of_members(group: Group, width: int) -> int:
 
 
 def _plans(group: Group) -> list[tuple[Reader, ConsumerMember]]:
-    return [(each, each.plan) for each in (*group.readers, *group.former) if each.plan is not None]
+    return [(each, each.plan) for each in (*group.readers, *group.former) if each.plan is not None and group.state]
 
 
 def draw_members(flow: Flow, group: Group, rows: int) -> None:

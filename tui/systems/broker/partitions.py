@@ -66,7 +66,7 @@ def _partition(state: BrokerState, record: PartitionRecord) -> Partition:
     elif awaited := " ".join(state.awaited(record)):
         trouble = (f"commits wait for {awaited}", f"waits for {awaited}", f"needs {awaited}", "stuck")
     elif len(record.in_sync_replicas) < needs:
-        trouble = ("too few replicas in sync", "too few in sync", f"{len(record.in_sync_replicas)} in sync", "stuck")
+        trouble = ("too few replicas in sync", f"{len(record.in_sync_replicas)} in sync", "too few", "few")
     return Partition(record, log, needs, trouble, is_led)
 
 

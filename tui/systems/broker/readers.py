@@ -10,8 +10,8 @@ from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
 from algorithms.broker.groups.group import REBALANCING, Member
+from algorithms.broker.groups.group import Group as Stored
 from algorithms.broker.messages.consumer_group import ConsumerMember, partitions_of
-from algorithms.broker.messages.group import CommittedOffset
 from algorithms.broker.topics import TopicPartition
 from algorithms.broker.view import BrokerClientView
 from playground.io.escaping import visible
@@ -85,32 +85,28 @@ def groups_of(scene: Scene, state: BrokerState) -> list[Group]:
     """All groups, that of the selected consumer first."""
     consumers = {name: view for name, view in clients_of(scene).items() if view.consumer_state}
     selected = [consumers[scene.selected].group] if scene.selected in consumers else []
-    stored = {name: each.offsets for name, each in state.uncoordinated().items()}
+    stored = state.uncoordinated()
     names = dict.fromkeys((*selected, *sorted((*state.groups, *stored)), *(each.group for each in consumers.values())))
-    return [_group(scene, state, name, consumers, stored.get(name, {})) for name in names]
+    return [_group(scene, state, name, consumers, stored.get(name)) for name in names]
 
 
 def _group(
-    scene: Scene, state: BrokerState, name: str, views: Mapping[str, BrokerClientView],
-    stored: Mapping[TopicPartition, CommittedOffset],
-) -> Group:  # fmt: skip
-    """`stored` has the offsets in the group's log, while no coordinator has them."""
+    scene: Scene, state: BrokerState, name: str, views: Mapping[str, BrokerClientView], stored: Stored | None
+) -> Group:
+    """While a group has no coordinator, its members and offsets are those that are `stored` in its log."""
     known, consumers = state.groups.get(name), {client: view for client, view in views.items() if view.group == name}
     readers = {client: _reader(scene, view) for client, view in consumers.items()}
     former: tuple[Reader, ...] = ()
-    if known is None:
-        consumed = [each for view in consumers.values() for each in view.consumed]
-        committed, outsiders = {key: each.offset for key, each in stored.items()}, []
-        positions = committed | {each.partition: each.position for each in consumed if each.position >= 0}
-        committed |= {each.partition: each.committed for each in consumed if each.committed >= 0}
-    else:
-        members = known.group.members.values()
+    committed, outsiders = {}, []
+    if (group := known.group if known else stored) is not None:
+        members, committed = group.members.values(), {key: each.offset for key, each in group.offsets.items()}
         lives = [Reader(_name_of(each, members), each.assignment, plan=each.consumer) for each in members]
         counted = {each.name: each for each in lives}
         former = tuple(it._replace(name=f"old {it.name}") for it in lives if it.plan and it is not counted[it.name])
         outsiders = [it if state.servers.runs(it) else f"{it} (paused)" for it in readers if it not in counted]
         readers = {client: readers.get(client, each)._replace(plan=each.plan) for client, each in counted.items()}
-        positions, committed = known.positions, {key: each.offset for key, each in known.group.offsets.items()}
+    consumed = (it for each in consumers if each in readers for it in consumers[each].consumed if it.position >= 0)
+    positions = known.positions if known else committed | {it.partition: it.position for it in consumed}
     lags = {key: max(0, state.ends[key][1] - position) for key, position in positions.items() if key in state.ends}
     in_order = tuple(readers[client] for client in sorted(readers, key=lambda client: (len(client), client)))
     return Group(visible(name), known, in_order, tuple(outsiders), positions, committed, lags, former)

@@ -192,7 +192,7 @@ def _standing(row: Canvas, partition: Partition, copies: dict[str, Copy], name: 
     if trouble:
         words, color = (f"{trouble}{lacks}", trouble), colors.vermilion
     elif name == record.leader and not partition.is_led:
-        words, color = ("does not lead yet", "named"), colors.gold
+        words, color = ("does not lead", "named"), colors.gold
     elif name == record.leader:
         words, color = (f"leader, epoch {record.leader_epoch}", "leader"), colors.dim
     elif name in record.in_sync_replicas:
@@ -215,7 +215,7 @@ def _places(canvas: Canvas, partition: Partition, groups: Sequence[Group]) -> li
         stable = log.last_stable_offset
         found.append(Marker(stable, (f"open transaction from {stable}", f"stable {stable}"), colors.gold))
     for group in groups:
-        if key in group.positions and (reader := group.reader_of(key)):
+        if key in group.positions and (reader := group.reader_of(key)) and canvas.is_up(reader.name):
             found.append(Marker(group.positions[key], (f"{reader.name} next: {group.positions[key]}",), colors.text))
         if key in group.committed:
             words = f"committed {group.committed[key]}"

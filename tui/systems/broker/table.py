@@ -102,13 +102,13 @@ def _heading(canvas: Canvas, title: str, group: Group, lag_at: int, end: int) ->
 
 
 def _progress(room: Canvas, partition: Partition, group: Group, longest: int) -> None:
-    """Why the partition is stuck, or where it is going; otherwise its log, if the `longest` is given, or its lag."""
+    """Why the partition is stuck, or where it is going; otherwise its log, if the `longest` is given, or a bar."""
     lag, log = group.lags.get(partition.key), partition.log
-    if partition.trouble:
-        words = next((each for each in partition.trouble if len(each) <= room.width), partition.trouble[-1])
-        room.text(0, 0, words, room.colors.vermilion, bold=True)
-    elif (heir := group.heir_of(partition.key)) is not None:
-        _hand_over(room, group.owner_of(partition.key), heir)
+    if choices := partition.trouble or _hand_over(room, group, partition.key):
+        figure = f" {_figure(lag, 3).strip()}" if lag else ""  # The rows must add up to the group's lag.
+        words = next((each for each in choices if len(each + figure) <= room.width), "" if lag else choices[-1])
+        room.right(0, figure)
+        room.text(0, 0, words, room.colors.vermilion if partition.trouble else room.colors.gold, bold=True)
     elif log is not None and longest and room.width > 15:
         _log(room, log.log.end_offset, lag, longest)
     elif lag is not None:
@@ -117,13 +117,12 @@ def _progress(room: Canvas, partition: Partition, group: Group, longest: int) ->
         room.fitted(0, 0, f"ends at {log.log.end_offset:,}")
 
 
-def _hand_over(room: Canvas, owner: Reader | None, heir: Reader) -> None:
-    arrow = f"→{heir.name}"
-    choices = f"{owner.name if owner else 'free'} → {heir.name}", f"{owner.name if owner else ''}{arrow}"
-    room.text(0, 0, next((each for each in choices if len(each) <= room.width), arrow), room.colors.gold, bold=True)
-    room.explain(
-        "→", room.colors.gold, "the partition changes hands: its owner gives it up before the next one gets it"
-    )
+def _hand_over(room: Canvas, group: Group, partition: TopicPartition) -> tuple[str, ...]:
+    if (heir := group.heir_of(partition)) is None:
+        return ()
+    room.explain("→", room.colors.gold, "the partition changes hands: its owner must give it up first")
+    owner = found.name if (found := group.owner_of(partition)) else ""
+    return f"{owner or 'free'} → {heir.name}", f"{owner}→{heir.name}", f"→{heir.name}"
 
 
 def _lag_color(canvas: Canvas, lag: int) -> str:
@@ -184,9 +183,7 @@ def draw_wires(table: Canvas, left: int, group: Group, rows: Mapping[TopicPartit
     canvas = table.part(left, 0, table.width, table.height)
     chips = canvas.width - max((len(each.name) for each in group.readers), default=2) - 2
     places, tidy = _rows_of_readers(group, rows), is_tidy(group)
-    buses = {
-        each.name: (3 if roomy else 1) + (0 if tidy else place) for place, each in enumerate(group.readers)
-    }  # fmt: skip
+    buses = {each.name: (3 if roomy else 1) + (0 if tidy else place) for place, each in enumerate(group.readers)}
     for partition, y in rows.items():
         if group.reader_of(partition) is None:
             canvas.sign(0, y, "╌?", canvas.colors.gold, REVOKED)
@@ -232,12 +229,12 @@ def _color(canvas: Canvas, reader: Reader) -> str:
 
 
 def _rows_of_readers(group: Group, rows: Mapping[TopicPartition, int]) -> dict[str, int]:
-    """Beside their partitions where the wires allow it; otherwise spread evenly, in rows that no partition has."""
-    ys = sorted(rows.values())
-    if is_tidy(group) and all(set(each.partitions) & rows.keys() for each in group.readers):
-        own = {each.name: [rows[name] for name in each.partitions if name in rows] for each in group.readers}
-        return {name: (min(found) + max(found)) // 2 for name, found in own.items()}
-    count = len(group.readers)
+    """Wires that share a column must not meet, so their consumers stand beside their partitions. Others are spread."""
+    ys, count = sorted(rows.values()), len(group.readers)
+    own = {each.name: [rows[name] for name in each.partitions if name in rows] for each in group.readers}
+    if is_tidy(group) and (places := {name: (min(it) + max(it)) // 2 for name, it in own.items() if it}):
+        free = [y for y in range(1, max(count, *ys) + 1) if y not in places.values()]
+        return places | {name: free.pop() for name in reversed(own) if name not in places}
     return {
         each.name: ys[(2 * place + 1) * len(ys) // (2 * count)] - (count < len(ys) and ys[1] - ys[0] > 1)
         for place, each in enumerate(group.readers)

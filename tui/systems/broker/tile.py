@@ -60,9 +60,9 @@ def _take(canvas: Canvas, scene: Scene) -> tuple[int, Graph]:
     state, clients = _state(scene), []
     for name, view in clients_of(scene).items():
         if view.consumer_state:
-            clients.append(Member(name, "reads" if view.consumed else "joins" if is_joining(view) else "idle"))
+            clients.append(Member(name, "consumer" if view.consumed else "joins" if is_joining(view) else "idle"))
         elif view.produced_records or view.in_flight or view.buffered:
-            clients.append(Member(name, "writes"))
+            clients.append(Member(name, "producer"))
     members = [_member(canvas, state, name) for name in scene.moment.servers]
     count = len(state.image.partitions if scene.everything else state.partitions)
     return count, Graph(members, wording=_words, clients=clients, has_mesh=True)
@@ -118,14 +118,8 @@ def _panel(canvas: Canvas, scene: Scene, is_detailed: bool, is_alone: bool) -> N
         # The tile has the whole table already, and only a zoom has the logs.
         table = max(min(table, SHORT_TABLE), min(table, height - needed - rows_of_logs(shown)))
     if shown is not None and height - table - needed >= rows_of_logs(shown):
-        y = _logs(
-            canvas.part(0, 0, width, max(rows_of_logs(shown), height - table - notes)),
-            scene,
-            state,
-            partitions,
-            shown,
-            groups,
-        )
+        room = canvas.part(0, 0, width, max(rows_of_logs(shown), height - table - notes))
+        y = _logs(room, scene, state, partitions, shown, groups)
     rest = height - y
     rows = max(min(rest - needed, table), min(rest, 3), rest - notes - (1 if is_detailed else 2))
     y += draw_table(canvas.part(0, y, width, rows), partitions, group, shown.name if shown and y else scene.chosen)

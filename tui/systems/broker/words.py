@@ -27,11 +27,11 @@ def place(partition: TopicPartition) -> str:
     return f"{partition.topic}/{partition.partition}"
 
 
-def places(partitions: Iterable[TopicPartition], maximum: int = MAX_NAMES) -> str:
+def places(partitions: Iterable[TopicPartition]) -> str:
     """`orders/0 orders/1 and 3 more`."""
     names = [place(each) for each in partitions]
-    more = f" and {len(names) - maximum} more" if len(names) > maximum else ""
-    return " ".join(names[:maximum]) + more
+    more = f" and {len(names) - MAX_NAMES} more" if len(names) > MAX_NAMES else ""
+    return " ".join(names[:MAX_NAMES]) + more
 
 
 # ---------------------------------------------------------------- messages

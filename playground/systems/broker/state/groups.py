@@ -48,7 +48,12 @@ class GroupState:
         """The members that a working coordinator does not hear."""
         if not self._servers.runs(self.coordinator):
             return []
-        return [name for name in self.members if not self._servers.hears(self.coordinator, name)]
+        return [name for name in dict.fromkeys(self.members) if not self._servers.hears(self.coordinator, name)]
+
+    @property
+    def former(self) -> list[str]:
+        """The members whose clients have restarted, as they are `called`."""
+        return sorted({*map(self.called, self.group.members.values())} - {*self.members})
 
     @property
     def cannot_rebalance(self) -> bool:
@@ -107,23 +112,27 @@ class GroupState:
         if self.cannot_rebalance:
             return Status(Health.DEGRADED, "rebalance is stuck", CANNOT_REBALANCE.format(self.name))
         # The session of a member that waits for the rebalance does not run out.
-        expiring = [each for each in self.group.members.values() if each.client in self.absent and not each.is_waiting]
-        if absent := sorted({each.client: None for each in expiring}):
+        latest = {each.client: each for each in self.group.members.values()}
+        expiring = [each for each in latest.values() if each.client in self.absent and not each.is_waiting]
+        if absent := sorted(each.client for each in expiring):
             clock = world.node(self.coordinator).clock
             ends = min(each.deadline for each in expiring)
             due = world.now + clock.duration(left) if (left := ends - clock.read(world.now)) > 0 else 0
             if check := world.timer(self.coordinator, servers.service, "group check"):
                 due = max(due, check.due)  # A timer that is set does not run out sooner when the clock jumps.
             when = f"in {lasting(due - world.now)}" if due > world.now else "soon"
-            first = sorted({each.client: None for each in expiring if each.deadline - ends <= TOGETHER})
+            first = sorted(each.client for each in expiring if each.deadline - ends <= TOGETHER)
             sentence = f"{servers.absence(first)}; the group notices that {when}."
             return Status(Health.DEGRADED, servers.short_absence(absent), sentence, "rebalance", due=due)
         if self.group.state in REBALANCING:
-            sentence = _phase(self.group, self._called)
+            sentence = _phase(self.group, self.called)
             return Status(Health.DEGRADED, "group rebalances", sentence, "rebalance", due=self._next_step())
+        if self.former:
+            sentence = f"The group {self.name} still counts on {listed(self.former, 2)}."
+            return Status(Health.DEGRADED, "a member is gone", sentence, "rebalance")
         return None
 
-    def _called(self, member: ConsumerMember | Member) -> str:
+    def called(self, member: ConsumerMember | Member) -> str:
         """A consumer that has restarted is a member twice, until the session of its earlier life ends."""
         client = client_of(self._servers.world, member.client, self._servers.service)
         is_simulated = member.client_id.startswith(f"{member.client}.")
@@ -176,8 +185,8 @@ def _phase(group: Group, called: Callable[[ConsumerMember | Member], str]) -> st
     if group.state == COMPLETING and group.is_writing:
         return f"The group {group.name} waits until its new assignment is replicated."
     if group.state == COMPLETING:
-        leader = group.members.get(group.leader)
-        return f"{leader.client if leader else 'One member'} assigns the partitions for the new generation."
+        leader = called(group.members[group.leader]) if group.leader in group.members else "a member"
+        return f"The group {group.name} waits for {leader} to assign the partitions."
     late = sorted({called(each): None for each in group.members.values() if each.joining is None})
     if late:
         return f"The group {group.name} waits for {listed(late, 3)} to join again."

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Iterable, Sequence
 from functools import cached_property
 from typing import Any
@@ -125,7 +126,8 @@ class BrokerState(ServiceState):
     @cached_property
     def ends(self) -> dict[TopicPartition, tuple[int, int]]:
         """Each partition's first offset, and the highest high watermark of its replicas."""
-        found: dict[TopicPartition, tuple[int, int]] = {}
+        last = self.timeline.progress_before(0)  # Records stay unread although the brokers that knew of them are down.
+        found = {it.partition: (0, last.get(it.partition, 0)) for it in self.partitions if not self.acts_as_leader(it)}
         for state in self.states.values():
             for key, replica in state.replicas.items():
                 if key.topic not in INTERNAL and replica.high_watermark >= found.get(key, (0, 0))[1]:
@@ -232,21 +234,11 @@ class BrokerState(ServiceState):
 
     def under_replicated(self) -> list[PartitionRecord]:
         """The partitions that lack an in-sync replica, apart from those that a reassignment adds."""
-        return [
-            each
-            for each in self.partitions
-            if len(each.in_sync_replicas) < len(each.replicas) and self.out_of_sync([each])
-        ]
+        return [it for it in self.partitions if len(it.in_sync_replicas) < len(it.replicas) and self.out_of_sync([it])]
 
     def out_of_sync(self, partitions: Iterable[PartitionRecord]) -> list[str]:
         """The brokers whose replicas of these partitions are not in sync."""
-        found = {
-            name: None
-            for each in partitions
-            for name in each.replicas
-            if name not in each.in_sync_replicas and name not in each.adding
-        }
-        return sorted(found)
+        return sorted({name for it in partitions for name in {*it.replicas} - {*it.in_sync_replicas, *it.adding}})
 
     def too_few(self) -> list[PartitionRecord]:
         """The partitions that refuse writes with acks=all, because too few of their replicas are in sync."""
@@ -285,14 +277,8 @@ class BrokerState(ServiceState):
 
     def records_of(self, partition: TopicPartition, broker: str) -> int:
         """How many records deletion and compaction have left in this broker's log."""
-        start, count = self.start_of(partition, broker), 0
-        for batch in self.batches(partition, broker):
-            if batch.base_offset >= start:
-                count += len(batch.records)
-            else:
-                deltas = batch.offset_deltas or range(len(batch.records))
-                count += sum(batch.base_offset + each >= start for each in deltas)
-        return count
+        start, batches = self.start_of(partition, broker), self.batches(partition, broker)
+        return sum(len(each.records) - bisect_left(each.offsets(), start) for each in batches)
 
     def batches(self, partition: TopicPartition, broker: str) -> Sequence[RecordBatch]:
         """This broker's log of the partition: from its memory, or from its disk if it is down."""
@@ -374,8 +360,10 @@ class BrokerState(ServiceState):
                 return Status(health, headline, f"The controller {self.servers.gap(self.leader, *self.unfenced)}.")
             due = min(map(self._fence_due, silent))
             silent = [name for name in silent if self._fence_due(name) == due]
-            when = f"in {lasting(due - self.world.now)}" if due > self.world.now else "soon"
-            sentence = f"The controller declares {self.as_brokers(silent, 3)} dead {when}."
+            who, clock = self.as_brokers(silent, 3), self.servers.by_clock(self.leader)
+            sentence = f"The controller declares {who} dead in {lasting(due - self.world.now)}."
+            if not due:  # It may have decided already, and wait for a majority to store that.
+                sentence = f"The controller has not heard {who} for too long{clock}."
             return Status(health, headline, sentence, "fail-over", due=due)
         eligible = [name for name in self.states if self.reaches_majority(name)]
         if not eligible:
@@ -399,6 +387,8 @@ class BrokerState(ServiceState):
             if self.restarting:
                 who = they(self.restarting, "has", "have", 2)
                 sentence, episode = f"{who} restarted, and must register before leading.", "fail-over"
+            elif back := sorted({name for each in lost for name in each.in_sync_replicas} - {*self.gone}):
+                sentence = f"The controller has not taken {listed(back, 3)} back yet."
             return Status(self._health, self._stuck_headline, sentence, episode)
         if blocked := self.blocked():
             leader, awaited = blocked[0].leader, self.awaited(blocked[0])
@@ -454,19 +444,21 @@ class BrokerState(ServiceState):
         if not (moving := self.moving()):
             return None
         pairs = [(each, name) for each in moving for name in each.adding]
-        takers = sorted({name: None for each, name in pairs if name not in each.in_sync_replicas})
         keepers = {name: None for each in moving for name in each.replicas if name not in each.removing}
         cut = [self.servers.gap(name, each.leader) for each, name in pairs if not self.servers.talk(each.leader, name)]
         if (absent := [name for name in self.gone if name in keepers]) or cut:
             sentence = f"The reassignment waits, as {self.servers.absence(absent) if absent else cut[0]}."
             return Status(Health.DEGRADED, "reassignment is stuck", sentence)
+        sentence, progress = f"Moving {self.listed(moving)} needs more in-sync replicas.", None
+        if taker := min((name for each, name in pairs if name not in each.in_sync_replicas), default=""):
+            own = {each.partition: each.leader for each, name in pairs if name == taker}
+            copied = sum(max(0, self.end_of(key, taker) - self.start_of(key, own[key])) for key in own)
+            records = sum(max(0, self.end_of(*each) - self.start_of(*each)) for each in own.items())
+            sentence = f"{taker} does not count as in sync yet."
+            if copied < records:
+                sentence = f"{taker} copies {self.names(own)}: {copied} of {counted(records, 'record')}."
+            progress = min(1.0, copied / records) if records else None
         headline = f"moving {counted(len(moving), 'partition')}"
-        copied = sum(self.end_of(each.partition, name) for each, name in pairs)
-        records = sum(self.end_of(each.partition, each.leader) for each, _ in pairs)
-        sentence = f"{they(takers, 'copies', 'copy', 2)} {self.listed(moving)}: {copied} of {records} records."
-        if not takers:
-            sentence = f"Moving {self.listed(moving)} needs more in-sync replicas."
-        progress = min(1.0, copied / records) if records else None
         return Status(Health.DEGRADED, headline, sentence, "reassignment", progress=progress)
 
     def _hindered(self) -> Status | None:
@@ -491,9 +483,5 @@ class BrokerState(ServiceState):
     def _calm(self) -> str:
         if not self.partitions:
             return "The brokers are up, and there is no topic yet."
-        what = (
-            self.names([self.partitions[0].partition])
-            if len(self.partitions) == 1
-            else f"the {len(self.partitions)} partitions"
-        )
+        what = f"the {len(self.partitions)} partitions" if self.partitions[1:] else self.listed(self.partitions)
         return f"All replicas of {what} are in sync."

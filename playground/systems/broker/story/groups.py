@@ -36,12 +36,14 @@ class GroupAccount:
         self.lives: Counter[str] = Counter()
         """By client: how often it is a member. One that has restarted is two, until its old session ends."""
         self.absent: list[str] = []
+        self.owners: list[str] = []
+        """The ids of the members that had partitions in the stable group, until they are said to give them up."""
         self.generation = 0
         """The last one that was stable."""
         self.target = 0
         """With the consumer protocol: the last assignment epoch, and what each client had yet to give up."""
         self.revoking: dict[str, tuple[TopicPartition, ...]] = {}
-        self.has_stopped = self.is_behind = self.cannot_rebalance = False
+        self.is_behind = self.cannot_rebalance = False
 
 
 class GroupNarrator:
@@ -137,16 +139,17 @@ class GroupNarrator:
         before, known.revoking = known.revoking, {each.client: partitions_of(each.revoking) for each in group.members}
         for each in group.members:
             if (gone := before.get(each.client)) and gone != known.revoking[each.client]:
-                rest = ", and has never stopped reading the rest" if each.assigned else ""
+                rest = ", and keeps the rest" if each.assigned else ""
                 self._say(f"{each.client} has given up {state.names(gone)}{rest}.", (*by, each.client))
 
     def _tell_assignment(self, state: BrokerState, group: Group, known: GroupAccount) -> None:
         by = (known.coordinator,)
-        known.has_stopped &= (is_open := group.state in (PREPARING, COMPLETING))
-        if is_open and not known.has_stopped and (owners := _given_up(state, group)):
-            known.has_stopped = True
-            effect = f"{group.name} reads nothing until the rebalance ends"
-            text = f"{they(owners, 'has', 'have')} given up all partitions, so {effect}."
+        if group.state == STABLE:
+            known.owners = [each.member_id for each in group.members.values() if each.assignment]
+        elif group.state in (PREPARING, COMPLETING) and (owners := _given_up(state, group, known.owners)):
+            known.owners = []
+            effect = f"{'read' if owners[1:] else 'reads'} nothing until the rebalance ends"
+            text = f"{they(owners, 'has', 'have')} given up all partitions, and {effect}."
             self._say(text, (*by, *owners), Health.DEGRADED, is_outcome=True)
         is_new = group.state == STABLE and group.generation > known.generation
         if is_new and state.groups[group.name].is_telling:
@@ -156,10 +159,10 @@ class GroupNarrator:
             self._say(_assignment(state, group), (*by, *known.members), is_outcome=True)
 
 
-def _given_up(state: BrokerState, group: Group) -> list[str]:
+def _given_up(state: BrokerState, group: Group, ids: list[str]) -> list[str]:
     """The members that have dropped their partitions to join again; none while another one may still read."""
-    servers = state.servers
-    owners = [each for each in group.members.values() if each.assignment]
+    servers, called = state.servers, state.groups[group.name].called
+    owners = [each for each in group.members.values() if each.member_id in ids and called(each) == each.client]
     late = [each.client for each in owners if group.state == PREPARING and each.joining is None]
     if group.protocol == COOPERATIVE or any(servers.reached(name, servers.names) for name in late):
         return []
@@ -184,12 +187,13 @@ def _assignment(state: BrokerState, group: Group) -> str:
 
 def _shares(state: BrokerState, group: Group) -> str:
     """Who reads what; only counts if that would not fit into a line."""
-    members = sorted(group.members.values(), key=lambda each: each.client)
-    verb = "get" if state.groups[group.name].absent else "read"  # A member can go between joining and its share.
-    shares = [f"{each.client} {verb}s {state.names(each.assignment) or 'nothing'}" for each in members]
+    known, members = state.groups[group.name], sorted(group.members.values(), key=lambda each: each.client)
+    verb = "get" if known.absent or known.former else "read"  # A member can go between joining and its share.
+    shares = [f"{known.called(each)} {verb}s {state.names(each.assignment) or 'nothing'}" for each in members]
     if len(text := "; ".join(shares)) <= 60 and " partitions" not in text:
         return text
     busy = sum(bool(each.assignment) for each in members)
     readers = f"one consumer {verb}s" if busy == 1 else f"{busy} consumers {verb}"
     idle = f", and {len(members) - busy} {'is' if len(members) == busy + 1 else 'are'} idle" if members[busy:] else ""
-    return f"{readers} {counted(len(group.assigned()), 'partition')}{idle}"
+    old = f", counting {listed(known.former, 2)}" if known.former else ""
+    return f"{readers} {counted(len(group.assigned()), 'partition')}{idle}{old}"

@@ -159,13 +159,15 @@ class BrokerNarrator(Narrator):
 
     def _tell_replicas(self, state: BrokerState, by: tuple[str, ...]) -> None:
         lagging = [(name, each.partition) for each in state.under_replicated() for name in state.out_of_sync([each])]
+        placed = {(name, each.partition) for each in state.partitions for name in each.replicas}
+        self._lagging = [each for each in self._lagging if each in placed]  # A deleted replica has not caught up.
         new = [(name, key) for name, key in lagging if (name, key) not in self._lagging and state.image.is_active(name)]
         for name in sorted(dict(new)):
             keys = [key for each, key in new if each == name]
             clock = max(state.servers.by_clock(state.image.partitions[key].leader, "the leader's") for key in keys)
             text = f"{name} had fallen behind in {state.names(keys)}{clock}, and no longer counts as in sync."
             self.say(text, (*by, name), Health.DEGRADED)
-        if lagging and (back := [name for name in self._fallen if name not in dict(lagging)]):
+        if lagging and (back := [name for name in self._fallen if name in dict(self._lagging).keys() - dict(lagging)]):
             self.say(f"{they(back, 'is', 'are')} no longer out of sync.", (*by, *back))
         self._fallen = [name for name in sorted(dict(lagging)) if name in (*self._fallen, *dict(new))]
         if lagging:

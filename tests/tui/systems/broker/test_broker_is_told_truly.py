@@ -16,6 +16,7 @@ from msgspec.structs import replace
 from tui.input.actions import add_machine
 
 TO_P3 = "follow produce orders {} v --partition 3"
+RESTART_WHILE_JOINING = 560, "add consumer", 20, "kill c3", 300, "restart c3", 300, "restart c1"
 
 
 def after(*actions):
@@ -50,6 +51,11 @@ def slow(*values):
         (("kill n4", 900, "isolate app1", 300), "a producer waits: app1 cannot reach n"),
         (("cut n2 -> c1", 50), "c1 cannot hear n2, the coordinator of billing."),
         (("restart c2", 500), "The group billing waits for the old c2 to join again."),
+        (("slow n1 -> * 40ms", "kill n4", 750), "The controller has not heard n4 for too long."),
+        (("restart n1 n2 n3 n4 n5", 230), "The controller has not taken"),
+        (("reassign orders/0 n1 n4 n5 --throttle 1kB/s", 20), "n4 copies p0: "),
+        ((*RESTART_WHILE_JOINING, 1_200), "The group billing still counts on the old c1."),
+        (("restart c1", 100, "kill c1", 300), "The group billing waits for c1 to join again."),
         (("kill c1", 600, "kill c2", 50), "c1 and c2 down: c1 is down; the group notices that in 5"),
         slow(("cut n3 -- n2", "reassign orders/2 n2 n3 n5", 1_900), "The reassignment waits, as n2 cannot reach n3."),
         slow(("kill n4 n5", 2_000), "2 of 6 below minimum: Safe writes and the rebalance need"),
@@ -74,6 +80,9 @@ def test_the_status_names_what_holds_the_service_back(actions, words):
         (("reassign orders/0 n1 n2 n4", 100), "The reassignment is complete: p0 is now on n1, n2 and n4."),
         (("reassign orders/0 n1 n2 n5", "reassign orders/1 n2 n3 n5", 100), "n5 has gained replicas of p0 and p1."),
         (("restart c2", 100), "c2 joins the group billing, which rebalances."),
+        ((*RESTART_WHILE_JOINING, 1_200), "4 consumers get 6 partitions, counting the old c1."),
+        (("restart c1", 100, "kill c1", 50), "Killed c1. c1 is down"),
+        (("restart c2", 400), "c1 has given up all partitions"),
         ((*["add consumer"] * 5, 400), "6 consumers read 6 partitions, and 1 is idle."),
         slow(("partition n1 n2 c1 | n3 n4 n5 c2", 3_500), "The group billing is stable: c2 reads p0, p1, p2, p3"),
         slow(("partition n1 n2 n3 | n3 n4 n5", 2_600), "c2 still takes n5 for the leader of p4"),
@@ -100,6 +109,7 @@ def test_the_story_gives_the_true_cause_and_effect(actions, words):
             ("duplicate app1 -> * 100%", "follow produce orders {} v --acks 1 --partition 0", 300),
             "appends a duplicate at offset 3.*offset 3, the next to read, so billing has yet to pass the duplicate",
         ),
+        slow(("kill n3 n4 n5", TO_P3, 3_200), "cannot know the outcome: its batch was not acknowledged in time"),
         (("cut c2 -- n4", TO_P3, 1_300), "billing has not read it. c2 cannot reach n4, the leader of orders/3."),
         (("pause c2", TO_P3, 20, "kill n4 n5 n1", 1_300), "not read it. orders/3 has no working leader."),
         (("pause c2", TO_P3, 20, "reassign orders/3 n4 n1", 200), "n5 drops the record: its replica is deleted."),
@@ -192,6 +202,44 @@ def test_a_topic_has_no_single_number_of_replicas_while_a_partition_moves():
     with closing(Watched()) as watched:
         watched.do("isolate n5", "broker: reassign orders/0 n1 n2 n5", then=200 * MS)
         assert "orders has 3 to 4 replicas" in watched.text("broker", (118, 40))
+
+
+def tile_after(*actions):
+    with closing(Watched(spec_of("broker", ()))) as board:
+        for each in actions:
+            board.do(then=each * MS) if isinstance(each, int) else board.do(each)
+        return text_of(board, "broker", (36, 16))
+
+
+def test_the_rows_add_up_to_the_lag_which_does_not_shrink_when_brokers_go_down():
+    unread = "kill c1 c2", 1_500, "kill app1 app2", 300
+    before, text = tile_after(*unread), tile_after(*unread, "kill n3 n4 n5", 300)
+    rows = [int(each) for each in re.findall(r" (\d+) ╌", text)]
+    assert len(rows) == 6
+    assert all(f"lag {sum(rows)}" in each for each in (before, text))
+
+
+def test_a_group_keeps_its_members_while_it_has_no_coordinator():
+    text = tile_after("isolate c1", 1_500, "kill c2 n2", 50)
+    assert all(each in text for each in ("no coordinator", "c1 outside the group", "✕c2"))
+
+
+def test_a_consumer_that_joins_does_not_bend_the_wires_of_the_others():
+    five = *["add consumer"] * 3, 500, "pause c1 c2 c3 c4 c5"
+    before, text = (tile_after(*five, *more, 50) for more in ((), ("add consumer",)))
+    assert "c6" in text
+    assert re.findall(r"[─-╰]+", text) == re.findall(r"[─-╰]+", before)
+
+
+@pytest.mark.parametrize(
+    ("name", "ms", "words"), [("broker-transaction", 1_600, "given up"), ("broker-recreated-topic", 3_000, "in sync")]
+)
+def test_nobody_gives_up_what_it_never_had_and_no_deleted_replica_catches_up(name, ms, words):
+    with played(name) as board:
+        for now in range(0, ms, 100):
+            board.run.run_to(now * MS)
+            board.run.monitor.status("broker")
+        assert not [each.text for each in board.run.monitor.story if words in each.text]
 
 
 def logs_at(board, ms):
