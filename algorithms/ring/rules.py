@@ -86,9 +86,9 @@ READ_REPAIR = Rule("ring.5.read_repair", "Dynamo 5", "@ start[s] a read repair o
 TOMBSTONE = Rule(
     "ring.gc_grace_seconds",
     "Cassandra, gc_grace_seconds",
-    "@ purge[s] {count:,} tombstone(s): the grace period is over, and no older copy is left.",
+    "@ purge[s] {count:,} tombstone(s): the grace period is over.",
 )
-"""A tombstone is dropped after its grace time, once no older copy is left."""
+"""A tombstone is dropped after its grace time, once no older copy is known."""
 
 # ---------------------------------------------------------------- the ring's members and ranges
 

@@ -109,6 +109,8 @@ class Servers:
             deaf = [name for name in among if self.runs(name) and not self.hears(name, speaker)]
             unheard = [name for name in among if self.runs(name) and not self.hears(listener, name)]
             ends = (deaf, [speaker]) if len(deaf) > len(unheard) else ([listener], unheard)
+            if deaf and unheard and not any(self.hears(one, other) for one in deaf for other in unheard):
+                ends = deaf, unheard
             is_mutual = not any(self.hears(other, one) for one in ends[0] for other in ends[1])
             return f" cannot {'talk to' if is_mutual else 'hear'} ".join(listed(each or [speaker]) for each in ends)
         return ""

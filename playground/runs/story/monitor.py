@@ -253,9 +253,13 @@ class ServiceMonitor:
         self._next_look = now + (1 if is_soon else CLOSE_LOOK if status.episode else CALM_LOOK)
 
     def _tell_outage(self, status: Status) -> None:
-        """A long outage has lines of its own, unless the state names its cause."""
-        requests = self.requests
-        if self._outage is None and status.headline == OUTAGE and status.stalled >= LONG * requests.outages.patience:
+        """A long outage has lines of its own, unless the state names its cause.
+
+        It is not told right after a command, which would seem to be its cause and may well be its cure.
+        """
+        requests, patience = self.requests, self.requests.outages.patience
+        is_long = status.stalled >= LONG * patience and self._world.now - self._last_fault >= patience
+        if self._outage is None and status.headline == OUTAGE and is_long:
             self._outage = requests.succeeded
             self.narrator.say(status.sentence, list(requests.waiting(self._world.now)), Health.DOWN)
         elif self._outage is not None and requests.succeeded > self._outage:

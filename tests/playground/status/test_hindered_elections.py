@@ -229,3 +229,15 @@ def test_a_removed_server_gets_no_count_of_votes_among_the_voters_that_it_rememb
     hunt.do("partition n1 n3", then=1_000 * MS)
     assert not hunt.wrong
     assert "wants to lead" in story(hunt)
+
+
+def test_the_repair_that_ends_an_outage_is_not_followed_by_news_of_that_outage():
+    run = Run(load("raft-deposed-leader-read-index"), 1)
+    monitor = Monitor(run.session.world, run.session.spec)
+    run.play_to(2_400 * MS)
+    assert "not been served" not in " ".join(line.text for line in monitor.story).split("Healed")[1]
+
+
+def test_a_cut_between_two_groups_names_both_groups():
+    servers = after("cut n1 n2 -- n4 n5").session.state("raft").servers
+    assert servers.broken_link(servers.names) == "n4 and n5 cannot talk to n1 and n2"
