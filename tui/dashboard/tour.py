@@ -21,8 +21,8 @@ from tui.live.live import LiveRun
 AT_LEAST = 400_000
 """Virtual time that a step waits in any case (us): a fault begins with silence."""
 
-SERVICES = 3
-"""The tour speaks of the first so many: the ring, Raft and the broker."""
+SERVICES = ("ring", "raft", "broker")
+"""The services that the tour speaks of."""
 
 AT_MOST = 6_000_000
 """After so long the tour goes on, even if other faults keep the services busy."""
@@ -31,9 +31,9 @@ AT_MOST = 6_000_000
 TERMS = {
     r"Raft|\blog\b": "Raft keeps the same log, a list of writes, on several machines.",
     r"\blead": "One machine, the leader, takes the writes.",
-    r"\belect": "If the leader fails, the others elect a new one.",
-    "majority|minority": "A majority is more than half of the machines that vote.",
-    "commit": "A write is committed, and safe, once a majority has it.",
+    r"\belect": "If the leader fails, the others try to elect a new one.",
+    "majority|minority": "A majority is more than half of all machines that have a vote.",
+    "commit": "The leader commits a write, which makes it final, once a majority has confirmed it.",
     r"\bring\b": "The ring spreads keys over the machines, in several copies.",
     "broker|partitions": "The broker stores a stream of records, split into partitions.",
     "consumer": "Consumers read the broker's records, each from some partitions.",
@@ -89,7 +89,7 @@ class Situation(NamedTuple):
 
         They count even while a zoom or another choice of tiles hides them.
         """
-        statuses = [self.run.monitor.status(name) for name in [*self.run.monitor.services][:SERVICES]]
+        statuses = [self.run.monitor.status(name) for name in SERVICES]
         return not any(each.episode or each.health is Health.DOWN for each in statuses)
 
 
@@ -99,7 +99,7 @@ WATCH = "Watch what each system does about it."
 
 
 def _before_kill(now: Situation) -> str:
-    return f"{now.state.leader} leads now. Press {{key}} to kill it, and to start an election in Raft."
+    return f"{now.state.leader} leads now. Press {{key}} to kill it, and see if Raft elects one."
 
 
 def _after_kill(now: Situation) -> str:
@@ -126,11 +126,8 @@ def _before_restart(now: Situation) -> str:
 
 
 def _after_restart(now: Situation) -> str:
-    if not now.is_sound():
-        return WATCH
-    if now.servers and set(now.servers) <= set(now.state.voters):
-        return f"Watch {listed(now.servers)} catch up on Raft's log, the ring's writes and the broker's records."
-    return f"Watch {listed(now.nodes)} go back to work."
+    missed = ", and catch up on any missed writes" if now.servers else ""
+    return f"Watch {listed(now.nodes)} go back to work{missed}." if now.nodes and now.is_sound() else WATCH
 
 
 def _before_cut(now: Situation) -> str:
@@ -232,10 +229,9 @@ def action_of(command: str) -> str:
 
 
 class Tour:
-    """Follows the leader of `service`. `keys` are the keys' names by action."""
+    """Follows Raft's leader. `keys` are the keys' names by action."""
 
-    def __init__(self, service: str, keys: Mapping[str, str]) -> None:
-        self._service = service
+    def __init__(self, keys: Mapping[str, str]) -> None:
         self._keys = {**keys, "restart": keys["kill"], "cut": "Enter"}
         self._place = 0
         self._since: int | None = None
@@ -305,7 +301,7 @@ class Tour:
         return run.now - since >= AT_LEAST and (now.is_calm or (now.is_stuck and run.now - since >= 3 * AT_LEAST))
 
     def _situation(self, run: LiveRun) -> Situation:
-        timeline = run.session.timelines[self._service]
+        timeline = run.session.timelines["raft"]
         before = (each.node for each in reversed(timeline.leaderships) if each.since < (self._since or 0))
         return Situation(run, timeline.state(), self._nodes, next(before, ""), self.across, self.beyond)
 

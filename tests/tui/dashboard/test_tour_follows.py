@@ -17,7 +17,7 @@ KEYS = dict.fromkeys((step.action for step in STEPS), "KEY")
 class Toured(Watched):
     def __init__(self):
         super().__init__()
-        self.session, self.tour = self.run.session, Tour("raft", KEYS)
+        self.session, self.tour = self.run.session, Tour(KEYS)
         self.leader = self.session.leader("raft")
         self.followers = self.session.state("raft").in_role("follower")
 
@@ -48,6 +48,11 @@ def test_only_the_loss_of_the_leader_brings_an_election(board):
 def test_no_election_is_promised_while_full_disks_prevent_it(board):
     board.do("disk n1 n2 n4 full", then=SECOND)
     assert "no majority" in board.wait(0)
+
+
+def test_a_machine_that_restarts_at_once_is_not_said_to_be_behind(board):
+    board.user("kill n5", 0)
+    assert board.user("restart n5", 0) == "Watch n5 go back to work, and catch up on any missed writes."
 
 
 def test_a_term_is_explained_before_its_first_use_and_only_then(board):
