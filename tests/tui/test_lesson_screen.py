@@ -5,12 +5,13 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, closing
 from pathlib import Path
 
 import msgspec
 import pytest
 from helpers.lesson_texts import AIM, ASK, ELECT, WRITE, source
+from helpers.screen.boards import Watched
 from helpers.screen.piloting import answer, click_on
 from textual.pilot import Pilot
 
@@ -82,6 +83,16 @@ async def reading(sitting: Sitting, size: tuple[int, int] = (120, 36)) -> AsyncI
         reader = Reader(pilot)
         await reader.settle()
         yield reader
+
+
+def test_no_checks_are_said_to_pass_beside_a_page_on_which_one_fails() -> None:
+    taught = Taught(Sitting(Course(None, "en"), "hunt-stutter"))
+    with closing(Watched(run=LessonRun(taught, Pace(1.0)), may_go_back=True)) as board:
+        for move in (taught.player.advance, taught.player.give_up):
+            move()
+            taught.player.run_on()
+        assert "The check linearizable fails:" in [each.label for each in sheet(taught.player).task]
+        assert "checks pass" not in board.whole((120, 36))
 
 
 async def test_a_page_is_copied_as_its_text_and_no_drawn_pane_as_its_name() -> None:

@@ -18,7 +18,7 @@ from tui.input.key_commands import CannotNow
 from tui.live.live import LiveRun
 from tui.live.pace import UNLIMITED, Pace
 from tui.live.story import Story
-from tui.live.verdict import watching
+from tui.live.verdict import Verdict, watching
 
 LEISURE = 4.0
 """Real seconds for which a lesson's commands run at the reader's pace."""
@@ -85,6 +85,11 @@ class LessonRun(LiveRun):
         self._leisure = LEISURE
         self._has_waited = 0
         """The visit of a page in which the reader has typed a step."""
+
+    @property
+    def verdict(self) -> Verdict:
+        """Counts no checks as passing, because a page may show the failure of one that is not watched live."""
+        return Verdict(violation=super().verdict.violation)
 
     def do(self, command: str | Command, where: str = "console") -> Done:
         """A command starts time, unless the timing is the reader's: under a budget, or after a `wait`."""
