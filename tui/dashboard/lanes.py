@@ -31,7 +31,7 @@ FAULTS = {
     Sort.DOWN: ("✕", "a machine or a service went down"),
     Sort.TROUBLE: ("╳", "the network or a machine was disturbed"),
     Sort.UP: ("↑", "a machine or a service started"),
-    Sort.HEALED: ("↺", "a fault ended"),
+    Sort.HEALED: ("↺", "a repair"),
 }
 
 

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import pickle
 from collections.abc import Mapping, Sequence
-from copy import copy
+from copy import deepcopy
 from dataclasses import dataclass, field
 
 from msgspec.structs import replace
@@ -113,19 +114,17 @@ class Situation:
     def why_void(self, fault: faults.Fault) -> str:
         """Why a fault that is about to strike changes nothing; empty if it may change something."""
         world = self.session.world
-        if is_void(fault, world) and (name := getattr(fault, "node", "")):
+        if is_void(fault, world):
+            name = getattr(fault, "node", "")
             if isinstance(fault, faults.ServiceFault) and world.node(name).up:
                 state = "stopped" if isinstance(fault, faults.StopService) else "started"
                 return f"{self.title(fault.service)} is already {state} on {name}"
-            return f"{name} is {self.condition(name)}"
-        if isinstance(fault, faults.Heal) and not world.held:
-            return "" if any(each.blocked or each.is_disturbed for each in world.network.links()) else "all links work"
+            return f"{name} is {self.condition(name)}" if name else "all links work"
         if isinstance(fault, faults.LinkFault) and not world.held:
-            link = world.network.link(fault.source, fault.target)
-            if not link.kinds:  # A copy would share them.
-                (tried := copy(link)).disturb(fault)
-                if all(getattr(link, each) == getattr(tried, each) for each in link.__slots__):
-                    return "the network is like that already"
+            link = deepcopy(world.network.link(fault.source, fault.target))
+            before = pickle.dumps(link)  # In the compiled build, nothing else lists a link's fields.
+            link.disturb(fault)
+            return "the network is like that already" if pickle.dumps(link) == before else ""
         return ""
 
 

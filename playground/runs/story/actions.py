@@ -34,6 +34,8 @@ def is_void(fault: Fault, world: World) -> bool:
             return service not in world.node(name).machines
         case faults.StartService(name, service):
             return not world.node(name).up or service in world.node(name).machines
+        case faults.Heal():
+            return not (world.held or any(each.blocked or each.is_disturbed for each in world.network.links()))
         case _:
             return False
 
@@ -99,8 +101,10 @@ def _sentence(fault: Fault, **subject: str) -> str:
 
 
 def _partition(groups: tuple[tuple[str, ...], ...], servers: Sequence[str]) -> str:
+    names = [name for each in groups for name in each]
+    if any({*each} == {*names} for each in groups):
+        return "Cut no link: one group has all the machines that are named."
     if len(groups) != 2:
-        names = [name for each in groups for name in each]
         parts = "sides" if len(names) == len(set(names)) else "groups that overlap"
         return f"Split the network into {len(groups)} {parts}: {'; '.join(_side(each, servers) for each in groups)}."
     few, many = sorted(groups, key=lambda group: sum(name in servers for name in group))

@@ -241,3 +241,7 @@ def test_the_repair_that_ends_an_outage_is_not_followed_by_news_of_that_outage()
 def test_a_cut_between_two_groups_names_both_groups():
     servers = after("cut n1 n2 -- n4 n5").session.state("raft").servers
     assert servers.broken_link(servers.names) == "n4 and n5 cannot talk to n1 and n2"
+
+
+def test_only_a_heal_that_mends_something_is_told():
+    assert story(after("heal", "cut n1 n2", "heal", "heal")).count("Healed the network.") == 1
