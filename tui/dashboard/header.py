@@ -36,6 +36,7 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
     worst, words = _health(picture)
     sign, color = badge(canvas, worst)
     checks = {0: "", 1: "1 check passes"}.get(verdict.watched, f"{verdict.watched} checks pass")
+    checks = "" if run.expects_failure else checks  # The one that fails may need the whole run.
     if conclusion is not None and (run.is_at_the_end or not _harm(picture)):
         (words, tone), checks = conclusion.headline, ""
         sign, color = SIGNS[tone], tone_color(canvas, tone)

@@ -154,7 +154,7 @@ class Picture(Struct, frozen=True):
             return status
         if self.view.telling == RESULT:  # The result says how much, and says it once.
             return replace(status, health=Health.DOWN, headline="see the result")
-        sentence = f"It runs well now, but the harm is done: {harm}."
+        sentence = f"It runs, but the harm is done: {harm}."
         return replace(status, health=Health.DOWN, headline=harm, sentence=sentence)
 
     @property

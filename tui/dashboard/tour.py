@@ -99,7 +99,7 @@ WATCH = "Watch what each system does about it."
 
 
 def _before_kill(now: Situation) -> str:
-    return f"{now.state.leader} leads now. Press {{key}} to kill it, and see if Raft elects one."
+    return f"{now.state.leader} leads now. Press {{key}} to kill it, and watch for an election."
 
 
 def _after_kill(now: Situation) -> str:

@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from rich.cells import cell_len
 
-from algorithms.machine import Record
+from algorithms.machine import Record, counted
 from playground.session.spec import ServiceSpec
 from tui.drawing.canvas import Canvas
 from tui.drawing.dots import Dots, Point, between, dotted
@@ -96,6 +96,8 @@ def draw_graph(canvas: Canvas, scene: Scene, graph: Graph) -> None:
         top = 2 if any(name in points for name in scene.topology.shared) else 0
         wall_column(canvas, x, top, canvas.height - top)
     taken |= draw_faults(canvas, scene, points, has_words=is_roomy)
+    if 0 < (hidden := sum(each.name not in points for each in clients)) < len(clients):
+        canvas.text(0, canvas.height - 1, f"+{counted(hidden, 'client')}")
     for member in members:
         _card(canvas, member, points[member.name], places, taken)
     traffic.draw(canvas, graph.wording if is_roomy else None)

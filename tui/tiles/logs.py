@@ -82,6 +82,7 @@ class Column(NamedTuple):
 
     title: str
     values: Mapping[str, str]
+    meaning: str = ""
 
     @property
     def width(self) -> int:
@@ -275,6 +276,8 @@ def draw_logs(canvas: Canvas, scene: Scene, logs: Logs, columns: Sequence[Column
     for column in shown:
         for y, text in zip((0, *ys), (column.title, *(column.values.get(name, "") for name in rows)), strict=True):
             canvas.text(right + column.width - cell_len(text), y, text, canvas.colors.text if y else "")
+        if column.meaning:
+            canvas.explain(column.title, canvas.colors.dim, column.meaning)
         right += column.width
     below = pitch * len(rows) + 1
     if missing := len(scene.moment.servers) - sum(map(bool, rows)):

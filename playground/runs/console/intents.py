@@ -122,6 +122,7 @@ INTENTS = (
            "drop takes the number of a message, or links"),
     Intent(r"^(lose|drop|loss|packet)\b(?!.*(\bNODE\b|#|\*))",
            (("lose {share} of all messages", "lose * -- * {share}"),)),
+    Intent(r"^(slow|delay) NODE NODE off$", (("end that on the link between them", "{verb} {one} -- {other} off"),)),
     Intent(r"^(slow|delay|lag|latency)\b(?!.*(->|--))(.*\bNODE\b){2}",
            (("slow the link between them", "slow {one} -- {other} {delay}"),)),
     Intent(r"^(slow|delay|lag|latency)\b(?!.*(->|--)).*\bNODE\b",

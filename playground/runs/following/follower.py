@@ -291,7 +291,9 @@ class Follower:
                     tone, meaning = "waiting", f"A power loss can still take it from {listed(liars, 5)}, whose {disks}."
             elif not any(each.tone == "bad" for each in trail.steps):
                 tone = "good"
-            text = f"{client} gets its answer{after}: {answer}. {meaning}".rstrip() + _posthumous(self._sender)
+            is_blind = self._tracer.is_write and answer == "sent"
+            news = "takes the write for sent" if is_blind else f"gets its answer{after}: {answer}"
+            text = f"{client} {news}. {meaning}".rstrip() + _posthumous(self._sender)
         self._answer = Remark(client, answer, tone)
         self._answer_step = Step(at, text, tone, (client,))
         trail.steps.append(self._answer_step)

@@ -222,7 +222,7 @@ class ProduceTracer(Tracer):
 
     def refusal(self, reason: str) -> str:
         """A client names its last error, and blames the replicas even if no broker got the record."""
-        if reason.endswith("(delivery.timeout)"):
+        if reason.startswith("REQUEST_TIMED_OUT") and reason.endswith("(delivery.timeout)"):
             return "its batch was not acknowledged in time (delivery.timeout)"
         return reason.replace("; nothing was written", "")
 

@@ -116,6 +116,7 @@ def commits(w, name, index, _):
 STEPS = {
     # The client and the network.
     "<n> gets its answer( after <t>)?: <*>": lambda w, *_: w.has_succeeded,
+    "<n> takes the write for sent": lambda w, _: w.has_succeeded,
     "The request fails( after <t>)?, and has changed nothing: <*>": lambda w, *_: (
         type(w.outcome) is Failed and not w.copies
     ),

@@ -119,8 +119,11 @@ def columns_of(scene: Scene, states: Mapping[str, State]) -> list[Column]:
     commits = Column("commit", {name: str(state.commit_index) for name, state in states.items()})
     leading = next((states[each.node].leading for each in scene.state.leaders if each.node in states), None)
     peers = leading.peers if leading is not None else ()
-    matches = Column("match", {name: str(each.match_index) for name, each in peers})
-    return [commits, matches, Column("next", {name: str(each.next_index) for name, each in peers})]
+    return [
+        commits,
+        Column("match", {name: str(it.match_index) for name, it in peers}, "the last entry confirmed to the leader"),
+        Column("next", {name: str(it.next_index) for name, it in peers}, "the entry that the leader will send next"),
+    ]
 
 
 def draw_tile(canvas: Canvas, scene: Scene) -> None:
