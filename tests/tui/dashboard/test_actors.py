@@ -1,0 +1,16 @@
+"""An action in "what happened" is marked with who did it."""
+
+from contextlib import closing
+
+from playground.runs.scenario import read_scenario
+from tui.dashboard.narrative import actor_of, lines_of
+from tui.live.pace import Pace
+from tui.live.runs import staged
+
+
+def test_a_random_fault_is_no_step_of_its_scenario():
+    scenario = read_scenario('title = "t"\nsteps = "at 10ms kill n1"\n[chaos]\nduration = "5s"', "t", "t")
+    with closing(staged(scenario, 1, Pace(1.0))) as run:
+        run.run_to(3_000_000)
+        *later, first = (actor_of(run, each) for each in lines_of(run, ()))
+        assert (first, set(later)) == ("step", {"chaos"})
