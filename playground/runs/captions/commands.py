@@ -71,7 +71,7 @@ REQUESTS = {
     "exists": "asks whether {1} exists",
     "stat": "reads the versions of {1}",
     "ls": "lists the children of {1}",
-    "acl": "reads or sets who may use {1}",
+    "acl": "{access} who may use {1}",
     "sync": "makes its server catch up with the leader",
     "multi": "makes several changes, all or none",
     "watch": "watches {1}",
@@ -203,6 +203,7 @@ def _request(ask: Ask, naming: Naming) -> str:
         server=nodes or "another server",
         at=f" at {nodes}" if nodes else "",
         last=words[-1],
+        access="sets" if flags else "reads",
         rest=", ".join(words[1:]) or "the group's topics",
     )
     details = ", ".join(filter(None, (*flags, naming.of_service(ask.service, "in").lstrip())))

@@ -100,7 +100,7 @@ COUNTS = {
     "sessions": "the keeper has {number} session[s]",
     "count isr": "{0} has {number} replica[s] in sync",
     "count assigned": "{0} is assigned to {number} broker[s]",
-    "count believers": "{0} seems to be held by {number} client[s]",
+    "count believers": "{number} client[s] claim[/s] to hold {0}",
 }
 """Questions that are compared with a number. `count X` is `count(X(...))`."""
 

@@ -32,12 +32,15 @@ def captions_so_far(
     resolved = {
         (each.at, each.typed): each.text for each in session.interventions if each.typed and each.at in instants
     }
-    done = []
+    done, failed, skipped = [], {each.line for each in script.claims if not each.held}, set()
     for place, (at, line) in enumerate(zip(ended, lines, strict=False)):
         actions = line.step.actions if isinstance(line.step, Now | At | After) else ()
         if len(actions) == 1 and (text := resolved.get((at, write(actions[0].command)))):
             done.append((place, text))
-    return _captions(lines, tuple(each.name for each in session.spec.services), tuple(nodes.items()), tuple(done))
+        if len(actions) == 1 and line.number in failed and not actions[0].refused:
+            skipped.add(place)
+    told = _captions(lines, tuple(each.name for each in session.spec.services), tuple(nodes.items()), tuple(done))
+    return [each._replace(text=f"Skipped: {each.text}") if each.place in skipped else each for each in told]
 
 
 def unmet_caption(claim: Claim, lines: tuple[Line, ...], script: Script) -> str:
@@ -54,7 +57,7 @@ def unmet_caption(claim: Claim, lines: tuple[Line, ...], script: Script) -> str:
             return f"The scenario could not find {naming.who(who)}."
         case _:
             told = (each.text for each in captions_so_far(lines, script, script.session, {}) if each.place == place)
-            return f"This step did not go as expected: {next(told, claim.text)}"
+            return f"This step did not go as expected: {next(told, claim.text).removeprefix('Skipped: ')}"
 
 
 @lru_cache(maxsize=2)

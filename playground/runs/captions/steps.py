@@ -108,7 +108,7 @@ def _aside(words: str) -> str:
 
 def _finished(clause: str, first: Command | None) -> str:
     """What a node is stands in parentheses, or at the end of a sentence after a comma: `Kill n3, the leader.`"""
-    if clause.count(ASIDE) == 1:
+    if clause.count(ASIDE) == 1 and not re.search(rf" and \S+ {ASIDE}", clause):
         clause = re.sub(rf" {ASIDE}([^()]*)\)$", r", \1", clause)
     return sentence(clause.replace(ASIDE, "("), first)
 

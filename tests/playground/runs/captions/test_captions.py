@@ -132,3 +132,20 @@ def test_a_step_that_names_two_machines_does_not_stand_for_one_of_them():
         "Kill the leader and a follower.",
         "Restart the machine that was a follower before step 6.",
     ]
+
+
+def test_a_step_that_could_not_be_carried_out_says_so():
+    scenario = read_scenario('title = "t"\nsteps = """kill leader(raft)\nkill n1"""', "t", "t")
+    script = Script(Session(scenario.spec, 1), scenario.lines, "t")
+    script.play()
+    told = [each.text for each in captions_so_far(scenario.lines, script, script.session, {})]
+    assert told == ["Skipped: Kill the leader.", "Kill n1."]
+
+
+def test_a_role_after_a_list_belongs_to_its_last_node_only():
+    steps = [parse_step(each) for each in ("let a = leader(raft)", "kill n1 a")]
+    assert captions(steps, ["raft"], {"a": ["n3"]})[0].text == "Kill n1 and n3 (the leader)."
+
+
+def test_an_acl_is_either_read_or_set():
+    assert [caption(parse(f"acl /a{each}")).split()[2] for each in ("", ' --acl "world:anyone:r"')] == ["reads", "sets"]
