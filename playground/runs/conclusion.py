@@ -15,8 +15,8 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from algorithms.machine import counted
-from nodes.observation import Booted, Observation, Watch
+from algorithms.machine import Asked, counted
+from nodes.observation import Booted, Observation, Turn, Watch
 from playground.checks.harm import Harm
 from playground.checks.histories.history import Operation
 from playground.checks.invariants import INVARIANTS
@@ -31,10 +31,10 @@ from playground.runs.run import Run, allowed_to_fail
 from playground.runs.scenario import Scenario
 from playground.runs.script import Script
 from playground.runs.shown import GAP
-from playground.runs.statistics import latencies, longest_of, longest_outage, overdue
+from playground.runs.statistics import is_awaited, latencies, longest_of, longest_outage
 from playground.session.language import Ask, parse, write_term
 from playground.session.language.conditions import Call
-from playground.session.language.requests import request_of
+from playground.session.language.requests import request_of, verb_of
 from playground.session.language.steps import Show
 from playground.session.plugin.followed import Tone
 from playground.session.plugin.system import Holdings
@@ -110,6 +110,7 @@ class Ending(NamedTuple):
     seen: Mapping[str, Harm]
     """By service: the harm that the screen has shown. It includes what no check forbids."""
     shown: tuple[Shown, ...] = ()
+    """Their labels describe the run that the scenario expects, so any other run has none."""
 
     @classmethod
     def of(cls, scenario: Scenario, script: Script, seen: Mapping[str, Harm] | None = None) -> Ending:
@@ -117,24 +118,19 @@ class Ending(NamedTuple):
         session = script.session
         unmet = tuple(unmet_caption(each, scenario.lines, script) for each in script.checked_claims() if not each.held)
         warnings = (Cell(_sentence(each, session.world.names), "waiting") for each in session.remarks(warnings=True))
-        return cls(
-            scenario,
-            session.recording(),
-            unmet,
-            (*_files(session), *warnings, *_unanswered(script)),
-            seen or {},
-            (*_shown(scenario, script),),
-        )
+        remarks = (*_files(session), *warnings, *_unanswered(script))
+        shown = () if unmet else (*_shown(scenario, script),)
+        return cls(scenario, session.recording(), unmet, remarks, seen or {}, shown)
 
     def without_point(self) -> Ending:
-        """For a run in which the user has acted: the scenario's own sentence need not be true of it."""
-        return self._replace(shown=tuple(each for each in self.shown if each.question != gist.POINT))
+        """For a run in which the user has acted: the scenario's own words need not be true of it."""
+        return self._replace(shown=())
 
 
 def _unanswered(script: Script) -> Iterator[Cell]:
     """A last step often waits for the servers alone, so a client that looks stuck may be about to get its answer."""
     if count := sum(script.session.answers.outcome(each.request_id) is None for each in script.asked if each.line):
-        yield Cell(f"The scenario stops without waiting for the answer to {count} of its steps.")
+        yield Cell(f"The scenario ends with {counted(count, 'step')} still unanswered.")
 
 
 def _shown(scenario: Scenario, script: Script) -> Iterator[Shown]:
@@ -176,34 +172,28 @@ def conclude(ending: Ending) -> Conclusion:
     scenario, recording = ending.scenario, ending.recording
     expect = replace(scenario.expect, may_fail=allowed_to_fail(scenario))
     run = Run(replace(scenario, spec=recording.spec, lines=(), chaos=None, expect=expect), recording.seed)
-    boots = _watch_boots(run.session)
+    boots, uncounted = _watch_clients(run.session)
     moved = _replay(run, recording)
-    histories, world = run.histories, run.session.world
-    leaders = {name: _leaders(timeline) for name, timeline in run.session.timelines.items()}
-    waits = {name: longest_of(_requests(each), world) for name, each in histories.items()}
-    patience = patience_on(scenario.spec.network.latency)
-    late = {name: overdue(each, world, patience) for name, each in histories.items()}
+    asks = (ask for number, ask in run.session.answers.requests.items() if number in uncounted)
+    verbs = list(dict.fromkeys(f'"{verb_of(ask.request).removesuffix(" PATH")}"' for ask in asks))
+    world, patience = run.session.world, patience_on(scenario.spec.network.latency)
+    figures = {name: _figures(run, name, each, moved.get(name), boots) for name, each in run.histories.items()}
     run.finish()
     checks = [each for each in run.result().checks if each.name != STEPS]
-    figures = {
-        name: _figures(run, name, histories[name], checks, moved.get(name), leaders[name], boots) for name in histories
-    }
-    for name, wait in waits.items():  # It includes the requests that were still open at the last step.
-        figures[name] = figures[name]._replace(longest_wait=max(figures[name].longest_wait, wait), overdue=late[name])
-    for name, seen in ending.seen.items():
-        each = figures[name]
-        figures[name] = each._replace(lost=max(each.lost, seen.lost), stale=max(each.stale, seen.stale))
+    figures = {name: _checked(each, name, checks, ending.seen.get(name, Harm())) for name, each in figures.items()}
     harm = {name: words for name, each in figures.items() if (words := _harm(each))}
     if general := [each.name for each in checks if each.holds is False and not each.service]:
         harm[""] = f"{listed(general)} fails"
     unmet = () if STEPS in (*expect.fails, *expect.may_fail) else ending.unmet
-    because = expect.because and _sentence(expect.because.strip(), world.names)
-    notes = (*_check_notes(checks, because), *(Cell(each, "bad") for each in unmet[:3]))
+    because = _sentence(expect.because.strip(), world.names) if expect.because and not unmet else ""
+    notes = (*_check_notes(checks, because), *(Cell(each, "bad") for each in unmet[:1]))  # Later steps build on it.
     titles = {name: each.title for name, each in figures.items() if len(figures) > 1}
     headline = _headline(harm, checks, unmet, ending.remarks, titles)
     headline, said = _summed_up(headline, list(figures.values()), checks, ending)
     rows = tuple(_rows(list(figures.values()), patience))
     notes += tuple(_service_notes(list(figures.values()), said))
+    if verbs and rows and rows[0].label == gist.ANSWERED:
+        notes += (Cell(f"Not counted as requests: {listed(verbs, 4)}."),)
     told = (*said.told, gist.POINT)  # A scenario's own sentence may be false if the run has gone otherwise.
     shown = (each for each in ending.shown if gist.SHOWN_AS_FIGURES.get(each.question, each.question) not in told)
     remarks = (*ending.remarks, *(Cell(_sentence(each.line, world.names)) for each in shown))
@@ -221,9 +211,9 @@ def _summed_up(
         return headline, harm
     if failed := [each for each in checks if each.holds is False]:
         # The scenario knows best who is to blame for a failure that it has arranged.
-        is_arranged = not ending.unmet and all(each.is_expected_failure for each in failed)
-        who, broken = next(((each.title, each.broken) for each in figures if each.broken), ("the cluster", (*failed,)))
-        return headline, (is_arranged and gist.of_point(ending.shown)) or gist.of_broken(who, broken)
+        point = gist.of_point(ending.shown) if all(each.is_expected_failure for each in failed) else None
+        who, broken = next(((each.title, each.broken) for each in figures if each.broken), ("", (*failed,)))
+        return headline, point or gist.of_broken(who if figures[1:] else "", broken)
     if headline.tone != "good":
         return headline, Gist(
             "the run did not go as the scenario expects" if headline.text == UNEXPECTED else headline.text
@@ -263,19 +253,25 @@ def _title(session: Session, service: str) -> str:
 def _leaders(timeline: Timeline) -> Leaders:
     """Nobody, if each shard has its own."""
     names = () if timeline.shards else (each.node for each in timeline.leaderships if each.node)
-    return Leaders(tuple(name for name, _ in groupby(names)), timeline.seat.longest_gap)
+    seat = timeline.seat
+    vacant = timeline.servers.world.now - seat.since if seat.last and not seat.leader else 0
+    return Leaders(tuple(name for name, _ in groupby(names)), max(seat.longest_gap, vacant))
 
 
-def _watch_boots(session: Session) -> Mapping[str, Sequence[int]]:
-    """By node: the instants at which it boots from now on."""
+def _watch_clients(session: Session) -> tuple[Mapping[str, Sequence[int]], set[int]]:
+    """From now on: the instants at which each node boots, and the requests that no history has."""
     boots: dict[str, list[int]] = {}
+    uncounted: set[int] = set()
 
     def observe(seen: Observation) -> None:
-        if type(seen) is Booted:
-            boots.setdefault(seen.node, []).append(seen.at)
+        match seen:
+            case Booted():
+                boots.setdefault(seen.node, []).append(seen.at)
+            case Turn(event=Asked() as asked) if not session.system(seen.service).requests.reading.call(asked.command):
+                uncounted.add(asked.request_id)
 
-    session.world.add_observer(Watch(observe, nodes=()))
-    return boots
+    session.world.add_observer(Watch(observe, nodes=session.spec.clients))
+    return boots, uncounted
 
 
 def _replay(run: Run, recording: Recording) -> dict[str, float]:
@@ -296,14 +292,7 @@ def _changed_by(command: Intervention) -> str:
     """The service whose members the command changes; empty if there is none."""
     ask = parse(command.text) if command.is_request else None
     row = request_of(type(ask.request)) if isinstance(ask, Ask) else None
-    if isinstance(ask, Ask) and row is not None and row.nodes:
-        return ask.service or ""
-    return ""
-
-
-def _requests(history: Sequence[Operation]) -> list[Operation]:
-    """A consumer's poll is meant to wait, and nobody has asked for what a preset has put into the logs."""
-    return [each for each in history if each.f != "poll" and not str(each.process).startswith("preset/")]
+    return (ask.service or "") if isinstance(ask, Ask) and row is not None and row.nodes else ""
 
 
 def _usual(asked: Sequence[Operation]) -> int:
@@ -313,17 +302,13 @@ def _usual(asked: Sequence[Operation]) -> int:
 
 
 def _figures(
-    run: Run,
-    service: str,
-    history: Sequence[Operation],
-    checks: Sequence[CheckResult],
-    moved: float | None,
-    leaders: Leaders,
-    boots: Mapping[str, Sequence[int]],
+    run: Run, service: str, history: Sequence[Operation], moved: float | None, boots: Mapping[str, Sequence[int]]
 ) -> Figures:
-    system = run.session.system(service)
+    """What the clients have got by the last step. A poll that is meant to wait is left out, and so is a preset."""
+    system, world, timeline = run.session.system(service), run.session.world, run.session.timelines[service]
     kind = state_of(system)
-    asked = _requests(history)
+    asked = [each for each in history if each.f != "poll" or each.f not in kind.blocking]
+    asked = [each for each in asked if not str(each.process).startswith("preset/")]
     ended = [(each, str(dict(each.details).get("error", ""))) for each in asked if each.ended is not None]
     unserved = [each.outcome for each, reason in ended if not kind.is_served(each.outcome, reason)]
     errors = Counter(reason for each, reason in ended if reason and not kind.is_served(each.outcome, reason))
@@ -331,23 +316,29 @@ def _figures(
     for each in asked:  # A client that has restarted is a new one: it did not wait while it was down.
         life = bisect_right(boots.get(each.client, ()), each.invoked_at or 0)
         by_client.setdefault((each.client, life), []).append(each)
-    broken = tuple(each for each in checks if each.service == service and each.holds is False)
+    outages = (longest_outage(tuple(each), system, 1, world) for each in by_client.values())
+    waits = [world.now - (each.invoked_at or 0) for each in asked if is_awaited(each, world)]
     return Figures(
         title=_title(run.session, service),
         answered=len(ended) - len(unserved),
         failed=unserved.count("fail"),
-        unknown=unserved.count("info"),
-        lost=_total(broken, LOST),
-        stale=_total(broken, STALE) or len(stale_reads(history)),
-        twice=_total(broken, TWICE),
-        longest_wait=max((longest_outage(tuple(each), system, 1) for each in by_client.values()), default=0),
+        unknown=unserved.count("info") + len(asked) - len(ended) - len(waits),  # With those of killed clients.
+        overdue=sum(each >= timeline.patience for each in waits),
+        stale=len(stale_reads(history)),
+        longest_wait=max((longest_of(asked, world), *outages)),
         usual=_usual([each for each in asked if each.f not in kind.blocking]),
         moved=moved,
-        broken=broken,
         error=visible(max(errors, key=errors.__getitem__, default="")),
         unit=next((UNITS[each.f] for each, _ in ended if each.f in UNITS), ""),
-        leaders=leaders,
+        leaders=_leaders(timeline),
     )
+
+
+def _checked(figures: Figures, service: str, checks: Sequence[CheckResult], seen: Harm) -> Figures:
+    broken = tuple(each for each in checks if each.service == service and each.holds is False)
+    lost, stale = max(_total(broken, LOST), seen.lost), max(_total(broken, STALE) or figures.stale, seen.stale)
+    is_cleared = all(each.holds for each in checks if not each.service or each.service == service)
+    return figures._replace(lost=lost, stale=stale, twice=_total(broken, TWICE), broken=broken, is_cleared=is_cleared)
 
 
 def _total(broken: Sequence[CheckResult], names: Sequence[str]) -> int:
@@ -406,8 +397,7 @@ def _rows(figures: Sequence[Figures], patience: int) -> Iterator[Row]:
     yield from counts("requests that failed", [each.failed for each in figures], "waiting")
     yield from counts("outcome unknown", [each.unknown for each in figures], "waiting")
     yield from counts("still waiting", [each.overdue for each in figures], "waiting")
-    if any(each.lost or not each.broken for each in figures):
-        # A service that breaks other checks may have lost writes that no check counts.
+    if any(each.lost or (each.is_cleared and each.unit) for each in figures):
         cells = (Cell(f"{each.lost:,}", "bad") if each.lost else _none(each) for each in figures)
         yield Row(gist.LOST, tuple(cells))
     yield from counts(gist.STALE, [each.stale for each in figures], "bad")
@@ -419,7 +409,7 @@ def _rows(figures: Sequence[Figures], patience: int) -> Iterator[Row]:
 
 
 def _none(figures: Figures) -> Cell:
-    return Cell("-") if figures.broken else Cell("0", "good")
+    return Cell("0", "good") if figures.is_cleared else Cell("-")
 
 
 def _glossed(names: Sequence[str]) -> str:

@@ -6,6 +6,7 @@ evidently about: files, data that moved, what it has asked, a change of leader, 
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
@@ -20,12 +21,12 @@ ANSWERED, LONGEST = "requests answered", "longest wait"
 
 MOST_COMPARED = 3
 LONGEST_FINDING = 130
-"""A longer finding is for the report; the sentence then names the guarantee."""
+"""A longer finding is for the report, as is one that cites a history's lines; the sentence then names the guarantee."""
 
 SHOWN = {
     "chosen": "the value {} was chosen",
     "stopped": "the consumers together spent {} ms without partitions",
-    "notified": "the number of watch events was {}",
+    "notified": "the total of watch events was {}",
     "queued": "{} jobs were left waiting",
     "rate": "the clients got {} answers a second",
 }
@@ -49,20 +50,22 @@ class Figures(NamedTuple):
     answered: int
     failed: int
     unknown: int
-    lost: int
     stale: int
-    twice: int
     longest_wait: int
     usual: int
     moved: float | None
-    broken: tuple[CheckResult, ...]
     error: str
     """The most frequent reason for which a request was not served."""
     unit: str
     """What its clients store, `write` or `record`; empty if they store nothing."""
     leaders: Leaders
-    overdue: int = 0
+    overdue: int
     """Requests that had waited long at the last step, and are in no other count."""
+    lost: int = 0
+    twice: int = 0
+    broken: tuple[CheckResult, ...] = ()
+    is_cleared: bool = False
+    """Whether its checks and the whole run's hold. Otherwise it may have done harm that no check counts."""
 
 
 class Shown(NamedTuple):
@@ -93,20 +96,20 @@ def of_harm(figures: Sequence[Figures]) -> Gist | None:
             units = ("read" if label == STALE else each.unit or "write" for each in harmed)
             amounts = (counted(count(each), unit).split(" ", 1) for each, unit in zip(harmed, units, strict=True))
             clauses = [f"{each.title} {words.format(*amount)}" for each, amount in zip(harmed, amounts, strict=True)]
-            # A service that breaks other checks may have done harm that no check counts.
-            if spared := [each.title for each in figures if not count(each) and not each.broken]:
+            if spared := [each.title for each in figures if not count(each) and each.is_cleared]:
                 clauses.append(none.format(listed(spared, len(spared))))
             return Gist("; ".join(clauses), (label,))
     return None
 
 
-def of_broken(who: str, checks: Sequence[CheckResult]) -> Gist:
-    """The first finding of the check that says most. The invariants fail along with most others, and say least."""
+def of_broken(service: str, checks: Sequence[CheckResult]) -> Gist:
+    """The first finding of the check that says most, which is not the invariants. The cause may be any fault."""
     check = min(checks, key=lambda each: (each.name.endswith(INVARIANTS), not each.is_expected_failure))
     finding, promise = check.findings[0].sentence if check.findings else check.detail, check.promise.partition(" (")[0]
-    if len(finding) <= LONGEST_FINDING and "\n" not in finding:
-        return Gist(f"{who} broke a guarantee: {finding}")
-    return Gist(f"{who} broke the guarantee that {promise}" if promise else f"{who} failed the check {check.name}")
+    where = f"in {service}, " if service else ""
+    if len(finding) <= LONGEST_FINDING and not re.search(r"\n|\b(line |T)\d", finding):
+        return Gist(f"{where}a guarantee was broken: {finding}")
+    return Gist(where + (f"the run broke the guarantee that {promise}" if promise else f"the check {check.name} fails"))
 
 
 def of_point(shown: Sequence[Shown]) -> Gist | None:
@@ -125,11 +128,7 @@ def of_success(figures: Sequence[Figures], files: int, shown: Sequence[Shown]) -
 
 
 def _files(reads: int) -> Gist | None:
-    return (
-        Gist("every file came back byte for byte" if reads > 1 else "the file came back byte for byte")
-        if reads
-        else None
-    )
+    return Gist(f"{'every' if reads > 1 else 'the'} file came back byte for byte") if reads else None
 
 
 def _moved(figures: Sequence[Figures]) -> Gist | None:
@@ -164,15 +163,9 @@ def _leaders(figures: Sequence[Figures]) -> Gist | None:
         return None
     if len(leaders) == 1:
         return None if _requests(only) else Gist(f"{leaders[0]} was the only leader")
-    text = f"the lead passed from {' to '.join(leaders)}"
-    if len(leaders) != MOST_COMPARED:
-        text = (
-            f"the leader changed {len(leaders) - 1} times"
-            if leaders[2:]
-            else f"{leaders[1]} took over from {leaders[0]}"
-        )
-    wait = f", after {'up to ' if leaders[2:] else ''}{lasting(gap)} without a working leader" if gap else ""
-    return Gist(text + wait)
+    few = {2: f"{leaders[1]} took over from {leaders[0]}", 3: f"the lead passed from {' to '.join(leaders)}"}
+    text = few.get(len(leaders), f"the leader changed {len(leaders) - 1} times")
+    return Gist(f"{text}, and the longest time without a working leader was {lasting(gap)}" if gap else text)
 
 
 def _clients(figures: Sequence[Figures]) -> Gist:
@@ -181,10 +174,10 @@ def _clients(figures: Sequence[Figures]) -> Gist:
     if len(asked) == 1:
         only, total = asked[0], _requests(asked[0])
         requests = {1: "its only request", 2: "both requests"}.get(total, f"all {total:,} requests")
-        if only.answered < total + only.overdue:
-            requests = f"{only.answered:,} of {counted(total + only.overdue, 'request')}"
+        if only.answered < total:
+            requests = f"{only.answered:,} of {counted(total, 'request')}"
         return Gist(f"{only.title} answered {requests}", (ANSWERED,) if len(figures) == 1 else ())
-    if any(each.answered < _requests(each) for each in asked) and not any(each.leaders.names[1:] for each in asked):
+    if any(each.failed or each.unknown for each in asked) and not any(each.leaders.names[1:] for each in asked):
         return _compared(asked, _answered, _percent, "the share of requests answered")
     gist = _compared(asked, lambda each: each.longest_wait, _time, "the longest wait")
     return gist._replace(told=(LONGEST,) if len(figures) == len(asked) <= MOST_COMPARED else ())
@@ -201,7 +194,7 @@ def _compared(
 
 
 def _answered(figures: Figures) -> float:
-    return figures.answered / (_requests(figures) + figures.overdue)
+    return figures.answered / _requests(figures)
 
 
 def _time(microseconds: float) -> str:
@@ -214,4 +207,4 @@ def _percent(share: float) -> str:
 
 
 def _requests(figures: Figures) -> int:
-    return figures.answered + figures.failed + figures.unknown
+    return figures.answered + figures.failed + figures.unknown + figures.overdue

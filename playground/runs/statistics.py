@@ -129,16 +129,10 @@ def longest_wait(operations: tuple[Operation, ...], system: System, world: World
 def longest_of(asked: list[Operation], world: World) -> int:
     """The longest wait for one of these requests, ended or not, microseconds."""
     ended = (each.ended_at - (each.invoked_at or 0) for each in asked if each.ended_at is not None)
-    return max((0, *ended, *(world.now - (each.invoked_at or 0) for each in asked if _is_awaited(each, world))))
+    return max((0, *ended, *(world.now - (each.invoked_at or 0) for each in asked if is_awaited(each, world))))
 
 
-def overdue(operations: tuple[Operation, ...], world: World, patience: int) -> int:
-    """How many requests have been open for at least `patience`. A consumer's poll is meant to wait."""
-    awaited = (each for each in operations if each.f != "poll" and _is_awaited(each, world))
-    return sum(world.now - (each.invoked_at or 0) >= patience for each in awaited)
-
-
-def _is_awaited(operation: Operation, world: World) -> bool:
+def is_awaited(operation: Operation, world: World) -> bool:
     """Whether its client still waits for it. One that was killed does not, although its request never ends."""
     node = world.nodes.get(operation.client) if operation.ended is None else None
     return node is not None and node.up and node.booted_at <= (operation.invoked_at or 0)
@@ -172,7 +166,7 @@ def longest_outage(
             outages.begin(client, at := began)
         else:
             outages.end(client, began, at := each.ended_at or 0, _is_served(each, system))
-    return outages.longest(world.now if world and any(_is_awaited(each, world) for each in asked) else at)
+    return outages.longest(world.now if world and any(is_awaited(each, world) for each in asked) else at)
 
 
 def latencies(operations: tuple[Operation, ...], since: int = -1) -> list[int]:

@@ -35,7 +35,9 @@ def choose_telling(view: Viewpoint, run: LiveRun, width: int, height: int) -> No
         view.telling, view.telling_rows = OPENING, max(FEWEST_ROWS, rows) if room < width else rows + FEWEST_ROWS
     elif finale is not None and run.is_at_the_end:
         room = room if view.description else width
-        view.telling, view.telling_rows = RESULT, max(FEWEST_ROWS if room < width else 0, rows_of_result(finale, room))
+        rows = rows_of_result(finale, room)
+        rows -= 2 if rows >= height // 2 else 0  # The tiles need its empty rows more.
+        view.telling, view.telling_rows = RESULT, max(FEWEST_ROWS if room < width else 0, rows)
     if view.telling in (OPENING, RESULT) and len(view.message) > room - 4:
         view.telling_rows += 1  # The border has room for only one row of it.
 

@@ -158,7 +158,7 @@ def of_steps(steps, rest=""):
         ("let a = n2\nwait until not up(a) within 10ms", "The scenario expected within 10 ms that n2 is down."),
         ("let a = leader(raft)", "The scenario could not find the leader."),
         ("put x 1 refused\nwait 600ms", "This step did not go as expected: A client writes x = 1."),
-        ("put x 1\nwait 1ms", "The scenario stops without waiting for the answer to 1 of its steps."),
+        ("put x 1\nwait 1ms", "The scenario ends with 1 step still unanswered."),
     ],
 )
 def test_a_step_that_is_left_open_is_told_in_english(steps, note):
@@ -218,3 +218,46 @@ def test_two_records_with_four_duplicates_are_not_four_records():
 def test_a_scenario_with_other_settings_does_not_state_the_point_of_its_own():
     assert "counted once" in of("raft-retry-once").sentence.text
     assert "counted once" not in concluded(edited(load("raft-retry-once"), ["nodes=3"])).sentence.text
+
+
+def hosted(workload):
+    cluster = 'services = ["maelstrom"]\nnodes = 1\nclients = ["c1", "services"]'
+    return f'[cluster]\n{cluster}\n[cluster.maelstrom]\nworkload = "{workload}"\n[workload]\nrate = 20'
+
+
+def test_nothing_is_called_unlost_while_a_check_of_the_whole_run_fails():
+    steps = "wait 200ms\ncreate /a\nwait 100ms\nkill all\ndisk all wipe\nrestart all"
+    conclusion = of_steps(steps, '[cluster]\nservices = ["keeper"]\nnodes = 3')
+    assert conclusion.sentence.text.startswith("A guarantee was broken")
+    assert "acknowledged, then lost" not in dict(conclusion.rows)
+
+
+def test_a_poll_counts_where_it_is_answered_at_once():
+    counts = [row(of_steps("wait 1s", hosted(each)), "requests answered") for each in ("kafka", "echo")]
+    assert counts[0] == counts[1]
+
+
+def test_the_longest_wait_lasts_until_the_end_if_the_client_still_waits():
+    scenario = load("maelstrom-lock")
+    lines = read_scenario('title = "t"\nsteps = "kill n1\\nwait 8s"', "t", "t").lines
+    assert float(row(concluded(replace(scenario, lines=lines)), "longest wait")[0].removesuffix(" s")) > 7
+
+
+def test_the_request_of_a_killed_client_is_not_among_all_that_were_answered():
+    conclusion = of_steps("put x 1\nwait 600ms\nput x 2 on c1\nwait 1ms\nkill c1\nwait 10ms")
+    assert conclusion.sentence.text.startswith("Raft answered 1 of 2 requests")
+
+
+def test_the_result_names_the_requests_that_it_does_not_count():
+    conclusion = of_steps("put x 1\nwait 600ms\ntransfer n1\nwait 100ms")
+    assert ('Not counted as requests: "transfer".', "plain") in conclusion.notes
+
+
+def test_the_longest_time_without_a_leader_may_be_the_present_one():
+    conclusion = of_steps("wait 500ms\nkill leader(raft)\nwait 500ms\nkill all\nwait 3s")
+    assert conclusion.sentence.text.endswith("without a working leader was 3 s.")
+
+
+def test_a_run_that_goes_otherwise_tells_only_where_it_first_did():
+    conclusion = of_steps('let old = leader(raft)\nexpect up(old)\nshow up(n1) "with a leader"')
+    assert [each.text for each in conclusion.notes[1:]] == ["The scenario could not find the leader."]
