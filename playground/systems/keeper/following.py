@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from algorithms.keeper.client.machine import KeeperClient
 from algorithms.keeper.client.state import Pending
 from algorithms.keeper.commands import Create, Delete, Exists, GetChildren, GetData, Multi, SetAcl, SetData
+from algorithms.keeper.errors import Error
 from algorithms.keeper.forwarding import ForwardedRequest
 from algorithms.keeper.machine import KeeperMachine
 from algorithms.keeper.messages import ClientRequest, Reply, WatchEvent
@@ -158,7 +159,7 @@ class WriteTracer(Tracer):
         if isinstance(payload, WatchEvent) and self._is_event(payload):
             self._watchers[client] = True
             text = f'{client}\'s watch on {shown(payload.path)} fires: {event.source} tells it "{payload.event.value}".'
-            self.trail.tell_once(("watch", client), f"{text} It must read to see the data.", client, event.source)
+            self.trail.tell_once(("watch", client), f"{text} The event carries no data.", client, event.source)
 
     def carried(self, source: str, target: str, message: Record) -> str | None:
         logs, write, payload = self._logs, self._write, carried(message)
@@ -209,7 +210,7 @@ class ReadTracer(Tracer):
 
     def __init__(self, trail: Trail, command: Read) -> None:
         super().__init__(trail)
-        self.key, self.label, self._watches = command.path, f"{shown(command.path)}?", command.watch
+        self.key, self.label, self._command = command.path, f"{shown(command.path)}?", command
         self._logs = ZabLogs(trail)
         newest = max(trail.running(KeeperMachine), key=self._logs.committed, default="")
         self._newest = (newest, self._logs.committed(newest), self._found(newest)) if newest else ("", 0, None)
@@ -223,8 +224,10 @@ class ReadTracer(Tracer):
         node, logs = turn.node, self._logs
         if node == self.trail.client:
             logs.look_at_client("read")
-        elif any(logs.is_of_connection(node, target, payload) for target, payload in _sent(turn)):
-            watch = ", and sets a watch for the next change" if self._watches else ""
+        elif replies := [payload for target, payload in _sent(turn) if logs.is_of_connection(node, target, payload)]:
+            proper = (Error.OK, Error.NONODE) if isinstance(self._command, Exists) else (Error.OK,)
+            watches = self._command.watch and isinstance(replies[0], Reply) and replies[0].error in proper
+            watch = ", and sets a watch for the next change" if watches else ""
             text = f"{node} answers from its own tree, without asking another server{watch}."
             self.trail.tell_once(("answers", node), text, node)
             newest, zxid, found = self._newest

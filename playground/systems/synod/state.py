@@ -104,7 +104,8 @@ class SynodState(ServiceState):
             return usual
         present, full = [name for name in self.voters if name not in missing], self.servers.full(self.voters)
         if len(self.chosen) > 1:
-            return Status(Health.DEGRADED, "two values chosen", "Agreement is broken: two values are chosen.")
+            many = "several" if self.chosen[2:] else "two"
+            return Status(Health.DEGRADED, f"{many} values chosen", f"Agreement is broken: {many} values are chosen.")
         if self.is_forgotten:
             return Status(Health.DEGRADED, "value lost", "A value was chosen, but no server has it any more.")
         if not self.chosen and not self.has_quorum(present):

@@ -191,7 +191,7 @@ STEPS = {
     """<n>'s watch on <*> fires: <n> tells it "<*>\"""": lambda w, _, path, name, event: (
         path in ("/", f"/{w.token}") and w.has(name)
     ),
-    "It must read to see the data": anything,
+    "The event carries no data": anything,
     "Only the leader orders writes, so <n> forwards it to <n>": acts,
     # Requests that are told by their messages.
     "<n> ((gets .* from .*|has waited) and )?cannot write to its disk": lambda w, name: (

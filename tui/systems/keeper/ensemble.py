@@ -88,12 +88,13 @@ def _sessions(
 ) -> Iterator[Session]:
     """The open sessions, then the ended ones that a client still has."""
     connected = {each.session_id: each.server for view in views.values() for each in view.connections}
+    down = [name for name, node in scene.world.nodes.items() if not node.up]
     own = {each.session_id: each for each in clients}
     clock = scene.world.node(known.name).clock.read(scene.world.now)
     for each in known.sessions:
         left = max(0, each.expires_at - clock) / each.timeout if each.expires_at and each.timeout else None
         client = own.get(each.session_id)
-        server = connected.get(each.session_id, "") if client is None else client.server
+        server = client.server if client else "" if each.client in down else connected.get(each.session_id, "")
         unused = ABANDONED if any(other.name == each.client and other.session_id for other in clients) else ""
         yield Session(each.client, server, left, each.ephemerals, unused if client is None else client.state)
     living = {each.session_id for each in known.sessions}
@@ -120,7 +121,8 @@ def _queues(clients: Sequence[KeeperClientView], unaware: Sequence[str]) -> Iter
     found: dict[tuple[str, str], list[tuple[str, str, bool]]] = {}
     for client in clients:
         for each in client.recipes:
-            found.setdefault((each.path, each.recipe), []).append((each.znode[-10:], client.name, each.state in HAS))
+            number = each.znode[-10:] or "~"  # A client without a znode has no place yet, so it sorts last.
+            found.setdefault((each.path, each.recipe), []).append((number, client.name, each.state in HAS))
     for (path, recipe), entries in sorted(found.items()):
         has, waiting = (tuple(name for _, name, own in sorted(entries) if own is wanted) for wanted in (True, False))
         yield Queue(recipe, path, has, waiting, tuple(name for name in (*has, *waiting) if name in unaware))

@@ -14,7 +14,7 @@ from playground.systems.keeper.lookup import carried, zxid_words
 from tui.systems.display import Label
 from tui.systems.keeper.messages import KINDS, QUIET, is_quiet_keeper, keeper_kind
 
-GUID = re.compile(r"[^.]+\.\d+\.-?\d+")
+GUID = re.compile(r"^[^.]+\.\d+\.-?\d+-(?=.)")
 """The prefix by which a recipe finds its znode again: client, life and number."""
 
 DIGITS = 10
@@ -41,13 +41,7 @@ def short_name(name: str) -> str:
     if not is_sequential(name):
         return name
     stem, number = name[:-DIGITS], name[-DIGITS:].lstrip("0")
-    return f"{_without_guid(stem)}{number:0>{MIN_DIGITS}}"
-
-
-def _without_guid(stem: str) -> str:
-    """Remove a recipe's prefix, `c1.1.3-lock-`, since the owner has a column of its own."""
-    guid, dash, kept = stem.partition("-")
-    return kept if dash and kept and GUID.fullmatch(guid) else stem
+    return f"{GUID.sub('', stem)}{number:0>{MIN_DIGITS}}"
 
 
 def short_path(path: str) -> str:
@@ -215,11 +209,11 @@ def _client_words(message: Record) -> str:
 def _resource_words(message: Record) -> str:
     match message:
         case keeper.WriteResource(name=name, value=value, token=token):
-            return f"write {name} {value} with token {token:x}"
+            return f"write {name} {value} with token {token}"
         case keeper.ReadResource(name=name):
             return f"read {name}"
         case keeper.ResourceResponse(rejected=rejected, token=token):
-            return f"rejected: has seen {token:x}" if rejected else "resource: done"
+            return f"rejected: has seen {token}" if rejected else "resource: done"
         case _:
             return ""
 

@@ -11,6 +11,7 @@ from functools import cache
 from typing import NamedTuple
 
 from algorithms.ballots import NO_BALLOT
+from algorithms.machine import counted
 from algorithms.paxos import messages, rules
 from algorithms.paxos.machine import PaxosMachine
 from algorithms.paxos.messages import Proposal, Snapshot
@@ -202,4 +203,5 @@ def _words(flight: Flight) -> str:
 def _about(state: State) -> str:
     promised, quorums = state.acceptor.promised, state.quorums_for(state.commit_index + 1)
     ballot = "nothing" if promised == NO_BALLOT else f"ballot {promised}"
-    return f"has promised {ballot}. It takes {quorums.phase_1} acceptors to lead, and {quorums.phase_2} to choose."
+    needed = counted(quorums.phase_1, "acceptor")
+    return f"has promised {ballot}. It takes {needed} to lead, and {quorums.phase_2} to choose."

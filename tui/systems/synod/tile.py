@@ -36,7 +36,7 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
     state = scene.state
     assert isinstance(state, SynodState), f"{scene.spec.name} is a synod with the state of another kind."
     views, refusals = state.views, refusals_of(scene, (), REASONS)
-    promised = {name: f"has {view.promised}" for name, view in views.items()}
+    promised = {name: REASONS[rules.P1A][0].format(promised=view.promised) for name, view in views.items()}
     refusals = {name: each for name, each in refusals.items() if each.brief == promised.get(name)}
     members = [refusing(_member(canvas, views, name), refusals) for name in scene.moment.servers]
     spokes = [Spoke(name, each.name, True) for each in members if each.tally for name in each.tally.granted]
@@ -69,7 +69,7 @@ def _member(canvas: Canvas, views: Mapping[str, SynodView], name: str) -> Member
         return member._replace(badge=str(view.ballot), meaning="a proposer")
     if view.chosen is not None:
         return Member(name, f"knows {clip(visible(view.chosen), 8)}", loud=True)
-    return Member(name, "backs off" if view.phase == "waiting" else "acceptor")
+    return Member(name, "backs off" if view.phase == "waiting" else "acceptor" if name in view.acceptors else "no vote")
 
 
 def _words(flight: Flight) -> str:
@@ -119,7 +119,7 @@ def synod_sentences(state: SynodState) -> Iterator[str]:
     """What the tile's own sentence leaves out, the most important first."""
     views, chosen = [*state.views.values()], state.chosen
     if len(chosen) > 1:
-        yield f"Agreement is broken: {' and '.join(chosen)} are both chosen."
+        yield f"Agreement is broken: {listed(chosen)} are {'all' if chosen[2:] else 'both'} chosen."
     elif chosen and not state.is_forgotten:
         if why_broken(len(state.voters or state.servers.names), state.quorums):
             yield "These quorums need not overlap, so a later ballot can choose another value."
@@ -131,8 +131,8 @@ def synod_sentences(state: SynodState) -> Iterator[str]:
     highest = max(state.acceptors.values(), key=lambda each: each.accepted)
     if not chosen and highest.value is not None:
         yield f"A proposer must adopt {highest.value} if a promise reports it."
-    quorums = state.quorums
-    yield f"It takes {counted(quorums.phase_1, 'promise')} to propose, and {quorums.phase_2} acceptors to choose."
+    promises, accepts = counted(state.quorums.phase_1, "promise"), counted(state.quorums.phase_2, "acceptor")
+    yield f"It takes {promises} to propose, and {accepts} to choose."
 
 
 def _proposals(views: Sequence[SynodView]) -> Iterator[str]:

@@ -7,6 +7,7 @@ from types import SimpleNamespace
 
 import pytest
 from helpers.screen.boards import Watched
+from helpers.screen.hunting import Hunt
 
 from playground.runs.scenario import load
 from tui.systems.keeper.tile import _words
@@ -16,6 +17,7 @@ from tui.systems.keeper.words import short_name
 def test_names_of_sequential_znodes_are_short() -> None:
     assert short_name("lock-0000000007") == "lock-0007"
     assert short_name("c1.1.3-read-0000012345") == "read-12345"
+    assert short_name("c1.1.-19-lock-0000000007") == "lock-0007"
     assert short_name("n_0000000001") == "n_0001"
     assert short_name("config") == "config"
 
@@ -40,3 +42,20 @@ def test_an_observer_stays_one_without_a_leader_and_a_former_session_is_marked()
         assert watched.text("keeper", (80, 30)).count("abandoned") == 1
         watched.do("kill n2 n3", then=600_000)
         assert watched.text("keeper", (80, 30)).count("observer") == 2
+
+
+def test_a_killed_client_has_no_connection_and_one_without_a_znode_is_last_in_the_queue():
+    with closing(Watched(load("keeper-semaphore").spec)) as watched:
+        for command in ("lock /l on c1", "lock /l on c2", "isolate c3", "lock /l on c3"):
+            watched.do(command, then=100_000)
+        assert "← c2 ← c3" in watched.text("keeper", (80, 30))
+        watched.do("kill c1", then=1_000)
+        assert "no connection" in watched.text("keeper", (80, 30))
+
+
+@pytest.mark.parametrize(("verb", "watches"), [("get", False), ("exists", True)])
+def test_only_exists_sets_a_watch_on_a_missing_znode(verb, watches):
+    hunt = Hunt("keeper")
+    hunt.follow(f"{verb} /missing --watch")
+    hunt.run(50_000)
+    assert [("sets a watch" in each.text) for each in hunt.follower.steps if "own tree" in each.text] == [watches]

@@ -64,7 +64,7 @@ WORDS: list[tuple[Record, Kind, str]] = [
      "watch: /locks/a/lock-0007 deleted"),
     (segment(keeper.Ping()), Kind.BEAT, "ping"),
     (segment(keeper.Gone("expired")), Kind.REFUSAL, "session expired"),
-    (keeper.ResourceResponse("c1.1", 1, True, "", 0x30), Kind.REFUSAL, "rejected: has seen 30"),
+    (keeper.ResourceResponse("c1.1", 1, True, "", 0x30), Kind.REFUSAL, "rejected: has seen 48"),
 ]  # fmt: skip
 
 
