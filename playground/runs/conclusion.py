@@ -323,7 +323,7 @@ def _figures(
         answered=len(ended) - len(unserved),
         failed=unserved.count("fail"),
         unknown=unserved.count("info") + len(asked) - len(ended) - len(waits),  # With those of killed clients.
-        overdue=sum(each >= timeline.patience for each in waits),
+        overdue=sum(each >= timeline.patience or run.session.spec.work(service) is None for each in waits),
         stale=len(stale_reads(history)),
         longest_wait=max((longest_of(asked, world), *outages)),
         usual=_usual([each for each in asked if each.f not in kind.blocking]),

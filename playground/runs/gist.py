@@ -60,7 +60,7 @@ class Figures(NamedTuple):
     """What its clients store, `write` or `record`; empty if they store nothing."""
     leaders: Leaders
     overdue: int
-    """Requests that had waited long at the last step, and are in no other count."""
+    """Requests that were open at the last step. A workload always has some, so there only slow ones count."""
     lost: int = 0
     twice: int = 0
     broken: tuple[CheckResult, ...] = ()

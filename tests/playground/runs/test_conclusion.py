@@ -248,6 +248,10 @@ def test_the_request_of_a_killed_client_is_not_among_all_that_were_answered():
     assert conclusion.sentence.text.startswith("Raft answered 1 of 2 requests")
 
 
+def test_a_step_that_was_only_just_sent_is_not_among_all_that_were_answered():
+    assert of_steps("put x 1\nwait 600ms\nput x 2\nwait 1ms").sentence.text.startswith("Raft answered 1 of 2 requests")
+
+
 def test_the_result_names_the_requests_that_it_does_not_count():
     conclusion = of_steps("put x 1\nwait 600ms\ntransfer n1\nwait 100ms")
     assert ('Not counted as requests: "transfer".', "plain") in conclusion.notes

@@ -123,7 +123,7 @@ def synod_sentences(state: SynodState) -> Iterator[str]:
     elif chosen and not state.is_forgotten:
         if why_broken(len(state.voters or state.servers.names), state.quorums):
             yield "These quorums need not overlap, so a later ballot can choose another value."
-        else:
+        elif sum(len(names) for (_, value), names in state.votes.items() if value in chosen) >= state.quorums.phase_2:
             yield f"With intact disks, later ballots can only choose {chosen[0]}."
         if late := [view.name for view in views if view.chosen is None]:
             yield f"{listed(late)} {'does' if len(late) == 1 else 'do'} not know that it is chosen."
