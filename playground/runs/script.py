@@ -155,6 +155,11 @@ class Script:
         """The true time at which to call `advance` next; None when the script is finished."""
         return self._threads[0][0] if self._threads else None
 
+    @property
+    def is_alone(self) -> bool:
+        """Whether nothing goes on beside the steps that could outlast them, such as random faults."""
+        return len(self._threads) == 1
+
     def advance(self) -> None:
         """Carry out what is due at the session's current time."""
         while self._threads and self._threads[0][0] <= self.now:

@@ -10,7 +10,7 @@ from textual.dom import DOMNode
 from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.control.voice import Voice
-from tui.dashboard.tour import SERVICES, Tour, action_of
+from tui.dashboard.tour import Tour, action_of
 from tui.input.actions import consumers
 from tui.live.live import LiveRun
 from tui.widgets.keybar import CoachLine
@@ -33,9 +33,11 @@ class Touring:
     def begin(self) -> bool:
         """Start the tour. Returns False if this cluster lacks something that it shows."""
         run = self._playback.run
-        if not (set(SERVICES) <= set(run.monitor.services) and consumers(run.session)):
+        # Not the selected one: the tour's words are about the first.
+        service = next((name for name, display in run.log.displays.items() if "elect" in display.actions), "")
+        if not (service and self._selection.able("grow") and consumers(run.session)):
             return False
-        self.tour, self._commands, self._subject = Tour(self._keys), len(run.session.interventions), ""
+        self.tour, self._commands, self._subject = Tour(service, self._keys), len(run.session.interventions), ""
         self._screen.add_class("coached")
         return True
 

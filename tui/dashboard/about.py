@@ -131,7 +131,7 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
     if scenario is None or script is None:
         return [_Entry(0, "This branch has left the scenario. The cluster is yours.", True)]
     ended = [at for at in script.ended_at if at <= run.now] if run.now else []
-    outcomes = _outcomes(run.monitor.story) if most_outcomes else []
+    outcomes = _outcomes(run.monitor.story) if most_outcomes and scenario.chaos is None else []
     entries, number, has_next = [_Entry(0, each, True) for each in _background(scenario)], 0, not run.now
     foreseen = run.finale.opening.nodes if run.finale is not None and not run.branches.current.typed else {}
     told = captions_so_far(scenario.lines, script, run.session, foreseen)
@@ -148,8 +148,9 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
             has_acted = is_done and caption.acts
             answer, tone = _answer(run.session, requests, times, number - 1) if has_acted else NO_ANSWER
             text = f"{caption.text.removesuffix('.')}: {answer.removesuffix('.')}." if answer else caption.text
+            text, tone = (f"Skipped: {text}", "waiting") if caption.is_skipped else (text, tone)
             entries.append(_Entry(number if caption.acts else 0, text, is_done, is_next, tone))
-        if caption.acts and is_done:
+        if caption.acts and is_done and not caption.is_skipped:
             until = times[number] if number < len(times) else run.now + 1
             until = min([until, *(at for at in typed if at >= times[number - 1])])
             caused = [each for at, each in outcomes if times[number - 1] <= at < until]
@@ -157,7 +158,7 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
                 own = [each for each in caused if each.service == service]
                 worst = sorted(own, key=lambda each: each.health is Health.DOWN)[-most_outcomes:]
                 entries += [_outcome(picture, each) for each in own if each in worst]
-    return entries or [_Entry(0, "The scenario has no steps. The cluster is yours.", True)]
+    return entries or [_Entry(0, "The scenario has no more steps. The cluster is yours.", True)]
 
 
 def _outcomes(story: Sequence[Line]) -> list[tuple[int, Line]]:

@@ -129,7 +129,7 @@ def _caption(canvas: Canvas, picture: Picture, name: str, room: int) -> tuple[st
     elif machine.paused:
         options, color = ["paused"], colors.vermilion
     elif cuts := _cut_from(picture, name):
-        options, color = [cuts, "╳"], colors.vermilion
+        options, color = [f"♛ {cuts}", "♛ ╳", "╳"] if led else [cuts, "╳"], colors.vermilion
     elif trouble := _trouble(picture, name):
         options, color = [f"♛ {each}" for each in trouble[:1] if led] + trouble, colors.gold
     elif led:

@@ -21,8 +21,8 @@ from tui.live.live import LiveRun
 AT_LEAST = 400_000
 """Virtual time that a step waits in any case (us): a fault begins with silence."""
 
-SERVICES = ("ring", "raft", "broker")
-"""The services that the tour speaks of."""
+SERVICES = 3
+"""The tour speaks of the first so many: the ring, Raft and the broker."""
 
 AT_MOST = 6_000_000
 """After so long the tour goes on, even if other faults keep the services busy."""
@@ -89,7 +89,7 @@ class Situation(NamedTuple):
 
         They count even while a zoom or another choice of tiles hides them.
         """
-        statuses = [self.run.monitor.status(name) for name in SERVICES]
+        statuses = [self.run.monitor.status(name) for name in [*self.run.monitor.services][:SERVICES]]
         return not any(each.episode or each.health is Health.DOWN for each in statuses)
 
 
@@ -99,7 +99,7 @@ WATCH = "Watch what each system does about it."
 
 
 def _before_kill(now: Situation) -> str:
-    return f"{now.state.leader} leads now. Press {{key}} to kill it, and watch for an election."
+    return f"{now.state.leader} leads Raft. Press {{key}} to kill it, and watch for an election."
 
 
 def _after_kill(now: Situation) -> str:
@@ -229,9 +229,10 @@ def action_of(command: str) -> str:
 
 
 class Tour:
-    """Follows Raft's leader. `keys` are the keys' names by action."""
+    """Follows the leader of `service`. `keys` are the keys' names by action."""
 
-    def __init__(self, keys: Mapping[str, str]) -> None:
+    def __init__(self, service: str, keys: Mapping[str, str]) -> None:
+        self._service = service
         self._keys = {**keys, "restart": keys["kill"], "cut": "Enter"}
         self._place = 0
         self._since: int | None = None
@@ -301,7 +302,7 @@ class Tour:
         return run.now - since >= AT_LEAST and (now.is_calm or (now.is_stuck and run.now - since >= 3 * AT_LEAST))
 
     def _situation(self, run: LiveRun) -> Situation:
-        timeline = run.session.timelines["raft"]
+        timeline = run.session.timelines[self._service]
         before = (each.node for each in reversed(timeline.leaderships) if each.since < (self._since or 0))
         return Situation(run, timeline.state(), self._nodes, next(before, ""), self.across, self.beyond)
 

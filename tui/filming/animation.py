@@ -60,7 +60,7 @@ def pictures() -> Iterator[Paper]:
     run.session.run_until(START)
     run.watched = tuple(each.name for each in run.session.spec.services[:3])
     service = next(name for name in run.watched if "elect" in run.log.displays[name].actions)
-    tour, view, frames, waited = Tour(keys), Viewpoint(run.watched, service=service, keys=keys), 0, 0
+    tour, view, frames, waited = Tour(service, keys), Viewpoint(run.watched, service=service, keys=keys), 0, 0
     yield from _followed_write(run, board, view)
     while tour.action != "follow_write":
         view.node, view.pace = tour.subject(run) or view.node, run.pace_words()

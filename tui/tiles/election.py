@@ -90,7 +90,8 @@ def tell_election(flow: Flow, campaigns: Sequence[Campaign], refusals: Mapping[s
     """A sentence for each campaign, then one for each reason for a refusal."""
     colors = flow.canvas.colors
     for name, goal, tally, *_ in campaigns[:2]:
-        flow.line(2).say(f"{name} asks for {goal}, and needs {tally.needed} of {tally.voters}.", colors.text)
+        needed = "most of the old voters and most of the new" if tally.is_joint else f"{tally.needed} of {tally.voters}"
+        flow.line(2).say(f"{name} asks for {goal}, and needs {needed}.", colors.text)
     voters: dict[Refusal, list[str]] = {}
     for voter, refusal in sorted(refusals.items()):
         voters.setdefault(refusal, []).append(voter)

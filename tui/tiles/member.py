@@ -31,6 +31,7 @@ class Tally(NamedTuple):
     refused: tuple[str, ...]
     voters: int
     needed: int
+    is_joint: bool = False
 
     def words(self, noun: str) -> str:
         """`2 of 5 votes`."""

@@ -40,7 +40,7 @@ def captions_so_far(
         if len(actions) == 1 and line.number in failed and not actions[0].refused:
             skipped.add(place)
     told = _captions(lines, tuple(each.name for each in session.spec.services), tuple(nodes.items()), tuple(done))
-    return [each._replace(text=f"Skipped: {each.text}") if each.place in skipped else each for each in told]
+    return [each._replace(is_skipped=True) if each.place in skipped else each for each in told]
 
 
 def unmet_caption(claim: Claim, lines: tuple[Line, ...], script: Script) -> str:
@@ -57,7 +57,7 @@ def unmet_caption(claim: Claim, lines: tuple[Line, ...], script: Script) -> str:
             return f"The scenario could not find {naming.who(who)}."
         case _:
             told = (each.text for each in captions_so_far(lines, script, script.session, {}) if each.place == place)
-            return f"This step did not go as expected: {next(told, claim.text).removeprefix('Skipped: ')}"
+            return f"This step did not go as expected: {next(told, claim.text)}"
 
 
 @lru_cache(maxsize=2)

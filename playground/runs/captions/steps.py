@@ -37,6 +37,7 @@ class Caption(NamedTuple):
     place: int
     text: str
     acts: bool
+    is_skipped: bool = False
 
 
 ASIDE = "\x01"

@@ -7,7 +7,7 @@ from typing import NamedTuple
 from playground.runs.captions.commands import caption
 from playground.runs.script import Script
 from playground.session.language import Command, bind
-from playground.session.language.steps import After, At, ExpectFor, Now, Wait, WaitUntil
+from playground.session.language.steps import After, At, Every, ExpectFor, Now, Wait, WaitUntil
 
 
 class NextStep(NamedTuple):
@@ -24,7 +24,7 @@ def coming_step(script: Script) -> NextStep | None:
         match step := line.step:
             case Wait(duration) | ExpectFor(_, duration):
                 at += duration
-            case WaitUntil():
+            case WaitUntil() | Every():
                 is_certain = False
             case Now() | At() | After():
                 if not done and isinstance(step, At | After):
@@ -34,7 +34,7 @@ def coming_step(script: Script) -> NextStep | None:
                 return NextStep(words, at + action.delay if is_certain else None)
     if script.next_at() is None:
         return None
-    return NextStep("End of the scenario", at if script.left and is_certain else None)
+    return NextStep("End of the scenario", at if script.left and is_certain and script.is_alone else None)
 
 
 def command_words(command: Command) -> str:

@@ -17,7 +17,7 @@ KEYS = dict.fromkeys((step.action for step in STEPS), "KEY")
 class Toured(Watched):
     def __init__(self):
         super().__init__()
-        self.session, self.tour = self.run.session, Tour(KEYS)
+        self.session, self.tour = self.run.session, Tour("raft", KEYS)
         self.leader = self.session.leader("raft")
         self.followers = self.session.state("raft").in_role("follower")
 

@@ -166,7 +166,7 @@ def _tally(state: State) -> Tally:
     )
     needed = max(len(half) // 2 + 1 + sum(name not in half for name in granted) for half in halves if half)
     refused = tuple(name for name, vote in state.votes.items() if not vote and name in voters)
-    return Tally(granted, refused, len(voters), needed)
+    return Tally(granted, refused, len(voters), needed, all(halves))
 
 
 def _campaign(scene: Scene, state: State) -> Campaign:

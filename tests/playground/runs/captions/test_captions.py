@@ -138,8 +138,8 @@ def test_a_step_that_could_not_be_carried_out_says_so():
     scenario = read_scenario('title = "t"\nsteps = """kill leader(raft)\nkill n1"""', "t", "t")
     script = Script(Session(scenario.spec, 1), scenario.lines, "t")
     script.play()
-    told = [each.text for each in captions_so_far(scenario.lines, script, script.session, {})]
-    assert told == ["Skipped: Kill the leader.", "Kill n1."]
+    told = [(each.text, each.is_skipped) for each in captions_so_far(scenario.lines, script, script.session, {})]
+    assert told == [("Kill the leader.", True), ("Kill n1.", False)]
 
 
 def test_a_role_after_a_list_belongs_to_its_last_node_only():
