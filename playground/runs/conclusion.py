@@ -278,10 +278,17 @@ def _replay(run: Run, recording: Recording) -> dict[str, float]:
     """Returns the share of its data that each sharded service has moved since its members first changed."""
     before: dict[str, Holdings | None] = {}
     session = run.session
+
+    def holdings(service: str) -> Holdings | None:
+        """Nothing is known of a server that is down, so a share would be one of too little."""
+        if any(session.world.machine(name, service) is None for name in session.state(service).servers):
+            return None
+        return session.system(service).inspection.holdings(session.world, service, None)
+
     for each in recording.interventions:
         if (service := _changed_by(each)) and service not in before:
             run.replay((), each.at)
-            before[service] = session.system(service).inspection.holdings(session.world, service, None)
+            before[service] = holdings(service)
         run.replay((each,), each.at)
     run.replay((), recording.until)
     now = {name: session.system(name).inspection.holdings(session.world, name, each) for name, each in before.items()}

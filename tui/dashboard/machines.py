@@ -56,7 +56,7 @@ def _groups(picture: Picture) -> list[Group]:
     load = load_of(picture.run.session.world, picture.run.session.spec)
     note = "clients" if load == 1 or topology.is_split else f"clients, load {load:g}x"
     groups = [Group(side, label, note) for side, label in zip(topology.sides, labels, strict=True)]
-    groups.append(Group(Side((), topology.shared), note="reach both" if len(labels) == 2 else "reach several"))
+    groups.append(Group(Side((), topology.shared), note="on no side"))
     groups.append(Group(Side((), topology.stranded), note="cut off"))
     return [group for group in groups if group.side.servers or group.side.clients]
 

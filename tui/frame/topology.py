@@ -68,16 +68,20 @@ def voting(session: Session, services: Iterable[str]) -> ServiceState:
     return next((each for each in states if each.voters), states[0])
 
 
-def side_label(state: ServiceState, servers: Names) -> str:
-    """`majority: 3 of 5`, `minority: 2 of 5 voters, 1 down`. Only servers count that run and have a vote."""
+def side_label(state: ServiceState, servers: Names, is_planned: bool = False) -> str:
+    """`majority: 3 of 5`, `minority: 2 of 5 voters, 1 down`.
+
+    Only servers count that run and have a vote, and on a side that exists already, only those that can work together.
+    """
     voters = state.voters or tuple(state.servers)
     here = [name for name in voters if name in servers]
-    count = sum(map(state.servers.runs, here))
+    missing = [name for name in here if not state.servers.runs(name)] if is_planned else state.servers.missing(here)
+    count = len(here) - len(missing)
     word = "majority" if 2 * count > len(voters) else "half" if 2 * count == len(voters) else "minority"
-    if state.voters and state.has_quorum(servers) != (word == "majority"):  # Flexible quorums, or a change of members.
+    if state.voters and state.has_quorum({*here} - {*missing}) != (word == "majority"):  # Flexible or joint quorums.
         word = "quorum" if word != "majority" else "no quorum"
     label = f"{word}: {count} of {len(voters)}{' voters' if len(voters) < len(state.servers) else ''}"
-    troubles = Counter(state.servers.trouble(name) for name in here if not state.servers.runs(name))
+    troubles = Counter(map(state.servers.trouble, missing))
     return ", ".join((label, *(f"{number} {trouble}" for trouble, number in troubles.items())))
 
 

@@ -7,6 +7,7 @@ happens any more.
 
 from __future__ import annotations
 
+import re
 from importlib import import_module
 
 from msgspec.structs import replace
@@ -275,9 +276,9 @@ class Follower:
         after = f" after {lasting(took)}" if took else ""
         tone: Tone = "bad"
         if isinstance(outcome, Failed):
-            answer, text = "failed", f"The request fails{after}, and has changed nothing: {outcome.reason}."
+            answer, text = "failed", f"The request fails{after}, and has changed nothing: {_in_all(outcome.reason)}."
         elif isinstance(outcome, Unknown):
-            reason = self._tracer.refusal(outcome.reason)
+            reason = _in_all(self._tracer.refusal(outcome.reason))
             answer, text = "unknown", f"{client} gives up{after}, and cannot know the outcome: {reason}."
             if not trail.world.node(client).up:
                 text = f"{client} is down, and will never know the outcome."
@@ -364,6 +365,11 @@ class Follower:
 
 def _comes_with_faults(seen: Observation) -> bool:
     return type(seen.event) is Started if type(seen) is Turn else type(seen) in (Lost, Booted)
+
+
+def _in_all(reason: str) -> str:
+    """A client names the silent servers, but counts its tries at all servers. Its words are part of the history."""
+    return re.sub(r" in (\d+ tries)$", r" (\1 in all)", reason)
 
 
 def _posthumous(sender: str) -> str:

@@ -72,7 +72,7 @@ class Beats(NamedTuple):
         if is_brief and is_plain and count and self._moving:
             return f"Others {'stayed' if is_done else 'stay'}: their walk misses {node}."
         walk = "never met" if is_done and verb == "leaves" else "ends before it meets"
-        why = f"{whose} walk {walk} {node}" if is_plain else f"{whose} replicas are the same nodes"
+        why = f"{whose} walk {walk} {node}" if is_plain else f"none of {whose} replicas is new"
         return f"{who} {stay}: {why}." if count and self._moving else ""
 
     @property

@@ -211,7 +211,7 @@ BROKER = {
     "no controller": lambda f: not any(map(f.works, f.up)),
     "The brokers must first elect a new controller": lambda f: not any(map(f.works, f.up)) and not no_controller(f),
     "No controller (has|can get) a majority, so no <*>": lambda f, _: no_controller(f),
-    "The controller declares <*> dead in <t>": will_fence,
+    "The controller declares <*> dead within <t>": will_fence,
     "The controller has not heard <*> for too long( by its clock)?": lambda f, text: will_fence(f, text, None),
     "The controller has not taken <ns> back yet": lambda f, names: not any(map(f.image.is_active, names)),
     "The controller <n> {misses} <ns>": lambda f, name, names: f.works(name) and not f.reach(name, names),

@@ -152,7 +152,7 @@ def test_the_sides_of_a_partition_are_labelled_and_have_their_clients(board):
         "n1", "n3", "n4", "app1", "c1", "partition", "n2", "n5", "app2", "c2",
     ]  # fmt: skip
     assert top.index("majority: 3 of 5") < names.index("╳") < top.index("minority: 2 of 5")
-    assert notes.index("reach both") == names.index("c2")
+    assert notes.index("on no side") == names.index("c2")
 
 
 def test_one_way_and_partial_cuts_look_different_from_each_other_and_from_a_partition(board):
@@ -379,3 +379,8 @@ def test_a_late_refusal_of_an_earlier_term_is_no_answer_to_the_present_campaign(
             campaigns += 1
             assert all(int(each) >= int(asked[1]) for each in re.findall(r"refuses? n3: \w+ is in term (\d+)", text))
     assert campaigns
+
+
+def test_a_side_does_not_count_a_voter_that_nobody_on_it_hears(board):
+    board.do("partition n1 n2", "mute n5")
+    assert "minority: 2 of 5, 1 cut off" in board.text("machines", (130, 4))

@@ -192,7 +192,7 @@ def _standing(row: Canvas, partition: Partition, copies: dict[str, Copy], name: 
     if trouble:
         words, color = (f"{trouble}{lacks}", trouble), colors.vermilion
     elif name == record.leader and not partition.is_led:
-        words, color = ("does not lead", "named"), colors.gold
+        words, color = ("named leader", "named"), colors.gold
     elif name == record.leader:
         words, color = (f"leader, epoch {record.leader_epoch}", "leader"), colors.dim
     elif name in record.in_sync_replicas:

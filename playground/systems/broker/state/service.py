@@ -361,7 +361,7 @@ class BrokerState(ServiceState):
             due = min(map(self._fence_due, silent))
             silent = [name for name in silent if self._fence_due(name) == due]
             who, clock = self.as_brokers(silent, 3), self.servers.by_clock(self.leader)
-            sentence = f"The controller declares {who} dead in {lasting(due - self.world.now)}."
+            sentence = f"The controller declares {who} dead within {lasting(due - self.world.now)}."
             if not due:  # It may have decided already, and wait for a majority to store that.
                 sentence = f"The controller has not heard {who} for too long{clock}."
             return Status(health, headline, sentence, "fail-over", due=due)

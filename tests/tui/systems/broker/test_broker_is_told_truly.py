@@ -40,14 +40,14 @@ def slow(*values):
 @pytest.mark.parametrize(
     ("actions", "words"),
     [
-        (("disk n4 full", 200), "4 of 6 cannot commit: The controller declares n4 dead in"),
+        (("disk n4 full", 200), "4 of 6 cannot commit: The controller declares n4 dead within"),
         (("disk n1 n2 n3 full", 900), "No controller has a majority"),
         (("shut down n4", 900), "Every partition has a leader, but n4 is shut down."),
-        (("kill n4", 300, "kill n5", 50), "The controller declares n4 dead in"),
-        (("drift n1 +300000ppm", "kill n4", 50), "The controller declares n4 dead in 501 ms."),
+        (("kill n4", 300, "kill n5", 50), "The controller declares n4 dead within"),
+        (("drift n1 +300000ppm", "kill n4", 50), "The controller declares n4 dead within 501 ms."),
         (("drift n2 +300000ppm", "kill c1", 50), "the group notices that in 8"),
         (("kill c1", 100, "skew n2 +5s --monotonic"), "the group notices that in 6"),
-        (("disk n1 full", 200), "The controller declares its own broker dead in"),
+        (("disk n1 full", 200), "The controller declares its own broker dead within"),
         (("kill n4", 900, "isolate app1", 300), "a producer waits: app1 cannot reach n"),
         (("cut n2 -> c1", 50), "c1 cannot hear n2, the coordinator of billing."),
         (("restart c2", 500), "The group billing waits for the old c2 to join again."),
