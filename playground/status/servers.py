@@ -116,9 +116,8 @@ class Servers:
         return ""
 
     def short_cuts(self, among: Sequence[str]) -> str:
-        """For a headline: `a link is cut`, `4 links are cut`."""
-        count = len(self.cuts(among))
-        return "a link is cut" if count == 1 else f"{count} links are cut"
+        """A headline. It has no count, since the screen also draws the cuts of clients and of dead nodes."""
+        return "a link is cut" if len(self.cuts(among)) == 1 else "links are cut"
 
     def full(self, among: Iterable[str]) -> list[str]:
         """The nodes of `among` that run, and can save nothing."""

@@ -86,7 +86,7 @@ def _health(picture: Picture) -> tuple[Status, str]:
     ):
         return worst, "all healthy" if len(monitor.services) > 1 else "healthy"
     many = f"{len(names)} services{' on screen' if len(statuses) < len(monitor.services) else ''}"
-    who = listed([picture.called(each) for each in names]) if len(names) < 3 else many
+    who = listed([picture.called(each) for each in names]) if len(names) < 4 else many
     if worst.is_starting or worst.health is Health.OK:
         return worst, f"{who} {'starting' if worst.is_starting else 'healthy'}"
     if all(statuses[each].headline == worst.headline for each in names):

@@ -40,7 +40,7 @@ def draw_machines(canvas: Canvas, picture: Picture) -> None:
     x = 1 + max(0, room - wall * walls - slot * servers) // (2 if topology.is_split else 4)
     inner = canvas.part(0, 0, canvas.width - 1, canvas.height)
     is_open = not (topology.stranded or any(side.clients for side in topology.sides))
-    effect = "nothing crosses" if not topology.shared else "clients can cross" if is_open else "some clients cross"
+    effect = "nothing crosses" if not topology.shared else "clients can cross" if is_open else "some clients pass"
     for place, group in enumerate(groups):
         if 0 < place <= walls:
             x = _wall(inner, x, wall, effect)

@@ -28,7 +28,8 @@ COMMON = {
     "The leader <n> is <why>( from <ns>)?": lambda f, name, *values: f.is_absent([name], *values) and f.leads(name),
     "<#> nodes? <why>": count_absent,
     "network is split": lambda f: len(f.ring_sides if f.service == "ring" else f.sides()) > 1,
-    "<#> links? {is} cut": lambda f, count: count == broken_links(f),
+    "a link is cut": lambda f: broken_links(f) == 1,
+    "links are cut": lambda f: broken_links(f) > 1,
     "<ns> cannot talk to <ns>": lambda f, ones, others: (
         not any(f.hears(one, other) or f.hears(other, one) for one in ones for other in others)
     ),

@@ -364,7 +364,7 @@ def test_the_heading_of_the_logs_gives_the_commit_index_once_its_bar_is_out_of_s
 
 def test_the_wall_does_not_speak_for_the_clients_that_stay_behind_it(board):
     board.do("partition app1 n1 | n2 n3 n4 n5")
-    assert "some clients cross" in board.text("machines", (130, 4))
+    assert "some clients pass" in board.text("machines", (130, 4))
 
 
 @pytest.mark.slow

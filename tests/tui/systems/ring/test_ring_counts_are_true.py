@@ -219,7 +219,7 @@ def test_a_cut_in_one_direction_never_becomes_a_split():
         board.do("cut n1 n2 n3 n4 -> n5")
         for _ in range(15):
             board.do(then=200 * MS)
-            assert state_of(board).status.headline == "4 links are cut"
+            assert state_of(board).status.headline == "links are cut"
 
 
 def test_no_verdict_is_awaited_on_a_member_that_one_side_does_not_know():
