@@ -26,7 +26,7 @@ class Beats(NamedTuple):
     @property
     def subject(self) -> tuple[str, str]:
         """The node that the change is about, and `joins` or `leaves`; both empty for any other change."""
-        nodes = [*{*self.old.nodes} ^ {*self.new.nodes}]
+        nodes = [each.name for each in {*self.old.members} ^ {*self.new.members}]  # A new weight counts twice.
         return (nodes[0], "joins" if nodes[0] in self.new.nodes else "leaves") if len(nodes) == 1 else ("", "")
 
     def tokens(self) -> str:
@@ -55,7 +55,7 @@ class Beats(NamedTuple):
         if total > max(NAMED, keys_now):  # Some have been deleted since.
             who = f"{len(keys):,} of the {total:,} keys of that time"
         goal = {"joins": f"to {node}", "leaves": f"away from {node}", "": "to other nodes"}
-        go = "moved" if is_done else "travels" if len(keys) == 1 else "travel"
+        go = "moved" if is_done else "must move"
         return f"{who} {go} {goal['' if self.settings.placement == 'modulo' else verb]}."
 
     def cost(self, with_rival: bool) -> str:

@@ -5,19 +5,18 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from algorithms.machine import Asked, Received, Record, TimerFired
+from algorithms.placement.fixed_buckets import TOP
 from algorithms.ring.commands import Delete, Found, Read, Write
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.messages import Fetch, Fetched, ReadRequest, RingResponse, Store, Stored, WriteRequest
 from algorithms.ring.state import State
+from algorithms.ring.storage import PREFIX as KEY_CELL
 from algorithms.ring.versions import Versions, covers, join, live_values
 from nodes.observation import Turn
 from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Tracer, Trail, sends, shown
 from playground.status.words import lasting, listed, they
 from playground.systems.ring.lookup import newest
-from playground.systems.ring.state import KEY_CELL
-
-POSITIONS = 1 << 64
 
 
 def values_of(versions: Versions) -> str:
@@ -133,7 +132,7 @@ class RingTracer(Tracer):
             rule = f" modulo {len(ring.nodes)} machines" if all(each.weight == 1 for each in ring.members) else ""
             walked = f"Bucket {bucket}{rule} leads to {copies}."
         else:
-            hashed = f"{node} hashes {key} to a point {self.position / POSITIONS:.0%} of the way round the ring."
+            hashed = f"{node} hashes {key} to a point {self.position / TOP:.0%} of the way round the ring."
             walked = f"Walking clockwise from there, it meets {copies}."
         self.trail.tell_once("hashed", hashed, node)
         self.trail.tell_once(("walked", owners), walked, *owners)

@@ -57,8 +57,8 @@ class Store(NamedTuple):
 
 
 def store_of(world: World, service: str, node: str) -> Store:
-    """What the node has, or would find on its disk if it started."""
-    if isinstance(machine := world.machine(node, service), RingMachine):
+    """What the node has on its disk. Its memory is quicker to read, but has more if the disk is full."""
+    if isinstance(machine := world.machine(node, service), RingMachine) and not world.node(node).disk.full:
         return Store(machine.state.storage.keys, machine.state.tombstones.since)
     cells = (each for each in world.node(node).disk.saved(service).cells if each.name.startswith(PREFIX))
     keys = {each.name.removeprefix(PREFIX): each.value for each in cells if isinstance(each.value, Versions)}

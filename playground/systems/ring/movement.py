@@ -74,6 +74,11 @@ def shares_of(ring: HashRing) -> Mapping[str, float]:
     return shares
 
 
+def divisor(members: Iterable[Member]) -> int:
+    """The n of hash mod n. A member of weight 2 has two of the remainders."""
+    return sum(max(1, round(each.weight)) for each in members)
+
+
 def copies_of(count: int) -> str:
     """`1 copy`, `720 copies`."""
     return "1 copy" if count == 1 else f"{count:,} copies"

@@ -5,7 +5,7 @@ Counts of work are for each node's current life.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 
 from algorithms.machine import Record, counted
 from algorithms.placement.buckets import Modulo
@@ -14,7 +14,7 @@ from algorithms.ring.view import HotKey, RingView
 from nodes.world import World
 from playground.io.amounts import write_bytes
 from playground.session.plugin.system import Holdings, Section
-from playground.systems.ring.lookup import alive, newest, servers, table
+from playground.systems.ring.lookup import alive, newest, servers, store_of, table
 from playground.systems.ring.movement import numbered
 
 MOST_KEYS = 5
@@ -138,7 +138,7 @@ COLUMNS = ("node", "weight", "keys", "bytes", "of all")
 
 
 class RingHoldings(Holdings):
-    """By key: its size in bytes, and the nodes that have a value of it."""
+    """By key: its size in bytes, and the nodes that have a value of it, including members that are down."""
 
     def __init__(self, members: tuple[str, ...], n: int, places: Mapping[str, tuple[int, tuple[str, ...]]]) -> None:
         self.members, self.n, self.places = members, n, places
@@ -149,10 +149,11 @@ def holdings(world: World, service: str, before: Holdings | None) -> RingHolding
     state = newest(world, service)
     if state is None:
         return None
-    places = _places(world, service)
-    now = RingHoldings(state.ring.names, state.settings.n, places)
+    places = _places(world, service, online := servers(world, service))
+    everyone = (name for name in world.names if name in online or name in state.ring.everyone)
+    now = RingHoldings(state.ring.names, state.settings.n, _places(world, service, everyone))
     weights = {member.name: member.weight for member in state.ring.members}
-    nodes = [name for name in servers(world, service) if name in weights or _load(name, places)[0]]
+    nodes = [name for name in online if name in weights or _load(name, places)[0]]
     loads = {name: _load(name, places) for name in nodes}
     total = sum(size for _, size in loads.values())
     now.columns = COLUMNS
@@ -171,13 +172,12 @@ def holdings(world: World, service: str, before: Holdings | None) -> RingHolding
     return now
 
 
-def _places(world: World, service: str) -> dict[str, tuple[int, tuple[str, ...]]]:
+def _places(world: World, service: str, nodes: Iterable[str]) -> dict[str, tuple[int, tuple[str, ...]]]:
     sizes: dict[str, int] = {}
     holding: dict[str, list[str]] = {}
-    for name, state in servers(world, service).items():
-        for key in state.storage.keys:
-            siblings = alive(state.storage.get(key))
-            if siblings:
+    for name in nodes:
+        for key, versions in store_of(world, service, name).keys.items():
+            if siblings := alive(versions):
                 sizes[key] = max(sizes.get(key, 0), sum(size_of(each.value) for each in siblings))
                 holding.setdefault(key, []).append(name)
     return {key: (sizes[key], tuple(names)) for key, names in holding.items()}

@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from algorithms.machine import Ok, counted
 from algorithms.placement.ring import HashRing
 from algorithms.ring.commands import FILES, Found, Read
+from algorithms.ring.epochs import Change as ChangeCommand
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.membership import DEAD, SUSPECTED
 from algorithms.ring.ranges import gains
@@ -32,8 +33,6 @@ from playground.systems.ring.movement import Change, copies_of, movement
 if TYPE_CHECKING:
     from playground.session.plugin.running import Running
 
-KEY_CELL = "key/"
-"""The prefix of the cells with keys (algorithms/ring/state.py)."""
 MOST_COPIES = 10_000
 """In a larger store, it takes too long to count each key's copies at each look."""
 
@@ -138,18 +137,29 @@ class RingState(ServiceState):
             return Status(Health.DOWN if most < settings.r else Health.DEGRADED, "no write quorum", sentence)
         if (settings.sloppy_quorum and settings.hinted_handoff) or not (full or self.missing):
             return None
-        groups = _replica_sets(placement(self.ring.members, settings), min(settings.n, len(self.ring.members)))
-        if any(all(len(side & group) < w for side in able) for group in groups):
+        if any(all(len(side & group) < w for side in able) for group in self._groups):
             sentence = f"Some keys lack the {counted(w, 'working replica')} that a write needs."
             return Status(Health.DEGRADED, "some writes fail", sentence)
         return None
+
+    @property
+    def _groups(self) -> frozenset[frozenset[str]]:
+        return _replica_sets(placement(self.ring.members, self.settings), min(self.settings.n, len(self.ring.members)))
+
+    def _clients(self) -> Iterator[RingClientView]:
+        views = (self.world.view(client, self.service) for client in self.servers.clients)
+        return (each for each in views if isinstance(each, RingClientView))
 
     @property
     def status(self) -> Status:
         if not self.present:
             noun = "member" if any(map(self.servers.runs, self.states)) else "node"
             return Status(Health.DOWN, f"no {noun} runs", f"No {noun} is running.")
-        status = self._activity()
+        status, voters = self._activity(), self.ring.names
+        able, needed = {*voters} - {*self.servers.full(voters)}, len(voters) // 2 + 1
+        is_blocked = self.settings.membership == "agreed" and all(len(able & {*side}) < needed for side in self.sides)
+        if is_blocked and any(isinstance(it.command, ChangeCommand) for c in self._clients() for it in c.outstanding):
+            status = replace(status, sentence=f"A change of members waits: {needed} of {len(voters)} must agree.")
         if self._shortage is not None and status.episode == "failure detection":
             return replace(status, health=self._shortage.health, headline=self._shortage.headline)
         return self._shortage or status
@@ -157,8 +167,6 @@ class RingState(ServiceState):
     def _activity(self) -> Status:
         if self.is_split:
             return self._split()
-        if self.ring.coming and not self.missing:
-            return self._rebalance()
         if undecided := [name for name in self.missing if name not in self.dead]:
             return self._detection(undecided)
         if not self.missing and (cut := self.servers.broken_link(self.present)):
@@ -197,8 +205,7 @@ class RingState(ServiceState):
 
     def _transfer(self) -> Status | None:
         """A client is writing or reading a file. It is stuck if it has had to ask for a chunk again."""
-        views = (self.world.view(client, self.service) for client in self.servers.clients)
-        for view in (each for each in views if isinstance(each, RingClientView)):
+        for view in self._clients():
             if chunks := [each for each in view.outstanding if getattr(each.command, "key", "").startswith(FILES)]:
                 if any(each.tries > 1 for each in chunks):
                     sentence = f"{view.name} waits for a chunk of its file."
@@ -247,7 +254,9 @@ class RingState(ServiceState):
     def _absence(self) -> Status:
         kept = Counter({pair: count for pair, count in self.hints.items() if pair[1] in self.missing})
         sentence = f"{self.servers.absence(self.missing)}."
-        if hints := kept.total():
+        if not all(any(map(self.servers.runs, group)) for group in self._groups):
+            sentence = "Some keys have no replica that runs."
+        elif hints := kept.total():
             what = "a write" if hints == 1 else "writes"
             who = "nodes" if any(holder in self.missing for holder, _ in self.hints) else "others"
             sentence = f"The {who} keep {counted(hints, 'hint')}: {what} for {listed(self.targets(kept), 3)}."

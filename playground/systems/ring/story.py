@@ -25,6 +25,7 @@ from algorithms.ring.messages import (
     Store,
     WriteRequest,
 )
+from algorithms.ring.storage import PREFIX as KEY_CELL
 from algorithms.ring.table import Ring
 from algorithms.ring.versions import VectorClock, Versions, covers
 from nodes.agenda import Arrival
@@ -38,8 +39,7 @@ from playground.status.story import Narrator, cites
 from playground.status.values import Health, Status
 from playground.status.words import listed, they
 from playground.systems.ring.lookup import alive
-from playground.systems.ring.movement import copies_of
-from playground.systems.ring.state import KEY_CELL as KEY_CELL
+from playground.systems.ring.movement import Change, copies_of, divisor
 from playground.systems.ring.state import RingState
 
 RING = Chapter(
@@ -89,20 +89,13 @@ class RingLog(ServiceNotes):
     def __init__(self) -> None:
         super().__init__()
         self.writes: deque[Written] = deque(maxlen=MAX_WRITES)
-        self.keys: dict[str, None] = {}
-        """Keys that were written, the latest last."""
         self._newest = (1, "")
         self.on_save = {Versions: self.saved, Ring: self.epoch}
 
     def saved(self, turn: Turn, save: Save) -> None:
         """A key was written to the node's disk."""
         if save.cell.startswith(KEY_CELL):
-            key = save.cell.removeprefix(KEY_CELL)
-            self.writes.append(Written(turn.at, turn.node, key))
-            self.keys.pop(key, None)
-            self.keys[key] = None
-            if len(self.keys) > MAX_KEYS:
-                del self.keys[next(iter(self.keys))]
+            self.writes.append(Written(turn.at, turn.node, save.cell.removeprefix(KEY_CELL)))
 
     def asks(self, command: Record) -> None:
         """The user reads or changes a key."""
@@ -133,8 +126,6 @@ class RingNarrator(Narrator):
     def __init__(self, *given: Any) -> None:
         super().__init__(*given)
         self._ring = RingState(self.timeline).ring
-        self._copies = self._by_modulo = 0
-        """The copies that move in this epoch, and those that hash mod n would move."""
         self._suspected: list[str] = []
         self._dead: list[str] = []
         self._hinted: list[str] = []
@@ -200,18 +191,18 @@ class RingNarrator(Narrator):
         side = f"On {ring.proposer}'s side: " if state.is_split and self.settings.membership == "gossip" else ""
         if ring.coming:
             change = self.timeline.memory = state.change()  # The picture must show the same figures.
-            self._copies, self._by_modulo = change.movement.moved, change.movement.by_modulo
-            total = change.movement.copies
-            moves = f", so {self._copies:,} of the {total:,} copies of keys must move" if total > 1 else ""
+            moved, total = change.movement.moved, change.movement.copies
+            moves = f", so {moved:,} of the {total:,} copies of keys must move" if total > 1 else ""
             self.say(f"{side}{_change(ring, self.settings.placement == 'modulo')}{moves}.", by, Health.DEGRADED)
         elif before.coming and ring.members == before.members:
             self.say("The change of members is taken back, and the keys stay where they were.", by, is_outcome=True)
-        elif before.coming:
+        elif before.coming and isinstance(latest := self.timeline.memory, Change):
+            moved, by_modulo = latest.movement.moved, latest.movement.by_modulo
             text = f"The store has {counted(len(ring.members), 'node')} now"
             text = text if before.names != ring.names else "The new weights are in force"
-            text = f"{side}{text}; {copies_of(self._copies)} {'has' if self._copies == 1 else 'have'} moved."
-            if not self._has_modulo() and self._by_modulo > self._copies and before.names != ring.names:
-                text += f" Without a ring (node = hash mod {len(ring.names)}), {self._by_modulo:,} would have."
+            text = f"{side}{text}; {copies_of(moved)} {'has' if moved == 1 else 'have'} moved."
+            if not self._has_modulo() and by_modulo > moved and before.names != ring.names:
+                text += f" Without a ring (node = hash mod {len(ring.names)}), {by_modulo:,} would have."
             self.say(text, by, is_outcome=True)
         self._ring = ring
 
@@ -329,7 +320,9 @@ def _change(ring: Ring, is_modulo: bool) -> str:
     changes += [they(leaving, "leaves", "leave")] if leaving else []
     if not changes:
         return "The weights of the nodes change"
+    if len({*ring.coming} - {*ring.members}) > len(joining):
+        changes.insert(0, "The weights change")
     if not is_modulo:
         return f"{' and '.join(changes)} the ring"
-    divisor = f": hash mod {len(ring.names)} becomes hash mod {len(coming)}" if len(coming) != len(ring.names) else ""
-    return " and ".join(changes) + divisor
+    old, new = divisor(ring.members), divisor(ring.coming)
+    return " and ".join(changes) + f": hash mod {old} becomes hash mod {new}" * (old != new)

@@ -270,7 +270,7 @@ class Facts:
 
     def arrived(self):
         def has(name, key):
-            if name in self.up:
+            if name in self.up and not self.world.node(name).disk.full:
                 return key in self.state(name).storage.keys
             return any(cell.name == f"key/{key}" for cell in self.world.node(name).disk.saved("ring").cells)
 

@@ -55,6 +55,11 @@ def some_keys_lack_quorum(f, needed):
     return is_strict and is_short and needed in (None, settings.w)
 
 
+def some_keys_are_offline(f):
+    table = placement(f.ring.members, f.settings)
+    return any(not any(map(f.runs, table.homes(f"key {number}", f.settings.n))) for number in range(5_000))
+
+
 def cannot_end(f):
     """A receiver of copies or a majority of the members can save nothing, or most owners of some range do not run."""
     able = set().union(*writers(f))
@@ -143,6 +148,11 @@ RING = {
     "changing members|The nodes are agreeing on a change of members": lambda f: any(
         f.state(it).proposal for it in f.up
     ),
+    "A change of members waits: <#> of <#> must agree": lambda f, needed, count: (
+        (needed, count) == (count // 2 + 1, len(f.ring.names))
+        and all(len(side & {*f.ring.names}) < needed for side in writers(f))
+    ),
+    "Some keys have no replica that runs": some_keys_are_offline,
     "rebalance cannot end": cannot_end,
     "<*>, so <#> of the <#> copies of keys must move": joins,
     "<#> of <#> cop(y|ies) {has} arrived": lambda f, count, total: (count, total) == (f.arrived(), len(f.moves())),

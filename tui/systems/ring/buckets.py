@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from algorithms.machine import counted
-from algorithms.placement.ring import HashRing
+from playground.systems.ring.movement import divisor
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.theme import ink, mix
@@ -16,7 +16,7 @@ from tui.systems.ring.spread import Spread
 def draw_buckets(canvas: Canvas, scene: Scene, spread: Spread, move: Move, key: KeyFace | None) -> None:
     """A row that is too long goes on below. If even that has too little room, the first buckets stand for all."""
     rows = (spread.new,) if spread.old == spread.new else (spread.old, spread.new)
-    left = max(len(f"mod {_divisor(ring)} ") for ring in rows)
+    left = max(len(f"mod {divisor(ring.members)} ") for ring in rows)
     count, room, marks = len(spread.new.bounds), max(1, canvas.width - left), marks_for(scene.moment.servers)
     pitch, height = max(1, min(3, room // count)), 2 * len(rows)
     parts = max(1, min(-(-count // room), (canvas.height - 3) // height))
@@ -34,7 +34,7 @@ def draw_buckets(canvas: Canvas, scene: Scene, spread: Spread, move: Move, key: 
             node = ring.owner_of_range(number)
             color = canvas.color_of(node) if canvas.is_up(node) else mix(canvas.ground, canvas.colors.grey, 0.7)
             style = ink(canvas.colors.ink, color, bold=True)
-            canvas.text(0, y, f"mod {_divisor(ring)}", canvas.colors.text)
+            canvas.text(0, y, f"mod {divisor(ring.members)}", canvas.colors.text)
             canvas.put(x, y, (marks.get(node, "?") if canvas.is_up(node) else "✕").center(pitch), style)
             canvas.target(x, y, pitch, "node", node)
             canvas.explain(marks.get(node, "?"), style, "a bucket of hash values: bucket i belongs to node i mod n")
@@ -42,15 +42,10 @@ def draw_buckets(canvas: Canvas, scene: Scene, spread: Spread, move: Move, key: 
             canvas.sign(x + (pitch - 1) // 2, top + 3, "↑", canvas.colors.bright, "a bucket that gets another owner")
     flow = Flow(canvas.part(0, parts * height + 1 + (len(rows) == 1), canvas.width, canvas.height))
     if len(rows) == 1:
-        flow.say(f"node = bucket mod {_divisor(spread.new)}")
+        flow.say(f"node = bucket mod {divisor(spread.new.members)}")
         return
     changed = sum(spread.old.owner_of_range(number) != spread.new.owner_of_range(number) for number in range(count))
     verb = "change" if spread.is_moving else "changed"
     flow.say(f"{changed:,} of {count:,} buckets {verb} owner.", canvas.colors.bright, bold=True)
-    if spread.is_moving:
+    if spread.is_moving and move.total:
         flow.line().say(f"{move.arrived:,} of {move.total:,} copies arrived")
-
-
-def _divisor(ring: HashRing) -> int:
-    """A member of weight 2 has two of the remainders."""
-    return sum(max(1, round(each.weight)) for each in ring.members)

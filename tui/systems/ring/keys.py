@@ -9,20 +9,18 @@ from collections.abc import Iterator
 from functools import reduce
 
 from algorithms.machine import Erase, Record, Save
+from algorithms.placement.fixed_buckets import TOP
 from algorithms.placement.ring import HashRing
 from algorithms.ring.hints import Hint
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.settings import RingSettings
+from algorithms.ring.storage import PREFIX as KEY_CELL
 from algorithms.ring.versions import NOTHING, Versions, is_deleted, join, live_values
 from nodes.node import Node
-from playground.systems.ring.story import KEY_CELL
 from tui.systems.ring.frame import Copy, KeyFace, Replica
 from tui.systems.ring.words import sibling_words
 
 HINT_CELL = "hint/"
-
-TOP = 1 << 64
-"""The number of positions on the ring."""
 
 
 class Cells:

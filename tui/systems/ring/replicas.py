@@ -101,6 +101,7 @@ def draw_key(canvas: Canvas, face: KeyFace) -> None:
         else:
             x = canvas.text(x, y, _standing(replica, canvas.width - x - len(values)), colors.gold)
         x = canvas.fitted(x, y, values, colors.text if replica.copy is Copy.WHOLE else "") + 1
+        canvas.explain('.."', colors.text, "generated values are padded with dots to a fixed size")
         if face.coming and replica.token is not None and replica.node not in face.coming and x + 11 <= canvas.width:
             canvas.text(x, y, "gives it up", colors.gold)
 

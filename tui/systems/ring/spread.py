@@ -9,6 +9,7 @@ from itertools import islice
 
 from msgspec import Struct
 
+from algorithms.placement.fixed_buckets import TOP
 from algorithms.placement.ring import HashRing
 from algorithms.ring.load import COUNTERS
 from algorithms.ring.machine import RingMachine
@@ -21,7 +22,7 @@ from playground.systems.ring.lookup import deleted_keys, store_of
 from playground.systems.ring.movement import Change
 from tui.frame.moment import Moment
 from tui.systems.ring.frame import Circle
-from tui.systems.ring.keys import HINT_CELL, TOP, Cells
+from tui.systems.ring.keys import HINT_CELL, Cells
 
 MOST_KEYS = 3_000
 """Of a larger store the tile shows a sample, and says so."""
@@ -72,6 +73,11 @@ class Spread(Struct, frozen=True, eq=False):
     def is_striped(self) -> bool:
         """Whether the tokens are too many to be shown one by one."""
         return max(len(self.old.bounds), len(self.new.bounds)) > STRIPES
+
+    def is_even(self) -> bool:
+        """Whether the nodes that run hold equally many copies of each key."""
+        keys = (key for name, own in self.stored.items() if name not in self.idle for key in own)
+        return len({*Counter(keys).values()}) == 1
 
 
 def take_spread(moment: Moment, spec: ServiceSpec) -> Spread:

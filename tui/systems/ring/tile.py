@@ -155,8 +155,8 @@ class _Tile:
         for names in spread.believers[1:3] if not spread.is_moving else ():
             flow.line(2).say(f"{they(names, 'goes', 'go')} by a different list of members.", canvas.colors.gold)
         if flow.line().rows_left > 60 // max(1, width) and not (rows or self._scene.followed):
-            replicas = counted(max(quorum.w, quorum.r, min(quorum.n, len(spread.new.nodes))), "replica")
-            flow.say(f"A write waits for {quorum.w} of {replicas}, and a read for {quorum.r}.")
+            noun = "node" if quorum.sloppy_quorum and quorum.hinted_handoff else "replica"  # Stand-ins count, too.
+            flow.say(f"By default, a write waits for {counted(quorum.w, noun)}, and a read for {quorum.r}.")
         if flow.gap(2).rows_left > 60 // max(1, width) and spread.hottest and not (rows or spread.is_named):
             flow.say(f"Most requests: {', '.join(visible(key[-12:]) for key in spread.hottest)}.")
 

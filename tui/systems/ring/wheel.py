@@ -12,6 +12,7 @@ from rich.cells import cell_len
 from rich.style import Style
 
 from algorithms.machine import counted
+from algorithms.placement.fixed_buckets import TOP
 from algorithms.ring.table import owners_at
 from playground.io.escaping import visible
 from playground.systems.ring.movement import copies_of
@@ -25,7 +26,7 @@ from tui.frame.scene import Scene
 from tui.systems.ring.band import THICK, THIN, USUAL, Arc, Oval, cells_of, draw_band
 from tui.systems.ring.change import DONE, LANDING, Move
 from tui.systems.ring.frame import KeyFace, marks_for
-from tui.systems.ring.keys import TOP, tokens_of
+from tui.systems.ring.keys import tokens_of
 from tui.systems.ring.spread import Spread, circle_of
 
 FLIGHT = 0.9
@@ -276,7 +277,7 @@ class Wheel:
         keys, tokens = f"{count} {noun}", counted(len(self._new.bounds), "token")
         held = sum(len(own) for name, own in spread.stored.items() if name not in spread.idle)  # The sum of the bars.
         each = copies_of(held) + " online" * any(name in spread.idle for name in self._new.nodes)
-        if held == copies * len(spread.keys) > copies:
+        if held == copies * len(spread.keys) > copies and self._scene.cached("even", spread, spread.is_even):
             each = f"{copies_of(copies)} each"
         if self._is_crowded:  # Not all tokens are named, so they cannot be counted on the ring.
             return (keys, each, tokens), (keys, tokens), (keys,), (count, noun)

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from algorithms.placement.ring import Member
 from algorithms.ring import rules
 from algorithms.ring.table import differences
-from playground.systems.ring.report import section_of
+from playground.systems.ring.report import holdings, section_of
 
 QUICK = {"preloaded_keys": 20, "transfer_rate": 0}
 
@@ -249,3 +249,52 @@ def test_a_replica_still_has_the_write_when_its_disk_refuses_a_hint():
     hunt.do(f"disk {coordinator} full", then=100 * MS)
     assert "its disk does not take it" in steps_of(hunt)
     assert coordinator in hunt.follower.followed().holders
+
+
+def test_keys_without_a_replica_and_a_join_without_a_majority_are_told():
+    hunt = Hunt("ring", **QUICK)
+    hunt.do("kill n1 n2 n3", then=3_000 * MS)
+    assert hunt.monitor.status("ring").sentence == "Some keys have no replica that runs."
+    hunt.do("add node n6", then=500 * MS)
+    assert (hunt.monitor.status("ring").sentence, hunt.wrong) == ("A change of members waits: 3 of 5 must agree.", [])
+
+
+def test_a_join_does_not_get_the_tokens_and_keys_of_a_new_weight():
+    with watched(preloaded_keys=240, transfer_rate=800) as board:
+        board.do("add node n6", "weight n1 3", then=300 * MS)
+        assert "6 tokens come or go" in text_of(board, "ring", (150, 38))
+        assert any("The weights change and n6 joins" in line.text for line in board.run.monitor.story)
+
+
+def test_the_story_and_the_buckets_have_the_same_divisor():
+    with played("two-designs-ring-and-buckets") as board:
+        board.do("modulo: weight n1 2", then=1_200 * MS)
+        assert "mod 5" in text_of(board, "modulo")
+        assert any("mod 4 becomes hash mod 5" in line.text for line in board.run.monitor.story)
+
+
+def test_each_is_not_said_of_a_mean():
+    with watched() as board:
+        board.do("put a 1 --n 1 --w 1", "put b 2 --n 5 --w 5", then=20 * MS)
+        assert "66 copies" in text_of(board, "ring")
+
+
+def test_what_a_full_disk_refuses_is_no_copy():
+    with watched(n=5) as board:
+        board.do("disk n1 n2 full", "put x 5", then=500 * MS)
+        assert "103 copies" in text_of(board, "ring")
+
+
+def test_a_change_that_cut_links_hold_up_is_not_said_to_complete():
+    with watched(transfer_rate=80) as board:
+        board.do("add node n6", "cut n6 -> n1", "cut n6 n5", then=3_000 * MS)
+        assert state_of(board).ring.coming
+        assert "cut" in state_of(board).status.headline
+
+
+def test_the_copies_of_a_node_that_returns_have_not_moved():
+    with watched() as board:
+        board.do("kill n2")
+        before = holdings(board.run.session.world, "ring", None)
+        board.do("restart n2", then=100 * MS)
+        assert holdings(board.run.session.world, "ring", before).moved == 0

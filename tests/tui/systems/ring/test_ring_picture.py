@@ -224,7 +224,7 @@ def test_a_change_has_three_beats_and_names_the_keys_that_really_move(name, sign
         assert all(any(span.has(each) for near in places for each in near) for span in spans)
         marked = {key for key, each in signs(LOW).items() if each == "○"}
         step_until(board, lambda: board.run.session.state("ring").copies[0] == 1)
-        assert "cat, ham and pig travel" in words(board, LOW)
+        assert "cat, ham and pig must move" in words(board, LOW)
         assert Counter(signs(HIGH).values()) == {"●": 1, "○": 2, "•": 5}
         board.do(then=2_000 * MS)
         moved = {
