@@ -98,8 +98,6 @@ class RingState(ServiceState):
         if not isinstance(change, Change) or change.after != self.ring.goal:
             return 0, 0
         moves = change.movement.moves
-        if not self.ring.coming:
-            return len(moves), len(moves)
         return sum(name in self.stores and key in self.stores[name].keys for key, name in moves), len(moves)
 
     @cached_property

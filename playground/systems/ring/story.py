@@ -197,7 +197,9 @@ class RingNarrator(Narrator):
         elif before.coming and ring.members == before.members:
             self.say("The change of members is taken back, and the keys stay where they were.", by, is_outcome=True)
         elif before.coming and isinstance(latest := self.timeline.memory, Change):
-            moved, by_modulo = latest.movement.moved, latest.movement.by_modulo
+            moved, by_modulo = state.copies[0], latest.movement.by_modulo
+            if moved < latest.movement.moved:  # As after a wiped disk: the plan's figures are not what happened.
+                self.timeline.memory, by_modulo = None, 0
             text = f"The store has {counted(len(ring.members), 'node')} now"
             text = text if before.names != ring.names else "The new weights are in force"
             text = f"{side}{text}; {copies_of(moved)} {'has' if moved == 1 else 'have'} moved."

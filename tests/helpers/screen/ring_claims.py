@@ -160,7 +160,7 @@ RING = {
     "the nodes complete the change": lambda f: f.ring.coming,
     "The new weights are in force": lambda f: not f.ring.coming,
     "The store has <#> nodes? now": lambda f, count: count == len(f.ring.names) and not f.ring.coming,
-    "<#> cop(y|ies) {has} moved": lambda f, count: count == len(f.moves()),
+    "<#> cop(y|ies) {has} moved": lambda f, count: count == f.arrived(),
     "Without a ring .node = hash mod <#>., <#> would have": lambda f, count, moved: (
         count == len(f.ring.names) and moved > len(f.moves())
     ),

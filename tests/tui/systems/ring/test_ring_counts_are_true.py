@@ -298,3 +298,11 @@ def test_the_copies_of_a_node_that_returns_have_not_moved():
         before = holdings(board.run.session.world, "ring", None)
         board.do("restart n2", then=100 * MS)
         assert holdings(board.run.session.world, "ring", before).moved == 0
+
+
+def test_copies_that_were_wiped_before_their_turn_have_not_moved():
+    hunt = Hunt("ring", n=1, r=1, w=1)
+    hunt.do("remove node n2", then=100 * MS)
+    hunt.do("kill n2", "disk n2 wipe", "restart n2", then=500 * MS)
+    assert hunt.facts.arrived() < len(hunt.facts.moves())
+    assert (times_told(hunt, "copies have moved"), hunt.wrong) == (1, [])
