@@ -97,7 +97,7 @@ def _label(command: Write) -> str:
         case Create(path, data) | SetData(path, data):
             return f"{shown(path)}={shown(data)}" if data else shown(path)
         case Delete(path) | SetAcl(path):
-            return shown(path)
+            return f"{'delete' if isinstance(command, Delete) else 'acl'} {shown(path)}"
         case _:
             return "multi"
 

@@ -71,7 +71,7 @@ class KeeperState(ElectionState):
         return Voter(
             role=role,
             term=state.current_epoch,
-            aim=state.current_epoch + (role != LEADER and (state.leading is None or state.leading.acked is None)),
+            aim=state.leading.epoch if state.leading is not None and state.leading.epoch else state.accepted_epoch + 1,
             leader=state.leader if state.phase == "broadcast" else None,
             votes=votes,
             committed=state.last_committed.number,

@@ -13,6 +13,7 @@ from playground.session.events.common_sentences import GATEWAYS
 from playground.session.events.happening import Sort
 from playground.session.events.service_log import ServiceNotes
 from playground.status.election_story import ElectionNarrator
+from playground.status.elections import ElectionState
 from playground.status.story import cites
 from playground.status.values import Health
 from playground.systems.keeper.state import KeeperState
@@ -78,26 +79,25 @@ class KeeperNarrator(ElectionNarrator):
 
     def __init__(self, *given: Any) -> None:
         super().__init__(*given)
-        self._expired: dict[str, int] = {}
-        """By client: its session whose end was told last."""
+        self._expiring: dict[int, str] = {}
+        """The clients of the sessions whose end the leader has proposed."""
 
     def tell_turn(self, turn: Turn) -> None:
         if cites(turn, rules.TRUNCATE):
             text = f"{turn.node} drops the transactions that the new leader has never seen."
             self.say(text, (turn.node,), Health.DEGRADED)
-        # A leader without a quorum only proposes the end of a session.
-        if cites(turn, rules.SESSION_EXPIRED) and turn.node == self.timeline.state().leader:
-            self._tell_expiry(turn.node)
 
-    def _tell_expiry(self, leader: str) -> None:
-        machine = self.world.machine(leader, self.service)
+    def narrate(self, state: ElectionState, turn: Turn | None) -> None:
+        """A leader only proposes the end of a session. It has ended once that is committed."""
+        super().narrate(state, turn)
+        machine = self.world.machine(state.leader, self.service) if state.leader else None
         if not isinstance(machine, KeeperMachine) or machine.state.leadership is None:
             return
         tracked, sessions = machine.state.leadership.tracker.expires_at, machine.state.tree.sessions
-        for number, session in sessions.items():
-            if number not in tracked and self._expired.get(session.client) != number:
-                self._expired[session.client] = number
-                has_another = session.client in (each.client for key, each in sessions.items() if key in tracked)
-                which = "An old" if has_another else "The"
-                text = f"{which} session of {session.client} expires, and with it its locks and ephemeral znodes."
-                self.say(text, (leader, session.client), Health.DEGRADED)
+        for client in (client for number, client in self._expiring.items() if number not in sessions):
+            which = "An old" if any(each.client == client for each in sessions.values()) else "The"
+            text = f"{which} session of {client} expires, and with it its locks and ephemeral znodes."
+            self.say(text, (state.leader, client), Health.DEGRADED)
+        due = sessions if turn is not None and cites(turn, rules.SESSION_EXPIRED) else self._expiring
+        self._expiring = {key: each.client for key, each in sessions.items() if key in due and key not in tracked}
+        self.is_expecting |= bool(self._expiring)

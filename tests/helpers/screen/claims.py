@@ -212,8 +212,10 @@ ELECTIONS = {
         f.turn.node == name
     ),
     "<n> drops the transactions that the new leader has never seen": lambda f, name: f.turn.node == name,
-    "(The|An old) session of <n> expires, and with it its locks and ephemeral znodes": lambda f, _: f.works(
-        f.turn.node
+    "(The|An old) session of <n> expires, and with it its locks and ephemeral znodes": lambda f, _: any(
+        each.zxid <= f.state(name).last_committed and getattr(each.txn.body, "expired", False)
+        for name in filter(f.works, f.up)
+        for each in f.state(name).log.transactions
     ),
     "<ns> {has} no vote( until a change of members adds it)?": lambda f, names: (
         not set(names) & set(f.voters) and f.service != "keeper"

@@ -215,3 +215,22 @@ def test_a_remark_on_a_znode_is_whole_or_ends_with_an_ellipsis():
             "c1 waits",
             "c2 waits for c1",
         }
+
+
+def test_no_session_expires_while_its_end_cannot_be_committed():
+    hunt = Hunt("keeper")
+    hunt.run(500 * MS)
+    hunt.do("kill app1", then=900 * MS)
+    hunt.do("disk n1 n2 n3 full", then=1_000 * MS)
+    assert "expires" not in story_of(hunt)
+
+
+def test_an_election_is_for_the_epoch_that_its_winner_then_leads():
+    hunt = Hunt("keeper")
+    hunt.run(500 * MS)
+    hunt.do("kill leader(keeper)", then=300 * MS)
+    headlines = set()
+    for _ in range(300):
+        hunt.run(MS)
+        headlines.add(hunt.session.state("keeper").status.headline)
+    assert {each for each in headlines if "epoch" in each} == {"election, epoch 2"}

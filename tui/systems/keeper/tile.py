@@ -103,7 +103,7 @@ def _looking(canvas: Canvas, scene: Scene, view: KeeperView) -> Member:
 
 def _following(ensemble: Ensemble, view: KeeperView) -> Member:
     if view.phase != "broadcast":
-        return Member(view.name, "catches up")
+        return Member(view.name, "synchronises")
     head = view.leader or ""
     own, newest = view.last_committed, ensemble.views[head].last_committed if head in ensemble.views else None
     if newest is None or newest <= own:
