@@ -57,6 +57,7 @@ UNITS = dict.fromkeys(("put", "cas", "append", "write", "create", "set", "txn"),
 """By the name of an operation in a history: what it stores."""
 UNSERVED = "unserved"
 UNEXPECTED = "not as the scenario expects"
+LATE = " This includes a test after the last step, which ends all faults and sends requests of its own."
 
 FIRST_REMARKS = 4
 FEWEST_FOR_USUAL = 10
@@ -123,8 +124,9 @@ class Ending(NamedTuple):
         return cls(scenario, session.recording(), unmet, remarks, seen or {}, shown)
 
     def without_point(self) -> Ending:
-        """For a run in which the user has acted: the scenario's own words need not be true of it."""
-        return self._replace(shown=())
+        """For a run in which the user has acted: the scenario's words need not be true, nor its time to recover."""
+        expect = replace(self.scenario.expect, settle=3 * self.scenario.expect.settle)
+        return self._replace(shown=(), scenario=replace(self.scenario, expect=expect))
 
 
 def _unanswered(script: Script) -> Iterator[Cell]:
@@ -181,6 +183,7 @@ def conclude(ending: Ending) -> Conclusion:
     run.finish()
     checks = [each for each in run.result().checks if each.name != STEPS]
     figures = {name: _checked(each, name, checks, ending.seen.get(name, Harm())) for name, each in figures.items()}
+    late = any(figures[name].lost > old.lost or figures[name].stale > old.stale for name, old in ending.seen.items())
     harm = {name: words for name, each in figures.items() if (words := _harm(each))}
     if general := [each.name for each in checks if each.holds is False and not each.service]:
         harm[""] = f"{listed(general)} fails"
@@ -199,7 +202,7 @@ def conclude(ending: Ending) -> Conclusion:
     remarks = (*ending.remarks, *(Cell(_sentence(each.line, world.names)) for each in shown))
     # A long list of remarks must not push the checks off the screen.
     notes = (*remarks, *notes) if len(remarks) <= FIRST_REMARKS else (*notes, *remarks)
-    sentence = Cell(_sentence(said.text, (*world.names, *figures)), headline.tone)
+    sentence = Cell(_sentence(said.text, (*world.names, *figures)) + (LATE if late else ""), headline.tone)
     return Conclusion(headline, tuple(figures), rows, harm, notes, sentence, said.told)
 
 
@@ -283,7 +286,7 @@ def _replay(run: Run, recording: Recording) -> dict[str, float]:
         """Nothing is known of a server that is down, so a share would be one of too little."""
         if any(session.world.machine(name, service) is None for name in session.state(service).servers):
             return None
-        return session.system(service).inspection.holdings(session.world, service, None)
+        return session.system(service).inspection.holdings(session.world, service, before.get(service))
 
     for each in recording.interventions:
         if (service := _changed_by(each)) and service not in before:
@@ -291,8 +294,7 @@ def _replay(run: Run, recording: Recording) -> dict[str, float]:
             before[service] = holdings(service)
         run.replay((each,), each.at)
     run.replay((), recording.until)
-    now = {name: session.system(name).inspection.holdings(session.world, name, each) for name, each in before.items()}
-    return {name: each.moved for name, each in now.items() if each is not None and before[name] is not None}
+    return {name: now.moved for name, old in before.items() if old is not None and (now := holdings(name)) is not None}
 
 
 def _changed_by(command: Intervention) -> str:

@@ -13,6 +13,7 @@ from typing import NamedTuple
 from algorithms.machine import counted
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import CheckResult
+from playground.runs.result import LIVENESS
 from playground.status.words import lasting, listed
 
 LOST, STALE, TWICE, MOVED = "acknowledged, then lost", "stale reads", "duplicates", "share of bytes moved"
@@ -107,7 +108,8 @@ def of_broken(service: str, checks: Sequence[CheckResult]) -> Gist:
     check = min(checks, key=lambda each: (each.name.endswith(INVARIANTS), not each.is_expected_failure))
     finding, promise = check.findings[0].sentence if check.findings else check.detail, check.promise.partition(" (")[0]
     where = f"in {service}, " if service else ""
-    if len(finding) <= LONGEST_FINDING and not re.search(r"\n|\b(line |T)\d", finding):
+    # A finding of liveness is about the time after the last step, which the screen does not show.
+    if check.name != LIVENESS and len(finding) <= LONGEST_FINDING and not re.search(r"\n|\b(line |T)\d", finding):
         return Gist(f"{where}a guarantee was broken: {finding}")
     return Gist(where + (f"the run broke the guarantee that {promise}" if promise else f"the check {check.name} fails"))
 
@@ -136,7 +138,7 @@ def _moved(figures: Sequence[Figures]) -> Gist | None:
         return None
     first, *others = moved
     clauses = (f"{each.title} moved {each.moved:.0%}" for each in others)
-    text = ", ".join((f"{first.title} moved {first.moved:.0%} of its data", *(f"while {each}" for each in clauses)))
+    text = ", ".join((f"{first.title} moved {first.moved:.0%} of its bytes", *(f"while {each}" for each in clauses)))
     return Gist(text, (MOVED,) if len(moved) == len(figures) else ())
 
 

@@ -198,7 +198,7 @@ def _overtaker(session: Session, requests: Sequence[int | None], times: Sequence
     """The number of the last step that the answer at `end` may have waited for; 0 if there is none.
 
     An answer that was under way has waited for nothing, and a quick one for no fault. Requests at the start, or at one
-    instant, belong together. A read that has overtaken the answer always counts, or it would look stale.
+    instant, belong together. A read that has overtaken the answer counts, as does the end of its client's pause.
     """
     latency = session.spec.network.latency
     is_slow = end - times[step] >= patience_on(latency)
@@ -207,7 +207,9 @@ def _overtaker(session: Session, requests: Sequence[int | None], times: Sequence
     found = (each for each in earlier if (is_slow if requests[each] is None else 0 < times[step] < times[each]))
     asks = {each: session.answers.requests.get(requests[each] or 0) for each in meanwhile}
     reads = (each for each, ask in asks.items() if ask and verb_of(ask.request) == "get")
-    return max((*found, *reads), default=-1) + 1
+    resume = f"resume {session.answers.requests[requests[step] or 0].client}"
+    resumed = {each.at for each in session.interventions if each.text == resume}
+    return max((*found, *reads, *(each for each in meanwhile if times[each] in resumed)), default=-1) + 1
 
 
 def _background(scenario: Scenario) -> list[str]:

@@ -32,6 +32,8 @@ def answer_words(ask: Ask, outcome: Record | None, system: System) -> tuple[str,
         return "no answer yet", "waiting"
     if isinstance(outcome, Unknown):
         return "outcome unknown", "waiting"
+    if outcome == Failed(f"{ask.client} is down"):
+        return f"not sent, since {ask.client} is down", "waiting"
     if isinstance(outcome, Failed):
         return "refused" if state_of(system).is_served("fail", outcome.reason) else "it fails", "waiting"
     verb, value = verb_of(ask.request), comparable(ask, outcome, system)

@@ -89,7 +89,7 @@ COUNTS = {
     "owned": "{1} has {number} partition[s]",
     "hints": "the servers keep {number} hint[s]{on_first}",
     "strays": "the servers keep {number} key[s] that belong elsewhere{on_first}",
-    "keys": "{0} has {number} key[s], deleted ones included",
+    "keys": "{0} has {number} key[s] (deleted ones included)",
     "replicas": "{0} is on {number} server[s]",
     "children": "{0} has {number} znode[s] below it",
     "lag": "the group {0} has {number} record[s] left to commit",

@@ -5,6 +5,7 @@ from functools import cache
 import pytest
 from msgspec.structs import replace
 
+from playground.checks.harm import Harm
 from playground.checks.histories.history import Operation
 from playground.checks.stale_reads import stale_reads
 from playground.runs.conclusion import Ending, conclude
@@ -50,7 +51,7 @@ def test_the_result_begins_with_one_sentence_and_does_not_repeat_it():
 @pytest.mark.parametrize(
     ("name", "start"),
     [
-        ("two-designs-ring-and-modulo", "The ring moved 15% of its data, while modulo moved 51%"),
+        ("two-designs-ring-and-modulo", "The ring moved 15% of its bytes, while modulo moved 51%"),
         ("file-on-three-nodes", "Every file came back byte for byte"),
         ("raft-deposed-leader-read", "Raft answered 1 read with an outdated value."),
         ("paxos-happy-path", "The value red was chosen."),
@@ -228,7 +229,7 @@ def hosted(workload):
 def test_nothing_is_called_unlost_while_a_check_of_the_whole_run_fails():
     steps = "wait 200ms\ncreate /a\nwait 100ms\nkill all\ndisk all wipe\nrestart all"
     conclusion = of_steps(steps, '[cluster]\nservices = ["keeper"]\nnodes = 3')
-    assert conclusion.sentence.text.startswith("A guarantee was broken")
+    assert conclusion.sentence.text.startswith("The run broke the guarantee that the cluster makes progress again")
     assert "acknowledged, then lost" not in dict(conclusion.rows)
 
 
@@ -265,3 +266,27 @@ def test_the_longest_time_without_a_leader_may_be_the_present_one():
 def test_a_run_that_goes_otherwise_tells_only_where_it_first_did():
     conclusion = of_steps('let old = leader(raft)\nexpect up(old)\nshow up(n1) "with a leader"')
     assert [each.text for each in conclusion.notes[1:]] == ["The scenario could not find the leader."]
+
+
+@pytest.mark.parametrize("last", ["", "kill n2"])
+def test_no_share_of_moved_bytes_is_given_while_a_server_cannot_be_counted(last):
+    cluster = '[cluster]\nservices = ["ring"]\nnodes = 3\n[cluster.ring]\npreloaded_keys = 10'
+    conclusion = of_steps(f"wait 100ms\nadd node n4\nwait until member(n4) within 5s\n{last}", cluster)
+    assert ("share of bytes moved" in dict(conclusion.rows)) == (not last)
+
+
+def test_a_run_in_which_the_user_has_acted_gets_more_time_to_recover():
+    scenario = read_scenario('title = "t"\nsteps = "wait 300ms\\nkill all"\n[expect]\nsettle = "140ms"', "t", "t")
+    script = Script(Session(scenario.spec, scenario.seed), scenario.lines, scenario.where)
+    script.play()
+    ending = Ending.of(scenario, script)
+    assert (conclude(ending).harm, conclude(ending.without_point()).harm) == ({"": "liveness fails"}, {})
+
+
+@pytest.mark.parametrize("lost", [0, 1])
+def test_harm_that_the_screen_has_not_shown_comes_with_its_origin(lost):
+    scenario = load("primary-backup-lost-write")
+    script = Script(Session(scenario.spec, scenario.seed), scenario.lines, scenario.where)
+    script.play()
+    ending = Ending.of(scenario, script, {"primary_backup": Harm(lost, 1)})
+    assert ("after the last step" in conclude(ending).sentence.text) == (not lost)

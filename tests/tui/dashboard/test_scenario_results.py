@@ -132,9 +132,10 @@ def test_lost_or_stale_data_is_never_green_also_without_a_result(name, service, 
             assert "!" in board.text(layout.LANES, (120, 1))
 
 
-def steps_of(name):
+def steps_of(name, *commands):
     scenario = load(name)
     with closing(Watched(run=presented(scenario, scenario.seed, Pace(UNLIMITED)))) as board:
+        board.do(*commands)
         play(board.run)
         return [each.text for each in _entries(Board().take(board.run, board.view), 0) if each.number]
 
@@ -312,3 +313,11 @@ def test_no_step_gets_the_outcome_of_a_fault_of_the_users():
         board.do("kill leader(raft)", then=1_000_000)
         assert any("wins term 2" in each.text for each in board.run.monitor.story)
         assert "wins term 2" not in board.text(layout.ABOUT, (120, 20))
+
+
+def test_a_paused_client_is_answered_after_the_step_that_resumes_it():
+    assert steps_of("keeper-expired-lock-holder")[6].endswith("ok (after step 8).")
+
+
+def test_the_request_of_a_client_that_is_down_is_not_sent():
+    assert steps_of("primary-backup-lost-write", "kill c1")[3] == "A client reads x: not sent, since c1 is down."
