@@ -52,7 +52,7 @@ HELD_READ = Rule(
 READ_INDEX = Rule(
     "replicated.6.4.read_index",
     "dissertation 6.4",
-    "@ confirm[s] [its|their] leadership with a quorum before serving a read at index {index}.",
+    "@ need[s] a quorum to confirm [its|their] leadership before serving a read at index {index}.",
 )
 """A leader asks a quorum whether it still leads before it answers a read."""
 LEASE_READ = Rule(
@@ -75,7 +75,7 @@ TRY_THE_SAME = FIND_LEADER.worded(
 REDIRECTED = FIND_LEADER.worded(
     "@ [retries|retry] [its|their] {request} on {target}: {server} says that {target} is the leader."
 )
-NO_LEADER_KNOWN = FIND_LEADER.worded("@ will retry [its|their] {request} shortly: {server} knows of no leader.")
+NO_LEADER_KNOWN = FIND_LEADER.worded("@ will retry [its|their] {request} shortly: {server} has turned it away.")
 GET = FIND_LEADER.worded("read of {key}")
 PUT = FIND_LEADER.worded("write of the value {value} to {key}")
 COMPARE_AND_SET = FIND_LEADER.worded("compare-and-set of {key} (from {old_value} to {value})")
@@ -105,5 +105,5 @@ REFUSED_BY_OWN_TRY = REFUSED.worded(
 )
 ANSWERED = REFUSED.worded("{server} answered that {obstacle}")
 
-TORN_RECORD = "@ discard[s] log record {index}, which was only partly written and never acknowledged."
+TORN_RECORD = "@ discard[s] log record {index}, which was only partly written."
 """The sentence of a rule that each algorithm has under an id of its own."""
