@@ -7,12 +7,12 @@ happens any more.
 
 from __future__ import annotations
 
-import re
 from importlib import import_module
 
 from msgspec.structs import replace
 
 from algorithms.machine import Asked, Failed, Ok, Received, Record, Send, SetTimer, Started, TimerFired, Unknown
+from algorithms.wording import in_all
 from nodes.faults import Fault, When
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn, Watch
 from playground.io.errors import BadInput
@@ -122,7 +122,7 @@ class Follower:
         self._session, self._ask, self._system = session, ask, session.system(ask.service)
         self._title = write(Ask(ask.request, reach=ask.reach))
         self._trail = Trail(session.world, ask.service, ask.client, request_id, ask.request)
-        self._tracer = self._by_messages()
+        self._tracer: Tracer = MessageTracer(self._trail, self._system, verb_of(ask.request))
         self._has_begun = False
         self._answer = Remark(ask.client, "waiting", "waiting")
         self._answer_step: Step | None = None
@@ -141,9 +141,6 @@ class Follower:
         self._loss_step = (-1, "")
         self._lost: set[tuple[str, str]] = set()
         session.world.add_observer(Watch(self.observe, after_faults=self._end_faults))
-
-    def _by_messages(self) -> Tracer:
-        return MessageTracer(self._trail, self._system, verb_of(self._ask.request))
 
     def close(self) -> None:
         """Stop observing."""
@@ -276,12 +273,12 @@ class Follower:
         after = f" after {lasting(took)}" if took else ""
         tone: Tone = "bad"
         if isinstance(outcome, Failed):
-            answer, text = "failed", f"The request fails{after}, and has changed nothing: {_in_all(outcome.reason)}."
+            answer, text = "failed", f"The request fails{after}, and has changed nothing: {in_all(outcome.reason)}."
         elif isinstance(outcome, Unknown):
-            reason = _in_all(self._tracer.refusal(outcome.reason))
+            reason = in_all(self._tracer.refusal(outcome.reason))
             answer, text = "unknown", f"{client} gives up{after}, and cannot know the outcome: {reason}."
-            if not trail.world.node(client).up:
-                text = f"{client} is down, and will never know the outcome."
+            if (is_down := not trail.world.node(client).up) or reason == f"{client} went down":
+                text = f"{client} {'is down' if is_down else 'has restarted'}, and will never know the outcome."
         else:
             answer, meaning = self._tracer.success(outcome)
             answer = answer or self._plain_answer(outcome)
@@ -365,11 +362,6 @@ class Follower:
 
 def _comes_with_faults(seen: Observation) -> bool:
     return type(seen.event) is Started if type(seen) is Turn else type(seen) in (Lost, Booted)
-
-
-def _in_all(reason: str) -> str:
-    """A client names the silent servers, but counts its tries at all servers. Its words are part of the history."""
-    return re.sub(r" in (\d+ tries)$", r" (\1 in all)", reason)
 
 
 def _posthumous(sender: str) -> str:

@@ -41,7 +41,7 @@ def effect_of(command: kv.Command) -> str:
     """What a server does when it applies the command."""
     if isinstance(command, kv.Put):
         return f"sets {shown(command.key)} to {shown(command.value)}"
-    return f"reads {shown(command.key)}" if isinstance(command, kv.Get) else "applies it"
+    return f"reads {shown(command.key)}" if isinstance(command, kv.Get) else f"applies the {noun_of(command)}"
 
 
 def holds(key: str, value: kv.Value) -> str:
@@ -56,8 +56,8 @@ class Tries:
         self._trail, self._role = trail, role
         self._noun = noun_of(trail.command)
         self._identities: set[Identity] = set()
-        self._server = self._named = ""
-        """Where the latest try went, and the latest one that a step tells of."""
+        self._server = ""
+        """Where the latest try went."""
         self._sent_at = 0
         self._was_refused = False
 
@@ -74,7 +74,7 @@ class Tries:
         if type(event) is Received and isinstance(event.message, ClientResponse) and self.is_ours(event.message):
             gives_up = any(type(each) is Answer and each.request_id == trail.request_id for each in turn.effects)
             if event.message.status == "not_leader" and trail.outcome is None and not gives_up:
-                self._turned_away(event.source, event.message.leader_hint, target)
+                self._turned_away(event.source, event.message.leader_hint, target, event.source in leaders)
         elif target and not self._server:
             known = f"the {self._role}, {target}" if [target] == leaders else target
             trail.tell(f"{client} sends the {self._noun} to {known}.", client, target)
@@ -84,11 +84,13 @@ class Tries:
                 f"{silence}, so it sends the same {self._noun} {'again' if target == self._server else f'to {target}'}."
             )
             trail.tell_once(("silent", self._server), text, client, tone="waiting")
-        if target in leaders and target != self._named and not trail.steps[told:]:
-            # Most retries go untold. Without this one, the request would seem to pass from server to server.
-            trail.tell_once(("leader", target), f"{client} sends the {self._noun} to {target}.", client, target)
+        if target and not trail.steps[told:]:
+            text = f"{client} sends the {self._noun} to {target}."
+            if target in leaders and not trail.has_told(("leader", target)):
+                trail.tell_once(("leader", target), text, client, target)
+            else:
+                trail.tell_once("gap", f"{text} From here on, steps that repeat are left out.", client, target)
         if target:
-            self._named = target if trail.steps[told:] else self._named
             self._server, self._sent_at, self._was_refused = target, turn.at, False
 
     def _new_try(self, turn: Turn) -> str:
@@ -100,10 +102,12 @@ class Tries:
                 return effect.target
         return ""
 
-    def _turned_away(self, server: str, hint: str | None, target: str) -> None:
+    def _turned_away(self, server: str, hint: str | None, target: str, leads: bool) -> None:
         """The client may know better than the hint, or may not follow it. A late refusal changes nothing."""
         client = self._trail.client
         refusal = f"{server} is not the {self._role}, and {f'points to {hint}' if hint else 'knows of none'}."
+        if leads:  # It is handing over, or has been elected since.
+            refusal = f"{server} has turned the {self._noun} away."
         if target:
             self._trail.tell_once(("redirected", target), f"{refusal} So {client} asks {target}.", client, server)
         elif server == self._server:
@@ -242,7 +246,7 @@ class ReadTracer(Tracer):
         self._leader = node
         if rules.HELD_READ.id in cited:
             self._round = leading.round + 1
-            text = f"{node} has only just been elected, and holds the read until it knows all that is committed."
+            text = f"{node} is a new leader, and holds the read until it knows all that is committed."
         else:
             self._round = leading.reads.waiting[-1].round
             text = (
@@ -256,6 +260,8 @@ class ReadTracer(Tracer):
             text = f"{node} answers from its own store, without asking anybody: {found}."
         elif rules.LEASE_READ.id in cited:
             text = f"{node} holds a lease, so it answers from its store without asking the others: {found}."
+        elif [*self._logs.voters(node)] == [node]:
+            text = f"{node} is the only voter, so it answers from its store: {found}."
         else:
             text = f"Enough servers have confirmed that {node} still leads, so it answers from its store: {found}."
         self._leader = ""

@@ -9,7 +9,7 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
 
-from algorithms.machine import Append, Record, Send, Started, Trim
+from algorithms.machine import Append, Record, Saved, Send, Started, Trim
 from nodes.observation import Turn
 from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Trail
@@ -93,6 +93,7 @@ class QuorumWrite:
         """The leader that has dealt with the write last."""
         self.place: int | None = None
         self.is_committed = False
+        self._committed_at = -1
 
     def take(self, turn: Turn) -> None:
         """Look at the server that has taken this turn."""
@@ -141,10 +142,11 @@ class QuorumWrite:
             return
         if now:
             self.places[node] = now
+        is_final = node in self._applied or (self.is_committed and before[:1] == (self.place,))
         if new := [each for each in now if each not in before]:
             self._trail.note_write(turn)
             self._gained(turn, new[-1], bool(before))
-        elif not now and not (self.is_committed and before[0] == self.place and self._has_committed(node, before[0])):
+        elif not now and not (is_final and self._has_committed(node, self.place or 0)):  # Else a snapshot has it.
             del self.places[node]
             self._dropped(turn, before[0])
 
@@ -152,13 +154,14 @@ class QuorumWrite:
         node, logs, name = turn.node, self._logs, self._logs.name(place)
         if is_second:
             if self._leaders[node]:
-                text = f"{node} logs the retry too, as {name}. It knows the client's number, so it applies only one."
+                text = f"{node} logs the retry too, as {name}. With client sessions, only one copy takes effect."
                 self._trail.tell_once(("second", place), text, node)
         elif self._leaders[node] and not self.is_committed:
             self.leader, self.place, self._confirmed = node, place, ()
             sent = [each.target for each in turn.effects if type(each) is Send and logs.carries(each.message)]
             others = [each for each in logs.voters(node) if each != node and each in sent]  # None to one far behind.
-            onward = f", and sends it to {listed(others, 5)}" if others else ""
+            crashes = self._trail.world.node(node).disk.fails_next
+            onward = f", and sends it to {listed(others, 5)}" if others and not crashes else ""
             risk = " It is not safe yet." if self._noun == "write" else ""
             self._trail.tell(f"{node} {logs.appends.format(noun=self._noun, place=name)}{onward}.{risk}", node)
         elif not self.is_committed and not self._trail.can_write(node):
@@ -209,7 +212,7 @@ class QuorumWrite:
         logs, name = self._logs, self._logs.name(place)
         last = [each for each in confirmed if each not in self._confirmed]
         self.is_committed, self.leader, self.place, self._confirmed = True, node, place, confirmed
-        self._applied[node] = None
+        self._applied[node], self._committed_at, counted = None, self._trail.world.now, self._quorums
         self._voters, self._quorums = logs.voters(node), logs.quorums(node)
         is_safe = self._noun == "write" and not self._trail.liars(self.holders())
         tone: Tone = "good" if is_safe else "plain"
@@ -218,10 +221,12 @@ class QuorumWrite:
             return
         quorum = "a majority" if all(needed == len(voters) // 2 + 1 for voters, needed in self._quorums) else "a quorum"
         count = f"{self._count()}, {quorum}{' of each' if self._quorums[1:] else ''}"
-        if others := [each for each in last if each != node]:
+        if not last or len(counted) > len(self._quorums):  # The same turn may end a joint configuration.
+            count = "Enough servers have confirmed it"
+        elif others := [each for each in last if each != node]:
             count = f"{they(others, 'confirms', 'confirm')} it: {count}"
         else:
-            count = f"{node}'s own disk has it: {count}" if last else f"It is on the disks of {count}"
+            count = f"{node}'s own disk has it: {count}"
         if deciding != place:
             name = f"{logs.name(deciding)}, and with it {name},"
         text = f"{count}. So {node} commits {name} and {self._effect}.{' Now the write is safe.' if is_safe else ''}"
@@ -234,7 +239,7 @@ class QuorumWrite:
         self._applied[node] = None
         self.places.setdefault(node, (self.place,))  # It may have come in a snapshot.
         if node in self._voters and not any(self._trail.machine(each) for each in self._behind()):
-            others = [each for each in self._voters if each in self._applied and each != self.leader]
+            others = [each for each in self._voters if self._trail.machine(each) and each != self.leader]
             if self._trail.has_told("applied") or not others:
                 text = f"{node} has caught up, and applies {self._logs.name(self.place)} too."
                 self._trail.tell_once(("applied", node), text, node)
@@ -248,30 +253,33 @@ class QuorumWrite:
     # ------------------------------------------------------------ for the tracer
 
     def holders(self) -> tuple[str, ...]:
-        return tuple(self.places)
+        """Without those whose disks were erased while they are down."""
+        nodes = map(self._trail.world.node, self.places)
+        return tuple(each.name for each in nodes if each.up or each.disk.saved(self._trail.service) != Saved((), ()))
 
     def guarantee(self) -> str:
         """What the client's answer is worth."""
         spare = min((len(voters) - needed for voters, needed in self._quorums), default=0)
-        if not self.is_committed or spare < 1 or all(needed <= spare for _, needed in self._quorums):
+        copies = len({*self.holders()} & {*self._voters})
+        if not (self.is_committed and 0 < spare < copies) or all(needed <= spare for _, needed in self._quorums):
             return ""
         return f"The write survives the loss of any {spare} of the {len(self._voters)} servers."
 
     def loss(self) -> str:
-        return "no server has it" if self.place is not None and not self.places else ""
+        return "no server has it" if self.place is not None and not self.holders() else ""
 
     def remarks(self) -> list[Remark]:
         return [self._remark(name) for name in self._trail.running(self._logs.machine) if self.place is not None]
 
     def _remark(self, node: str) -> Remark:
-        is_counting = not self.is_committed or self._trail.outcome is None
+        is_counting = not self.is_committed or self._trail.world.now == self._committed_at
         if node == self.leader and self._logs.leadership(node) and self._confirmed and is_counting:
             words = f"{len(self._confirmed)} of {len(self._voters)} confirmed"
             return Remark(node, words, "good" if self.is_committed else "waiting")
         if node in self._applied and self._logs.committed(node) >= (self.place or 0):
             return Remark(node, f"applied {self._label}", "good")
         if node not in self.places:
-            return Remark(node, "not yet" if self.places else "lacks it")
+            return Remark(node, "not yet" if self.places and node in self._voters else "lacks it")
         if self._trail.is_syncing(node):
             return Remark(node, "writing to disk" if self._trail.can_write(node) else "not on disk", "waiting")
         if self._trail.liars([node]):
@@ -289,7 +297,7 @@ class QuorumWrite:
         return [text for is_open, text in stages if is_open]
 
     def unfinished(self) -> str:
-        if not self.places:
+        if not self.holders():
             return ""
         if not self.is_committed:
             up = sorted(filter(self._trail.machine, self.places))  # A power loss may have taken it from the others.

@@ -124,6 +124,9 @@ STEPS = {
     "<n> is down, and will never know the outcome": lambda w, name: (
         type(w.outcome) is Unknown and not w.f.world.node(name).up
     ),
+    "<n> has restarted, and will never know the outcome": lambda w, name: (
+        type(w.outcome) is Unknown and w.f.world.node(name).life > 1
+    ),
     "<n> (was told ok, and the write|takes the write for sent, and it) is lost: <*>": lambda w, _, why: (
         w.has_succeeded and (w.lacks(why.split()[2]) if why.startswith("the") else not w.copies)
     ),
@@ -138,6 +141,8 @@ STEPS = {
     "<n> is (not the (leader|primary)|a replica),? and (points to <*>|knows of none)": lambda w, name, _: (
         w.f.heard[w.f.turn.node].get(name) == w.f.world.now or (w.f.turn.node == name and not w.f.leads(name))
     ),
+    "<n> has turned the (write|read) away": lambda w, name: w.f.heard[w.f.turn.node].get(name) == w.f.world.now,
+    "From here on, steps that repeat are left out": anything,
     "So <n> asks <n>": lambda w, client, name: w.f.turn.node == client and name in sent_to(w),
     "<n> waits a little, and keeps trying|<n> has no connection, so the <*>": lambda w, *_: w.outcome is None,
     # Replicated logs.
@@ -145,25 +150,25 @@ STEPS = {
         logs_it
     ),
     "It is not safe yet": lambda w: not w.has_succeeded,
-    "It knows the client's number, so it applies only one": lambda w: w.has(w.subject),
+    "With client sessions, only one copy takes effect": lambda w: w.has(w.subject),
     "<n> (gets {entry}, and writes it to its disk before it confirms|logs the retry too, as {entry})": has,
     "<n> gets {entry}, but its disk does not take it": lambda w, name: w.lacks(name),
     "<n> confirms that ({entry}|<*>) is on its disk": lambda w, name, _: w.has(name) or w.hint(name),
     "(With <n> itself, that|That) makes <#> of <#>, and <#> are needed": lambda w, _, count, total, needed: (
         count <= w.copies and count < needed == total // 2 + 1 and total == len(w.f.voters_of(w.f.turn.node))
     ),
-    "(<ns> confirms? it:|<n>'s own disk has it:|It is on the disks of) <#> of <#>, a majority": (
+    "(<ns> confirms? it:|<n>'s own disk has it:) <#> of <#>, a majority": (
         lambda w, names, _, count, total: w.has(*names or ()) and total / 2 < count <= w.copies
     ),
     "(With <n> itself, that|That) makes <*> old members and <*> new ones, and a majority of each is needed": (
         lambda w, _, old, new: are_majorities(w, old, new) is False
     ),
-    "(<ns> confirms? it:|<n>'s own disk has it:|It is on the disks of) <*> old members and <*> new ones, a <*>": (
+    "(<ns> confirms? it:|<n>'s own disk has it:) <*> old members and <*> new ones, a <*>": (
         lambda w, names, _, old, new, __: w.has(*names or ()) and are_majorities(w, old, new)
     ),
     "So <n> commits (entry <#>|{entry})(, and with it {entry},)? and <*>": commits,
     "<n> learns that {entry} is committed, and <*>": lambda w, *_: w.has_majority,
-    "Now the write is safe": lambda w: w.has_majority,
+    "Now the write is safe|Enough servers have confirmed it": lambda w: w.has_majority,
     "The write survives the loss of any <#> of the <#> servers": lambda w, spare, total: (
         spare < w.copies and 2 * spare < total
     ),

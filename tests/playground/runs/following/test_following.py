@@ -347,3 +347,91 @@ def test_the_refusal_of_a_retry_does_not_speak_for_the_other_tries():
     run_to(session, follower, "gives up")
     assert_told(follower, "cannot know the outcome: NOT_ENOUGH_REPLICAS: fewer")
     assert not any("nothing was written" in each.text for each in follower.steps)
+
+
+def test_a_leader_that_hands_over_is_not_said_to_be_no_leader():
+    session = started("raft")
+    follow(session, "put y 1")
+    leader = session.leader("raft")
+    session.do(f"isolate {leader}")
+    session.do("transfer n1")
+    session.run_until(session.world.now + 5_000)
+    assert_told(follow(session, "put x 5", "asks"), f"the leader, {leader}", f"{leader} has turned the write away")
+
+
+def test_the_first_retry_that_is_left_out_says_so():
+    session = started("raft")
+    session.do("kill all")
+    assert sum("left out" in each.text for each in follow(session, "put x 5", "gives up").steps) == 1
+
+
+def test_a_leader_shows_no_old_count_while_the_client_waits():
+    session = started("raft")
+    follower = follow(session, "put x 5", "not safe yet")
+    session.do("pause app1")
+    run_to(session, follower, "applied")
+    assert follower.followed().remark(session.leader("raft")).text == "applied x=5"
+
+
+@pytest.mark.parametrize(("erased", "answer"), [("n1 n2 n3", "ok"), ("all", "lost")])
+def test_an_erased_disk_is_no_copy(erased, answer):
+    session = started("raft")
+    follower = follow(session, "put x 5", "commits")
+    session.do(f"kill {erased}")
+    session.do(f"disk {erased} wipe")
+    run_to(session, follower, "its answer")
+    assert follower.followed().answer == answer
+    assert not any("survives" in each.text for each in follower.steps)
+
+
+def test_a_client_that_restarts_does_not_give_up():
+    session = started("raft")
+    follower = follow(session, "put x 5", "not safe yet")
+    session.do("restart app1")
+    run_to(session, follower)
+    assert_told(follower, "app1 has restarted, and will never know")
+
+
+def test_a_single_voter_needs_no_confirmation_of_a_read():
+    session = started("raft")
+    follow(session, f"members {session.leader('raft')}", "its answer")
+    assert_told(follow(session, "get x"), "is the only voter")
+
+
+def test_the_commit_that_ends_a_joint_configuration_is_not_counted_by_the_new_members_alone():
+    session = started("raft")
+    follow(session, "put y 1")
+    session.do("members n1 n2 n4")
+    session.run_until(session.world.now + 4_000)
+    follower = follow(session, "put x 5", "to its disk")
+    session.do("kill leader")
+    run_to(session, follower)
+    assert_told(follower, "a majority of each is needed", "Enough servers have confirmed it. So")
+
+
+def test_a_retry_that_goes_into_a_snapshot_is_not_said_to_be_dropped():
+    session = started("raft", snapshot_after=1, keep_entries=3)
+    follower = follow(session, "put x 5", "to its disk")
+    session.do("kill leader")
+    run_to(session, follower, "its answer")
+    for number in range(12):
+        follow(session, f"put y {number}", "its answer")
+    assert not any("drops" in each.text for each in follower.steps)
+
+
+def test_a_leader_that_crashes_at_its_append_sends_nothing():
+    session = started("raft")
+    session.do("disk leader fail")
+    follower = follow(session, "put x 5", "crashes")
+    assert not follower.carriers()
+    assert not any("and sends it" in each.text for each in follower.steps)
+
+
+def test_a_dead_leader_does_not_learn_of_its_own_commit():
+    session = started("raft")
+    old = session.leader("raft")
+    follower = follow(session, "put x 5", "commits")
+    session.do("pause app1")
+    session.do("kill leader")
+    run_to(session, follower, "learned of the commit")
+    assert old not in follower.steps[-1].text
