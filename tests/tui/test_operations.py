@@ -6,7 +6,8 @@ import pytest
 
 from algorithms.kv import Get
 from algorithms.machine import Answer, Failed, Invoke, Ok, Record, TimerFired
-from nodes.observation import Turn
+from nodes.faults import Pause
+from nodes.observation import Injected, Turn
 from playground.checks.histories.history import HistoryRecorder
 from playground.runs.scenario import read_scenario
 from playground.runs.statistics import latencies, percentile
@@ -66,3 +67,13 @@ def test_a_request_that_takes_its_usual_time_on_a_slow_network_is_no_outage() ->
     for at, effect in ((0, Invoke(1, Get("x"))), (160_000, Answer(1, OK))):
         operations.observe(Turn(at, "c1", "raft", TimerFired("work"), (effect,)))
     assert operations.performance(at).whole.unavailable == 0
+
+
+def test_the_time_for_which_a_client_is_paused_is_no_outage() -> None:
+    log = ScreenLog.of(working())
+    log(Turn(0, "c1", "raft", TimerFired("work"), (Invoke(1, Get("x")),)))
+    log(Injected(1_000, Pause("c1")))
+    paused = log.operations["raft"].performance(2_000_000)
+    log(Turn(2_000_000, "c1", "raft", TimerFired("work"), (Answer(1, OK),)))
+    resumed = log.operations["raft"].performance(2_000_000)
+    assert [(each.whole.unavailable, *each.counts[:2]) for each in (paused, resumed)] == [(0, 1, 0), (0, 0, 1)]

@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from itertools import islice
 
 from algorithms.machine import Record
-from nodes.faults import Kill, PowerLoss, Restart, StartService, StopService
+from nodes.faults import Kill, Pause, PowerLoss, Restart, StartService, StopService
 from nodes.observation import Crashed, Injected, Lost, Observation, Turn
 from playground.session.events.happening import Happening, Sort
 from playground.session.events.log import EventLog, join
@@ -80,9 +80,9 @@ class ScreenLog(EventLog):
         super()._rare(seen)
         self._aim = ""
         match seen:
-            case Injected(at, Kill(node) | PowerLoss(node) | Restart(node)) | Crashed(at, node):
+            case Injected(at, Kill(node) | PowerLoss(node) | Restart(node) | Pause(node)) | Crashed(at, node):
                 for operations in self.operations.values():
-                    operations.abandon(node, at)
+                    operations.abandon(node, at, is_gone=type(fault) is not Pause)
             case Injected(at, StopService(node, service)):
                 self.operations[service].abandon(node, at)
 

@@ -54,6 +54,8 @@ class Operations:
         self._system = system
         self._open: dict[tuple[str, int], tuple[int, Record]] = {}
         """By client and request: when it began, and its command."""
+        self._awaited: set[tuple[str, int]] = set()
+        """The open requests that count for outages."""
         self._outcomes: Counter[str] = Counter()
         self._width = FIRST_WIDTH
         self._latencies: list[Counter[int]] = [Counter() for _ in range(MAX_INTERVALS)]
@@ -69,29 +71,27 @@ class Operations:
         for each in (turn.event, *turn.effects):
             if type(each) is Asked or type(each) is Invoke:
                 self._begin(turn, each.request_id, each.command)
-            elif type(each) is Answer and (opened := self._open.pop((turn.node, each.request_id), None)):
-                began, command = opened
+            elif type(each) is Answer and (key := (turn.node, each.request_id)) in self._open:
+                began, command = self._open.pop(key)
                 reason = each.result.reason if type(each.result) is Failed else ""
                 outcome = self._system.requests.reading.outcome(command, each.result)[0]
                 self._end(began, turn.at, outcome)
-                self._end_wait(turn.node, opened, turn.at, self._reporter.is_served(outcome, reason))
+                self._end_wait(key, began, turn.at, self._reporter.is_served(outcome, reason))
 
-    def abandon(self, client: str, at: int) -> None:
-        """The client is gone, so the outcomes of its requests stay unknown."""
-        for opened in [self._open.pop(key) for key in list(self._open) if key[0] == client]:
-            self._end(opened[0], at, "info")
-            self._end_wait(client, opened, at, False)
+    def abandon(self, client: str, at: int, is_gone: bool = True) -> None:
+        """The client is paused or gone, so it waits no longer. If it is gone, its outcomes stay unknown."""
+        for key in [key for key in self._open if key[0] == client]:
+            self._end_wait(key, self._open[key][0], at, False)
+            if is_gone:
+                self._end(self._open.pop(key)[0], at, "info")
 
     def _begin(self, turn: Turn, request_id: int, command: Record) -> None:
-        if self._system.requests.reading.call(command) is None:
+        if (call := self._system.requests.reading.call(command)) is None:
             return
         self._open[turn.node, request_id] = turn.at, command
-        if not self._may_block(command):
+        if call[0] not in self._reporter.blocking and (turn.node, request_id) not in self._awaited:
+            self._awaited.add((turn.node, request_id))
             self._unavailable = self._unavailable_with(self._outages.begin(turn.node, turn.at))
-
-    def _may_block(self, command: Record) -> bool:
-        call = self._system.requests.reading.call(command) if self._reporter.blocking else None
-        return call is not None and call[0] in self._reporter.blocking
 
     def _end(self, began: int, at: int, outcome: str) -> None:
         self._outcomes[outcome] += 1
@@ -101,14 +101,16 @@ class Operations:
             self._latencies[at // self._width][took] += 1
             self._all_latencies[took] += 1
 
-    def _end_wait(self, client: str, opened: tuple[int, Record], at: int, is_served: bool) -> None:
-        if not self._may_block(opened[1]):
-            self._unavailable = self._unavailable_with(self._outages.end(client, opened[0], at, is_served))
+    def _end_wait(self, key: tuple[str, int], began: int, at: int, is_served: bool) -> None:
+        if key in self._awaited:
+            self._awaited.remove(key)
+            self._unavailable = self._unavailable_with(self._outages.end(key[0], began, at, is_served))
 
     def _unavailable_with(self, outage: range) -> list[int]:
         """The unavailable time in each interval, with this outage."""
         if not outage:
             return self._unavailable
+        self._reach(outage.stop)
         width = self._width
         return [
             time + max(0, min(outage.stop, (place + 1) * width) - max(outage.start, place * width))

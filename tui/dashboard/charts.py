@@ -36,7 +36,7 @@ class Chart(NamedTuple):
 
 RATE = Chart(
     "rate",
-    "requests that succeed, per second",
+    "requests that end as ok or refused, per second",
     lambda each: each.rate,
     lambda rate: f"{rate:.1f}/s" if rate < 10 else f"{rate:.0f}/s",
     lambda rates: sum(rates) / len(rates),
@@ -44,8 +44,8 @@ RATE = Chart(
 UNAVAILABLE = Chart("unavailable", "time in which clients asked in vain", lambda each: each.unavailable, duration)
 CHARTS = (
     RATE,
-    Chart("p50", "the median time that a request takes", lambda each: each.p50, duration),
-    Chart("p99", "the time within which 99 of 100 requests are answered", lambda each: each.p99, duration),
+    Chart("p50", "the median time of the ok and refused requests", lambda each: each.p50, duration),
+    Chart("p99", "the time within which 99 of 100 ok and refused requests end", lambda each: each.p99, duration),
     UNAVAILABLE,
 )
 
