@@ -172,7 +172,7 @@ def _row(row: Canvas, scene: Scene, logs: Logs, name: str, cells: Sequence[Cell]
         newest = max(logs.copies.values(), key=lambda each: (_term(each, each.last) or 0, each.last))
         tail, behind = _open_tail(log), newest.last - log.last
         is_own = tail and _term(newest, log.last) != _term(log, log.last)  # Else the longer logs have that tail too.
-        wordings = [f"(last {tail} may be lost)", f"(last {tail} at risk)"] if is_own else []
+        wordings = [f"(at risk from {log.last - tail + 1} on)", "(end at risk)"] if is_own else []
         wordings += [f"({behind} behind)", "(behind)"] if behind > 0 else []
         words = next((each for each in wordings if len(f"{log.last} {each}") <= row.width), "")
         cells = _cells(logs._replace(copies={name: log}), min(30, row.width - len(words) - 1), log.last)

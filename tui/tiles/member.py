@@ -21,7 +21,7 @@ WALL = "a partition: no message between servers crosses it"
 NEARLY_OUT = 0.2
 """Below this share, a timer is drawn as a warning."""
 
-SHORTER = (("votes for", "for"), ("promised", "for"), ("writing to disk", "writing"))
+SHORTER = (("votes for", "for"), ("promised", "for"), ("writing to disk", "writing"), ("not on disk", "unsaved"))
 
 
 class Tally(NamedTuple):
@@ -121,6 +121,7 @@ def fitting(text: str, width: int) -> str:
     wordings = (text, text.partition(", ")[0], tight, *(tight.replace(*each) for each in SHORTER))
     wordings += ("pre-vote",) if tight.endswith("pre-votes") else ()  # A bare count would be taken for votes.
     wordings += (tight.split()[0],) if tight[:1].isdigit() and "/" in tight else ()
+    wordings += ("on disk",) if "=" in text and text.endswith(" on disk") else ()
     return next((each for each in wordings if cell_len(each) <= width), clip(text, width))
 
 
@@ -207,9 +208,7 @@ def draw_state(row: Canvas, member: Member) -> None:
     if row.machines[member.name].paused:
         member = Member(member.name, "paused", member.sign, member.meaning, ill=True)
     if member.remark and not member.tally:
-        wordings = (member.remark, member.remark.split(maxsplit=1)[-1])
-        remark = next((each for each in wordings if len(each) < row.width), member.remark)
-        row.part(0, 0, row.width - 1, 1).fitted(0, 0, remark, member.remark_color(row))
+        row.text(0, 0, fitting(member.remark, row.width - 1), member.remark_color(row))
     elif member.timer is not None:
         draw_timer(row, 0, 0, min(8, row.width - 1), member)
     else:

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from algorithms.machine import Torn
 from algorithms.raft import messages, rules
-from algorithms.raft.log import members
+from algorithms.raft.log import is_voter, members
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import AppendEntries, RequestVote, RequestVoteResponse
 from algorithms.raft.state import State
@@ -153,17 +153,10 @@ def _campaigning(scene: Scene, states: Mapping[str, State]) -> list[State]:
     return [each for name, each in states.items() if each.role in ("candidate", "pre_candidate") and runs(name)]
 
 
-def _voters(state: State) -> set[str]:
-    return {*state.configuration.voters, *state.configuration.old_voters}
-
-
 def _tally(state: State) -> Tally:
     """While the members change, a vote from one group does not make up for one that the other lacks."""
-    voters, granted, halves = (
-        _voters(state),
-        backers(state),
-        (state.configuration.voters, state.configuration.old_voters),
-    )
+    halves = state.configuration.voters, state.configuration.old_voters
+    voters, granted = {name for half in halves for name in half}, backers(state)
     needed = max(len(half) // 2 + 1 + sum(name not in half for name in granted) for half in halves if half)
     refused = tuple(name for name, vote in state.votes.items() if not vote and name in voters)
     return Tally(granted, refused, len(voters), needed, all(halves))
@@ -206,8 +199,8 @@ def _follower(scene: Scene, states: Mapping[str, State], state: State) -> Member
     if name in state.configuration.learners:
         return Member(name, "learner")
     timer = timer_of(scene.world.now, scene.world.node(name), scene.spec.name, "election")
-    if timer is None or name not in _voters(state):
-        return Member(name, "follower" if name in _voters(state) else "no vote")
+    if timer is None or not is_voter(state.configuration, name):
+        return Member(name, "follower" if is_voter(state.configuration, name) else "no vote")
     # A vote stays on the disk after its election is over.
     chosen = states.get(state.voted_for or name, state)
     won_at = scene.timeline.elected[-1].since if scene.timeline.elected else 0
