@@ -73,9 +73,8 @@ def stuck(f, text):
 
 
 def new_leaders(f, text):
-    said = re.findall(rf"({NAME}) (?:now )?leads (.+?)(?=, (?:and )?{NAME} |, so |$)", text)
-    is_whole = "every partition is led" not in text or all(map(f.is_led, f.partitions()))
-    return is_whole and all(each_of(f, ps, lambda it, n=name: it.leader == n and f.is_led(it)) for name, ps in said)
+    said = re.findall(rf"({NAME}) to lead (.+?)(?=, (?:and )?{NAME} |: |$)", text)
+    return all(each_of(f, ps, lambda it, n=name: it.leader == n and f.is_led(it)) for name, ps in said)
 
 
 def has_lagged(f, name, text, clock):
@@ -244,8 +243,8 @@ BROKER = {
     "Safe writes and the rebalance need more in-sync replicas": lambda f: (
         cannot_rebalance(f) and any(is_short(f, each) for each in f.partitions())
     ),
-    "Every partition has a leader, but <ns> {is} <why>( from <ns>)?": lambda f, *values: (
-        all(map(f.is_led, f.partitions())) and f.is_absent(*values)
+    "Enough replicas are in sync, but <ns> {is} <why>( from <ns>)?": lambda f, *values: (
+        all(f.is_led(it) and not is_short(f, it) for it in f.partitions()) and f.is_absent(*values)
     ),
     "<ns> {is} missing from the in-sync replicas": lambda f, names: all(
         f.runs(name) and not f.is_shut_down(name) and any(name in lagging(it) for it in f.partitions())
@@ -262,6 +261,11 @@ BROKER = {
     "All replicas are in sync again": lambda f: in_sync(f) and not moving(f),
     "All replicas but the new ones are in sync again": in_sync,
     "<leaders>": new_leaders,
+    "no topic|<n> wants to write, but no topic exists|The brokers are up, and there is no topic": lambda f, _: (
+        not f.partitions()
+    ),
+    "The topic <*> is gone": lambda f, topic: topic not in f.image.topics,
+    "The topic <*> is created anew": lambda f, topic: topic in f.image.topics,
     "<n> is a broker now": lambda f, name: name in f.image.brokers,
     "It gets existing partitions only on request": lambda f: any(
         all(name not in it.in_sync_replicas for it in f.partitions()) for name in f.image.brokers
@@ -338,12 +342,13 @@ BROKER = {
     "The group <*> waits until its new assignment is replicated": lambda f, name: any(
         it.is_writing for it in groups(f, name)
     ),
-    "no consumer|The group <*> has no consumer": lambda f, name: not all(it.members for it in groups(f, name)),
+    "no consumer|The group <*> has no consumer, and is <#> records? behind": lambda f, name, count: (
+        not all(it.members for it in groups(f, name)) and count in (None, *unread(f, name))
+    ),
     "group rebalances": lambda f: (
         any(it.state in REBALANCING for it in groups(f)) or any(it.state_word == "syncing" for it in consumers(f))
     ),
     "consumers lag": lambda f: max(unread(f)) > 5,
-    "(The group <*> is behind: )?<#> records are unread": lambda f, name, count: count in unread(f, name),
     "The group <*> is <#> records behind": lambda f, name, count: count in unread(f, name),
     "The group <*> has caught up": lambda f, name: min(unread(f, name)) <= 30,
     "a consumer waits": lambda f: (

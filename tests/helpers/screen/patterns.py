@@ -23,7 +23,7 @@ PLACEHOLDERS = {
     "t": (r"[\d.,]+ m?s", _time),
     "ps": (r"p\d+(?:(?:, | and )p\d+)*", lambda text: [int(each) for each in re.findall(r"\d+", text)]),
     "why": ("down|shut down|out of (?:disk )?space|paused|stopped|partly cut off|cut off|out of reach|missing", str),
-    "leaders": (".*(?:now leads|have new leaders).*", str),
+    "leaders": ("The controller picks .* to lead .*", str),
     "*": (".+?", str),
 }
 WORDS = {

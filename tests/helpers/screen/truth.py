@@ -230,7 +230,7 @@ class Truth:
         if groups:
             for count in re.findall(r"billing: (\d+) consumers?", text):
                 self.claim("consumers", int(count) in [len(each.members) for each in groups], f"{count} consumers")
-            lags = re.findall(r"(?:, lag (\d+)|(\d+) records (?:behind|are unread))", text)
+            lags = re.findall(r"(?:, lag (\d+)|(\d+) records? behind)", text)
             lags = [int(one or other) for one, other in lags]
             bounds = [self.lag_bounds(each) for each in groups]
             for lag in lags:

@@ -65,7 +65,7 @@ def test_a_killed_leader_and_its_return_are_told_phase_by_phase():
         f"{old} has stayed silent, and is declared dead.",
     )
     assert told["broker"][0].startswith(f"{old} is down, so nothing commits in ")
-    assert told["broker"][-1].endswith("so every partition is led.")
+    assert told["broker"][-1].startswith("The controller picks ")
     told = after(session, monitor, f"restart {old}")
     assert_told(told["raft"], f"{old} follows {session.leader('raft')} and has caught up.")
     assert_told(told["ring"], rf"The running nodes have handed over their hints for {old}.")
@@ -259,7 +259,7 @@ def test_the_next_step_is_the_next_command_with_its_time():
 @pytest.mark.slow
 def test_a_group_that_falls_behind_is_degraded_until_it_has_caught_up():
     session, monitor = watched(showcase())
-    assert "billing is behind: " in after(session, monitor, "load 3", 5 * SECOND)["broker"][0]
+    assert "records behind." in after(session, monitor, "load 3", 5 * SECOND)["broker"][0]
     assert monitor.status("broker").headline == "consumers lag"
     assert after(session, monitor, "load 1", 4 * SECOND)["broker"] == ["The group billing has caught up."]
     assert [health for _, health in monitor.lane("broker")][-3:] == [Health.OK, Health.DEGRADED, Health.OK]

@@ -15,15 +15,16 @@ from tui.drawing.flow import Flow
 from tui.frame.scene import Scene
 from tui.systems.broker.partitions import Partition
 from tui.systems.broker.readers import Group, Reader, clients_of
-from tui.systems.broker.replica_logs import REMOVED, STRAY
+from tui.systems.broker.replica_logs import REMOVED, STRAY, UNSURE
 
 KEY = {
-    "■": "readable", "□": "not readable", "=": "on all in sync",
-    "x": "aborted", "?": "undecided", "C": "commit", "A": "abort",
+    "■": "readable", "□": "not readable", "x": "aborted", "?": "undecided", "C": "commit", "A": "abort",
     "♛": "leader", "~": "out of sync", "+": "arriving", "-": "leaving", "╌?": "no reader",
-    "▮": "unread", "→": "changes hands",
+    "▮": "to read", "→": "changes hands",
 }  # fmt: skip
 """The signs that the last row explains, if they are in the picture."""
+BY_MEANING = {STRAY: "newest leader lacks it", REMOVED: "removed", UNSURE: "watermark unknown"}
+"""The signs for these have other uses too."""
 
 OPEN = {"Ongoing": "open", "PrepareCommit": "commits", "PrepareAbort": "aborts"}
 """The states in which a transaction holds consumers back."""
@@ -68,9 +69,9 @@ def draw_notes(
         _group(flow.line(), group, sum(group.reader_of(each) is None for each in group.positions))
     if with_controller and state.leader and flow.rows_left > 1:
         flow.line().say(f"controller {state.leader} picks the leaders")
-    drawn = dict(canvas.marks.legend.values())
+    drawn = dict(sign for meaning, sign in canvas.marks.legend.items() if meaning not in BY_MEANING)
     flow.line()
-    for meaning, words in ((STRAY, "newest leader lacks it"), (REMOVED, "removed")):  # Their signs have other uses.
+    for meaning, words in BY_MEANING.items():
         if meaning in canvas.marks.legend:
             flow.key(*canvas.marks.legend[meaning], words)
     for sign, words in KEY.items():

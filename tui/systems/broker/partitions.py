@@ -58,7 +58,7 @@ def _partition(state: BrokerState, record: PartitionRecord) -> Partition:
     if zombie := state.zombies.get(key):
         trouble = (f"{zombie} leads on, but is fenced", f"{zombie} leads on", "fenced")
     elif not is_led:  # A new leader hears of it a moment after the controller's decision.
-        is_new = state.servers.runs(leader) and leader not in state.restarting
+        is_new = state.servers.runs(leader) and leader not in (*state.restarting, *state.gone)
         trouble = (f"{leader} takes over", "new leader", "new") if is_new else ("no leader", "stuck")
     elif not state.servers.runs(leader):
         why = "disk full" if state.servers.is_out_of_space(leader) else "paused"

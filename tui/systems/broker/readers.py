@@ -107,7 +107,7 @@ def _group(
         readers = {client: readers.get(client, each)._replace(plan=each.plan) for client, each in counted.items()}
     consumed = (it for each in consumers if each in readers for it in consumers[each].consumed if it.position >= 0)
     positions = known.positions if known else committed | {it.partition: it.position for it in consumed}
-    lags = {key: max(0, state.ends[key][1] - position) for key, position in positions.items() if key in state.ends}
+    lags = {key: max(0, end - max(low, positions[key])) for key, (low, end) in state.ends.items() if key in positions}
     in_order = tuple(readers[client] for client in sorted(readers, key=lambda client: (len(client), client)))
     return Group(visible(name), known, in_order, tuple(outsiders), positions, committed, lags, former)
 

@@ -21,6 +21,7 @@ NOTE = 19
 
 STRAY = "a record that the newest leader does not have"
 REMOVED = "a record that was deleted or compacted away"
+UNSURE = "a record that may be above or below the high watermark: only a leader knows"
 
 MOST_REPLICAS = 7
 
@@ -147,8 +148,8 @@ def _record(
         cell.sign(0, 0, glyphs.open_block, colors.gold, "a deleted record that this replica still has")
     elif _is_stray(partition, copies, batch, offset):
         cell.sign(0, 0, "✕", colors.vermilion, STRAY)
-    elif not is_safe and _awaits_a_leader(partition, copies, batch, offset):
-        cell.sign(0, 0, "=", color, "a record that all in-sync replicas have, while there is no leader")
+    elif not is_safe and not partition.is_led:  # Followers learn of the watermark late.
+        cell.sign(0, 0, "?", color, UNSURE)
     elif is_followed:
         style = ink(colors.bright, mix(cell.ground, colors.bright, 0.25), bold=True)
         cell.put(0, 0, glyphs.block if is_safe else glyphs.open_block, style)
@@ -161,13 +162,6 @@ def _record(
         cell.sign(0, 0, glyphs.block, color, "a record below the high watermark: consumers may read it")
     else:
         cell.sign(0, 0, glyphs.open_block, colors.gold, "a record above the high watermark: nobody may read it yet")
-
-
-def _awaits_a_leader(partition: Partition, copies: dict[str, Copy], batch: RecordBatch, offset: int) -> bool:
-    """Followers learn of the watermark late, so without a leader nobody knows whether it has passed such a record."""
-    theirs = (each.batch_at(offset) for name, each in copies.items() if name in partition.record.in_sync_replicas)
-    epochs = (None if each is None else each.partition_leader_epoch for each in theirs)
-    return not partition.is_led and {*epochs} == {batch.partition_leader_epoch}
 
 
 def _is_stray(partition: Partition, copies: dict[str, Copy], batch: RecordBatch, offset: int) -> bool:
@@ -198,7 +192,7 @@ def _standing(row: Canvas, partition: Partition, copies: dict[str, Copy], name: 
     elif name in record.in_sync_replicas:
         words, color = (f"in sync{lacks}", "in sync"), colors.dim
     else:
-        what = "copying" if name in record.adding else "out of sync"
+        what = "arriving" if name in record.adding else "out of sync"
         what = "eligible to lead" if name in record.eligible_leader_replicas else what
         words, color = (f"{what}{lacks}", what), colors.gold
     row.fitted(1, 0, next((each for each in words if len(each) < row.width), f"{end:,}"), color)

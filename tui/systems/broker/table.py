@@ -139,7 +139,7 @@ def _lag(room: Canvas, lag: int, most: int) -> None:
     if width > 0:
         full = min(width, -(-width * lag // most))
         room.text(room.text(0, 0, "▮" * full, color), 0, "·" * (width - full), room.colors.faint)
-        room.explain("▮", color, "lag: records that the group has not read yet")
+        room.explain("▮", color, "lag: records that the group has yet to read, or to read again")
     room.text(max(0, width), 0, _figure(lag, 3), color if lag >= LAG_SCALE // 4 else "")
 
 
@@ -149,7 +149,7 @@ def _log(room: Canvas, end: int, lag: int | None, longest: int) -> None:
     whole, unread = (-(-width * each // max(longest, width)) for each in (end, lag or 0))
     x = room.text(0, 0, "▆" * (whole - unread), mix(room.ground, room.colors.grey, 0.4))
     room.text(x, 0, "▆" * min(whole, unread), color)
-    room.explain("▆", color, "lag: records that the group has not read yet")
+    room.explain("▆", color, "lag: records that the group has yet to read, or to read again")
     room.text(width + 1, 0, _figure(end, 5))
     if lag is not None:
         room.text(width + 7, 0, _figure(lag, 5), color if lag >= LAG_SCALE // 4 else "")

@@ -99,8 +99,7 @@ def _panel(canvas: Canvas, scene: Scene, is_detailed: bool, is_alone: bool) -> N
     state, width, height = _state(scene), canvas.width, canvas.height
     partitions = partitions_of(state, scene.everything)
     if not partitions:
-        words = "No topic is known yet." if state.states else "No broker is running."
-        Flow(canvas.part(0, height // 2, width, height)).say(words)
+        Flow(canvas.part(0, height // 2, width, height)).say("No topic is known.")
         return
     canvas.marks.items += [each.name for each in partitions]
     groups, shown = groups_of(scene, state), _in_full(scene, partitions, is_detailed or len(partitions) <= 2)

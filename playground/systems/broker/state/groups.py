@@ -91,9 +91,9 @@ class GroupState:
                 found[key] = max(found[key], position)
         return found
 
-    @property
+    @cached_property
     def lag(self) -> int:
-        """How many readable records the group has not read."""
+        """How many readable records the group has yet to read. Those of a dead member count again unless committed."""
         return sum(map(self._lag_in, self.positions))
 
     def _lag_in(self, key: TopicPartition) -> int:
@@ -163,13 +163,12 @@ class GroupState:
         return ""
 
     def backlog(self) -> Status | None:
-        """None unless the group is behind, or records pile up while it has no members."""
-        if not self.members and self.lag > FEW:
-            sentence = f"The group {self.name} has no consumer; {counted(self.lag, 'record')} are unread."
-            return Status(Health.DEGRADED, "no consumer", sentence)
+        """None unless the group is behind, or has records to read while it has no members."""
+        behind = f"is {counted(self.lag, 'record')} behind."
+        if not self.members and self.lag:
+            return Status(Health.DEGRADED, "no consumer", f"The group {self.name} has no consumer, and {behind}")
         if self.is_behind:
-            sentence = f"The group {self.name} is {counted(self.lag, 'record')} behind."
-            return Status(Health.DEGRADED, "consumers lag", sentence)
+            return Status(Health.DEGRADED, "consumers lag", f"The group {self.name} {behind}")
         return None
 
 

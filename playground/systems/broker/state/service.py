@@ -127,11 +127,12 @@ class BrokerState(ServiceState):
     def ends(self) -> dict[TopicPartition, tuple[int, int]]:
         """Each partition's first offset, and the highest high watermark of its replicas."""
         last = self.timeline.progress_before(0)  # Records stay unread although the brokers that knew of them are down.
-        found = {it.partition: (0, last.get(it.partition, 0)) for it in self.partitions if not self.acts_as_leader(it)}
-        for state in self.states.values():
-            for key, replica in state.replicas.items():
-                if key.topic not in INTERNAL and replica.high_watermark >= found.get(key, (0, 0))[1]:
-                    found[key] = replica.log.start_offset, replica.high_watermark
+        found = {}
+        for each in self.partitions:
+            key, is_led = each.partition, self.acts_as_leader(each)
+            up = {name: state.replicas[key] for name, state in self.states.items() if key in state.replicas}
+            start = max(self.start_of(key, name) for name in ([each.leader] if is_led else up or each.replicas[:1]))
+            found[key] = start, max([0 if is_led else last.get(key, 0), *(it.high_watermark for it in up.values())])
         return found
 
     @property
@@ -253,7 +254,7 @@ class BrokerState(ServiceState):
 
     @property
     def has_stuck_shards(self) -> bool:
-        return bool(self._stuck)
+        return bool(self._stuck) or not self.partitions
 
     @property
     def is_starved(self) -> bool:
@@ -408,9 +409,11 @@ class BrokerState(ServiceState):
     def _stranded_producer(self) -> Status | None:
         """What other clients and partitions get done must not hide that these writes go nowhere."""
         for name in filter(self.servers.runs, self.servers.clients):
-            client = client_of(self.world, name, self.service)
-            batches = client.producer.accumulator.unfinished if client is not None else []
-            for key in dict.fromkeys(each.partition for each in batches):
+            if (client := client_of(self.world, name, self.service)) is None:
+                continue
+            if client.producer.has_unfinished and not self.partitions:
+                return Status(Health.DEGRADED, "no topic", f"{name} wants to write, but no topic exists.")
+            for key in dict.fromkeys(each.partition for each in client.producer.accumulator.unfinished):
                 record = self.image.partitions.get(key)
                 if record is not None and record.leader and not self.servers.talk(name, record.leader):
                     sentence = f"{self.servers.gap(name, record.leader)}, the leader of {self.names([key])}."
@@ -475,13 +478,13 @@ class BrokerState(ServiceState):
                 sentence = f"{they(back, 'is', 'are', 3)} missing from the in-sync replicas."
                 return Status(Health.DEGRADED, headline, sentence, "repair")
             absence = self.servers.absence(self.out_of_sync(thin))
-            return Status(Health.DEGRADED, headline, f"Every partition has a leader, but {absence}.")
+            return Status(Health.DEGRADED, headline, f"Enough replicas are in sync, but {absence}.")
         if self.gone:
             return Status(Health.DEGRADED, self.servers.short_absence(self.gone), f"{self.servers.absence(self.gone)}.")
         return None
 
     def _calm(self) -> str:
         if not self.partitions:
-            return "The brokers are up, and there is no topic yet."
+            return "The brokers are up, and there is no topic."
         what = f"the {len(self.partitions)} partitions" if self.partitions[1:] else self.listed(self.partitions)
         return f"All replicas of {what} are in sync."

@@ -86,7 +86,7 @@ class GroupNarrator:
             return
         known.is_behind = not known.is_behind
         if known.is_behind:
-            text = f"The group {group.name} is behind: {group.lag:,} records are unread."
+            text = f"The group {group.name} is {counted(group.lag, 'record')} behind."
             text += f" {group.hindrance(state.shard_leaders, state.names)}"
             self._say(text.rstrip(), group.members, Health.DEGRADED)
         else:

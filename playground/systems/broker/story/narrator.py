@@ -52,6 +52,7 @@ class BrokerNarrator(Narrator):
         self._fencing = False
         """Whether a controller has decided to fence a broker, and has not committed that yet."""
         self._leaders: dict[TopicPartition, str] = {}
+        self._deleted: set[str] = set()
         self._lagging: list[tuple[str, TopicPartition]] = []
         """The replicas that were last out of sync, until it has been told that none is."""
         self._fallen: list[str] = []
@@ -79,6 +80,7 @@ class BrokerNarrator(Narrator):
         if turn is not None:
             self._tell_decision(state, turn)
         self._tell_brokers(state, by)
+        self._tell_topics(state, by)
         self._tell_leaders(state, by)
         self._tell_replicas(state, by)
         self._tell_reassignment(state, by)
@@ -135,21 +137,24 @@ class BrokerNarrator(Narrator):
             name: each.is_fenced for name, each in state.image.brokers.items() if name in self._fenced or each.is_active
         }
 
+    def _tell_topics(self, state: BrokerState, by: tuple[str, ...]) -> None:
+        """A client that asks for a deleted topic may create it at once, and the deletion would seem to have failed."""
+        deleted = {*self._deleted, *(key.topic for key in self._leaders if state.image.offset)} - {*state.image.topics}
+        for topic in sorted(deleted ^ self._deleted):
+            self.say(f"The topic {topic} is {'gone' if topic in deleted else 'created anew'}.", by)
+        self._deleted = deleted
+        if state.partitions and not self._leaders:
+            self.last_outcome = self.world.now  # Clients that have waited for a topic are about to be served.
+
     def _tell_leaders(self, state: BrokerState, by: tuple[str, ...]) -> None:
         changed = [each for each in state.partitions if self._leaders.get(each.partition, each.leader) != each.leader]
         # The controller may pick a broker of whose death it does not know yet.
         if led := [each for each in changed if each.leader and each.leader not in (*state.gone, *state.restarting)]:
             is_return = all(
-                each.leader == each.replicas[0] and state.image.is_active(self._leaders[each.partition]) for each in led
+                it.leader == it.replicas[0] and self._leaders[it.partition] in it.in_sync_replicas for it in led
             )
-            text = _leaderships(state, led)
-            if all(each.partition in self._moved for each in led) and is_return:
-                text = f"Leadership moves with the replicas: {text}"
-            elif is_return:
-                text = f"The controller switches to the preferred leaders: {text}"
-            elif not state.leaderless() and all(each.leader not in ("", *state.gone) for each in state.partitions):
-                text += ", so every partition is led"
-            self.say(f"{text}.", (*by, *(each.leader for each in led)), is_outcome=True)
+            text = f"The controller picks {_leaderships(state, led)}{': a switch to preferred leaders' * is_return}."
+            self.say(text, (*by, *(each.leader for each in led)), is_outcome=True)
         if unaware := [each.partition for each in changed if each.partition in state.zombies]:
             self.say(state.zombie_sentence(unaware), by, Health.DEGRADED, is_outcome=True)
         if lost := [each for each in changed if not each.leader and each.partition not in unaware]:
@@ -211,10 +216,9 @@ def _result(state: BrokerState, done: list[PartitionRecord]) -> str:
 
 
 def _leaderships(state: BrokerState, records: list[PartitionRecord]) -> str:
-    """`n1 now leads p2, and n4 leads p4 and p5`."""
+    """`n1 to lead p2, and n4 to lead p4 and p5`. They lead only when they have heard of it."""
     leaders = sorted({each.leader: None for each in records})
     if len(leaders) > 3:
-        return f"{len(records)} partitions have new leaders"
-    parts = [f"{name} leads {state.listed([each for each in records if each.leader == name])}" for name in leaders]
-    parts[0] = parts[0].replace(" leads ", " now leads ", 1)
+        return f"{len(leaders)} brokers to lead {len(records)} partitions"
+    parts = [f"{name} to lead {state.listed([each for each in records if each.leader == name])}" for name in leaders]
     return ", and ".join(filter(None, (", ".join(parts[:-1]), parts[-1])))

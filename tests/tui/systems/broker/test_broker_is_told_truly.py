@@ -42,7 +42,8 @@ def slow(*values):
     [
         (("disk n4 full", 200), "4 of 6 cannot commit: The controller declares n4 dead within"),
         (("disk n1 n2 n3 full", 900), "No controller has a majority"),
-        (("shut down n4", 900), "Every partition has a leader, but n4 is shut down."),
+        (("shut down n4", 900), "Enough replicas are in sync, but n4 is shut down."),
+        (("kill c1 c2", 100, "kill app1 app2", 1_500), "The group billing has no consumer, and is"),
         (("kill n4", 300, "kill n5", 50), "The controller declares n4 dead within"),
         (("drift n1 +300000ppm", "kill n4", 50), "The controller declares n4 dead within 501 ms."),
         (("drift n2 +300000ppm", "kill c1", 50), "the group notices that in 8"),
@@ -70,6 +71,8 @@ def test_the_status_names_what_holds_the_service_back(actions, words):
     ("actions", "words"),
     [
         (("disk n4 full", 300), "n4 is out of disk space, so nothing commits in"),
+        (("topic delete orders", 200), "The topic orders is gone. The topic orders is created anew."),
+        (("reassign orders/0 n2", 100), "The controller picks n2 to lead p0."),
         (("kill n2 n3", 50), "so nothing commits in p0, p1, p2, p4 and p5 for now."),
         (
             ("skew n1 +5s --monotonic", 50),
@@ -219,6 +222,28 @@ def test_the_rows_add_up_to_the_lag_which_does_not_shrink_when_brokers_go_down()
     assert all(f"lag {sum(rows)}" in each for each in (before, text))
 
 
+@pytest.mark.parametrize("victims", ["n1", "n2", "n1 n2 n3"])
+def test_deleted_records_are_no_lag_whoever_is_down(victims):
+    deleted = 1_000, "kill c1 c2", 1_500, "kill app1 app2", 300, "delete records orders/0 7", 600
+    before, then = (tile_after(*deleted, *more) for more in ((), (f"kill {victims}",)))
+    assert re.findall(r" (\d+) ╌", then) == re.findall(r" (\d+) ╌", before) != []
+
+
+def test_without_a_leader_no_record_is_said_to_be_above_the_watermark():
+    with closing(Watched(spec_of("broker", ()))) as board:
+        board.do(then=1_000 * MS)
+        board.do("kill n1", "disk n1 wipe", then=50 * MS)
+        assert "? watermark unknown  ■ readable  ♛ leader" in board.text("broker", (120, 20))
+
+
+def test_producers_that_start_before_their_topic_are_said_to_lack_it():
+    with played("broker-hot-partition") as board:
+        board.run.run_to(800 * MS)
+        assert board.run.monitor.status("broker").sentence == "c1 wants to write, but no topic exists."
+        board.run.run_to(1_100 * MS)
+        assert not board.run.monitor.story
+
+
 def test_a_group_keeps_its_members_while_it_has_no_coordinator():
     text = tile_after("isolate c1", 1_500, "kill c2 n2", 50)
     assert all(each in text for each in ("no coordinator", "c1 outside the group", "✕c2"))
@@ -246,7 +271,7 @@ def logs_at(board, ms):
     """The signs in each replica's log, and the whole picture."""
     board.run.run_to(ms * MS)
     text = text_of(board, "broker", (70, 18))
-    rows = re.findall(r"^.(n\d)((?:  [·■□✕=])+)", text, re.MULTILINE)
+    rows = re.findall(r"^.(n\d)((?:  [·■□✕?])+)", text, re.MULTILINE)
     return {name: signs.replace(" ", "") for name, signs in rows}, text
 
 
@@ -271,7 +296,7 @@ def test_records_that_were_deleted_while_a_replica_was_down_are_not_readable_the
 def test_two_records_at_one_offset_are_not_said_to_be_on_all_replicas_nor_to_be_dropped():
     with played("broker-fast-double-failover") as board:
         logs, text = logs_at(board, 2_700)
-        assert logs == {"n5": "■□", "n4": "■✕"}
+        assert logs == {"n5": "■?", "n4": "■✕"}
         assert "✕ newest leader lacks it" in text
 
 
