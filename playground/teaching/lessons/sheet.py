@@ -194,7 +194,7 @@ def checklist(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
         holds = not is_untried and all(map(scene.fulfils, needs))
         number = "" if is_untried or (scene.is_reached and not holds) else number_of(needs[0], scene)
         tone: Tone = "met" if holds or scene.is_reached else "unmet"
-        down = out_of_sight(needs[0], scene) if tone == "unmet" else ""
+        down = out_of_sight(needs[0].condition, scene) if tone == "unmet" else ""
         words = say("now", text, number) if number else say("unseen", text, down) if down else text
         yield Passage(tone, words, say(tone))
 

@@ -61,6 +61,8 @@ def unmet(condition: Condition, scene: Scene, say: Phrases, wanted: bool = True)
             found = [clause for part in parts for clause in unmet(part, scene, say, wanted)]
         case Negation(part):
             found = unmet(part, scene, say, not wanted)
+        case _ if down := out_of_sight(condition, scene):
+            found = [say("no-up", down)]
         case ValueComparison(operator, left, right):
             relation = say(f"must{operator if wanted else OPPOSITE[operator]}", rounded(scene.value(right)))
             found = [say("but", _state(left, scene, say), relation)]
@@ -84,10 +86,10 @@ def number_of(need: Need, scene: Scene) -> str:
     return rounded(value) if type(value) in (int, float) and not isinstance(wanted, str) else ""
 
 
-def out_of_sight(need: Need, scene: Scene) -> str:
-    """A node that leaves a question of this need without an answer because it is down; empty if there is none."""
+def out_of_sight(condition: Condition, scene: Scene) -> str:
+    """A node that leaves a question of the condition without an answer because it is down; empty if there is none."""
     nodes = scene.session.world.nodes
-    return next((name for name in _unanswered(need.condition, scene) if name in nodes and not nodes[name].up), "")
+    return next((name for name in _unanswered(condition, scene) if name in nodes and not nodes[name].up), "")
 
 
 def _unanswered(condition: Condition, scene: Scene) -> list[str]:

@@ -226,6 +226,7 @@ def test_a_bug_is_planted_only_while_its_cluster_is_there() -> None:
     ("body", "said"),
     [
         ("```claim\nup(n1) and up(n5)\n```\n" + ELECT, "n1 is down"),
+        ("```claim\nrole(n1) == follower\n```\n" + ELECT, "n1 is down"),
         ("```run\nwait 1ms\n```\n```claim\nup(n2)\n```\n", "n2 is down"),
         (ELECT, "`wait until leader(raft) within 3s` fails"),
         (WRITE, 'a bet on "Stored?" cannot be judged'),
