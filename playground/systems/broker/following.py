@@ -199,7 +199,7 @@ class ProduceTracer(Tracer):
         if command.partition is None and command.key is not None:
             count = len(session.partitions(command.topic))
             where = f"partition {partition.partition} of the {count} in {shown(command.topic)}"
-            text = f"{client} hashes the key {shown(command.key)}, which puts the record into {where}."
+            text = f"{client} has hashed the key {shown(command.key)}, which puts the record into {where}."
             self.trail.tell(text, client, target)
         self._acks = "all" if request.acks == ALL else str(request.acks)
         text = f"{client} sends it to {_leader(self.trail, target, partition)}, with acks={self._acks}."

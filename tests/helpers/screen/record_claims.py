@@ -65,7 +65,7 @@ def lasting_copies(w, count, _):
 
 
 STEPS = {
-    "<n> hashes the key <*>, which puts the record into partition <#> of the <#> in <*>": (
+    "<n> has hashed the key <*>, which puts the record into partition <#> of the <#> in <*>": (
         lambda w, _, key, number, count, topic: (
             (key, count) == (w.token, len(w.f.image.of_topic(topic))) and number == partition_of_key(key, count)
         )

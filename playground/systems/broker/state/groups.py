@@ -155,8 +155,9 @@ class GroupState:
             if client is None or not servers.runs(name):
                 continue
             for key in sorted(filter(self._lag_in, member.assignment), key=self._lag_in, reverse=True):
-                leader, asked = leaders.get(key), client.session.leader(key)
-                if leader and asked not in ("", leader) and not servers.talk(asked, leader):  # Or it would redirect.
+                leader, asked = leaders.get(key, ""), client.session.leader(key)
+                redirects = self._coordinator.image.is_active(asked) and servers.talk(asked, leader)
+                if leader and asked not in ("", leader) and not redirects:
                     return f"{name} still takes {asked} for the leader of {names([key])}, and gets no new records."
                 if leader and not servers.talk(name, leader):
                     return f"{servers.gap(name, leader)}, the leader of {names([key])}."

@@ -131,6 +131,7 @@ class BrokerState(ServiceState):
         for each in self.partitions:
             key, is_led = each.partition, self.acts_as_leader(each)
             up = {name: state.replicas[key] for name, state in self.states.items() if key in state.replicas}
+            up = {name: it for name, it in up.items() if not self.image.is_deleted(key.topic, it.topic_id)}
             start = max(self.start_of(key, name) for name in ([each.leader] if is_led else up or each.replicas[:1]))
             found[key] = start, max([0 if is_led else last.get(key, 0), *(it.high_watermark for it in up.values())])
         return found

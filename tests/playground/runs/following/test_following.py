@@ -155,7 +155,7 @@ def test_a_read_repairs_the_replica_that_missed_a_write():
 def test_a_record_goes_from_its_key_to_the_committed_offset():
     session = started("broker")
     follower = follow(session, sample(session, "broker", True, 5))
-    parts = ("hashes the key", "acks=all", "offset 0", "Follower", "Follower", "high watermark", "commits offset 1")
+    parts = ("hashed the key", "acks=all", "offset 0", "Follower", "Follower", "high watermark", "commits offset 1")
     assert_told(follower, *parts)
     assert_told(follower, "high watermark", "Consumer")
     assert_told(follow(session, sample(session, "broker", False, 5)), "asks", "returns 1 record", "x=5")

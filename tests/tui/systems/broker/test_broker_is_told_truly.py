@@ -59,6 +59,7 @@ def slow(*values):
         (("restart c1", 100, "kill c1", 300), "The group billing waits for c1 to join again."),
         (("kill c1", 600, "kill c2", 50), "c1 and c2 down: c1 is down; the group notices that in 5"),
         slow(("cut n3 -- n2", "reassign orders/2 n2 n3 n5", 1_900), "The reassignment waits, as n2 cannot reach n3."),
+        slow((560, "cut n1 n2", 4_000), "c1 still takes n2 for the leader of p1"),
         slow(("kill n4 n5", 2_000), "2 of 6 below minimum: Safe writes and the rebalance need"),
     ],
 )
@@ -227,6 +228,10 @@ def test_deleted_records_are_no_lag_whoever_is_down(victims):
     deleted = 1_000, "kill c1 c2", 1_500, "kill app1 app2", 300, "delete records orders/0 7", 600
     before, then = (tile_after(*deleted, *more) for more in ((), (f"kill {victims}",)))
     assert re.findall(r" (\d+) ╌", then) == re.findall(r" (\d+) ╌", before) != []
+
+
+def test_what_a_paused_broker_has_of_a_deleted_topic_is_no_lag_in_the_new_one():
+    assert ", lag 0" in tile_after(2_000, "pause n5", 1_500, "topic delete orders", 300, "kill app1 app2", 1_500)
 
 
 def test_without_a_leader_no_record_is_said_to_be_above_the_watermark():
