@@ -230,7 +230,7 @@ class RingNarrator(Narrator):
         if (new := [pair for pair in stuck if state.hints[pair] > self._kept[pair]]) and not self._hinted:
             holder = state.holders(new)[0]  # It may be a stand-in or a coordinator, and speaks for no other.
             targets = state.targets(pair for pair in stuck if pair[0] == holder)
-            text = f"{self.servers.gap(holder, *targets)}, and keeps the missed writes as hints."
+            text = f"{self.servers.gap(holder, *targets)}, and keeps unconfirmed writes as hints."
             self.say(text, (holder, *targets), Health.DEGRADED)
             self._has_delivered = False
         self._kept = state.hints + Counter({it: n for it, n in self._kept.items() if not self.servers.runs(it[0])})

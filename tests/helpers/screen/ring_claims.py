@@ -98,7 +98,7 @@ RING = {
     "The nodes go by different lists of members": lambda f: len({f.state(it).everyone for it in f.running}) > 1,
     "(No answer crosses the split, so t|T)he sides take each other for dead": are_estranged,
     "Hints kept on each side: <*>": side_hints,
-    "<n> {misses} <ns>, and keeps the missed writes as hints": lambda f, name, targets: (
+    "<n> {misses} <ns>, and keeps unconfirmed writes as hints": lambda f, name, targets: (
         not f.reach(name, targets) and all(f.hints([name], [each]) for each in targets)
     ),
     "(The sides|<ns>) have found each other again": lambda f, names: all_know(f, names or f.ring.everyone),

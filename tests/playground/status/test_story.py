@@ -60,7 +60,7 @@ def test_a_killed_leader_and_its_return_are_told_phase_by_phase():
     )
     assert_told(
         sorted(told["ring"], key=lambda line: "hints" not in line),
-        rf".* cannot reach {old}, and keeps the missed writes as hints.",
+        rf".* cannot reach {old}, and keeps unconfirmed writes as hints.",
         rf"n\d gets no answer from {old}, and suspects it.",
         f"{old} has stayed silent, and is declared dead.",
     )

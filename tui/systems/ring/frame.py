@@ -49,7 +49,7 @@ class Replica(Struct, frozen=True):
     """The values of the siblings, as they are typed."""
     token: float | None = None
     target: str = ""
-    """The node that a hint is for. Without values, this node has no hint yet, and will get the next write's."""
+    """The node that a hint is for."""
 
 
 class KeyFace(Struct, frozen=True):

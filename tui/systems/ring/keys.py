@@ -12,7 +12,6 @@ from algorithms.machine import Erase, Record, Save
 from algorithms.placement.fixed_buckets import TOP
 from algorithms.placement.ring import HashRing
 from algorithms.ring.hints import Hint
-from algorithms.ring.machine import RingMachine
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.storage import PREFIX as KEY_CELL
 from algorithms.ring.versions import NOTHING, Versions, is_deleted, join, live_values
@@ -60,13 +59,8 @@ class Cells:
 
 def key_face(
     key: str, nodes: dict[str, Node], service: str, settings: RingSettings, ring: HashRing, coming: HashRing | None,
-    is_connected: bool = False,
 ) -> KeyFace:  # fmt: skip
-    """The key with its replicas in the order of the walk, then other nodes that have something of it.
-
-    If the cluster `is_connected` and knows who is down, the stand-ins are known before any write. Until then, a
-    coordinator keeps the hint itself.
-    """
+    """The key with its replicas in the order of the walk, then other nodes that have something of it."""
     disks = {name: Cells(node, service) for name, node in nodes.items()}
     held = {name: disk.versions(key) for name, disk in disks.items()}
     hints = [(name, to, disk.hint(to, key)) for name, disk in disks.items() for to in nodes]
@@ -98,12 +92,6 @@ def key_face(
     spare = [name for name in ring.walk(ring.range_of(at)) if name not in (*homes, *later) and name in running]
     spare = spare if settings.sloppy_quorum and settings.hinted_handoff else []
     stand_ins = [name for name in spare if any(disks[name].stands_in(home, key) for home in homes)]
-    states = (it.state for name in running if isinstance(it := nodes[name].machines[service], RingMachine))
-    is_known = down and all(each.is_alive(name) == (name in running) for each in states for name in ring.nodes)
-    for home, name in zip(down, spare, strict=False) if is_connected and is_known else ():
-        if all(to != home for _, to, _ in hints):
-            replicas.append(Replica(name, Copy.HINT, (), target=home))
-            stand_ins.append(name)
     signs = {home: "✕" if home in down else str(number) for number, home in enumerate(homes, 1)}
     walks = ((ring, signs | dict.fromkeys(stand_ins, "")), (coming, {name: "+" for name in later if name not in homes}))
     stops = [(sign, name, tokens_of(table, at, (name,))[0] / TOP)

@@ -26,7 +26,7 @@ def key_in_full(scene: Scene, spread: Spread, needs_one: bool) -> KeyFace | None
         return None
     nodes = {each: scene.world.node(each) for each in scene.moment.servers}
     now, coming = (spread.old, spread.new) if spread.is_moving else (spread.new, None)
-    given = (name, nodes, scene.spec.name, spread.settings, now, coming, scene.topology.is_whole)
+    given = (name, nodes, scene.spec.name, spread.settings, now, coming)
     return scene.cached("key", (name, spread), lambda: key_face(*given))
 
 
@@ -44,8 +44,7 @@ def draw_key_row(canvas: Canvas, face: KeyFace) -> None:
     """The key and its replicas in the last row. The verb is not about other nodes, so these are set apart."""
     colors, y = canvas.colors, canvas.height - 1
     x = canvas.text(0, y, f"{canvas.look.glyphs.chosen} {visible(face.key)[-12:]} ", colors.bright, bold=True)
-    has_something = (each for each in face.replicas if each.values or each.copy is not Copy.HINT)
-    replicas = list({(each.node, each.copy): each for each in has_something}.values())  # One sign for a node's hints.
+    replicas = list({(each.node, each.copy): each for each in face.replicas}.values())  # One sign for a node's hints.
     strays = [it for it in replicas if it.token is None and it.copy is not Copy.HINT and not _plus(face, it)]
     replicas = [each for each in replicas if each not in strays]
     room = canvas.width - x - sum(len(each.node) + 2 + len(_plus(face, each)) for each in replicas) + 1
@@ -56,7 +55,7 @@ def draw_key_row(canvas: Canvas, face: KeyFace) -> None:
             break
         x = canvas.text(x, y, _plus(face, replica), colors.gold)
         x = _sign(canvas, canvas.name(x, y, replica.node), y, replica) + 1
-    words = "but still on " if face.verb == "deleted on" else "and still on "
+    words = "but still on " if face.verb == "deleted on" else "and "
     for stray in (each for each in strays if {*each.values} - {"deleted"}):
         if x + len(words + stray.node) < canvas.width:
             x, words = _sign(canvas, canvas.name(canvas.text(x, y, words), y, stray.node), y, stray) + 1, ""
@@ -96,8 +95,8 @@ def draw_key(canvas: Canvas, face: KeyFace) -> None:
         values = visible(" | ".join(replica.values))
         x = _sign(canvas, names + 3, y, replica) + 1
         if replica.copy is Copy.HINT:
-            x = canvas.text(x, y, "hint for " if values else "would stand in for ", colors.gold)
-            x = canvas.text(canvas.name(x, y, replica.target), y, ": " if values else "", colors.gold)
+            x = canvas.text(x, y, "hint for ", colors.gold)
+            x = canvas.text(canvas.name(x, y, replica.target), y, ": ", colors.gold)
         else:
             x = canvas.text(x, y, _standing(replica, canvas.width - x - len(values)), colors.gold)
         x = canvas.fitted(x, y, values, colors.text if replica.copy is Copy.WHOLE else "") + 1

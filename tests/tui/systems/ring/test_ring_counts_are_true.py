@@ -178,12 +178,16 @@ def times_told(hunt, words):
     return sum(words in each.text for each in hunt.monitor.story)
 
 
-def test_no_stand_in_is_foretold_until_the_nodes_know_who_is_down():
+def test_no_hint_is_marked_while_there_is_none():
     with watched() as board:
-        board.do("kill replica(k1, 2)")
-        assert "would stand in" not in text_of(board, "ring", ZOOM)
-        board.do(then=1_000 * MS)
-        assert "would stand in" in text_of(board, "ring", ZOOM)
+        board.do("kill replica(k1, 2)", then=1_000 * MS)
+        assert "◪" not in text_of(board, "ring", ZOOM)
+
+
+def test_a_small_tile_names_the_other_holders_of_a_key():
+    with watched() as board:
+        board.do("put q 1 --n 5 --w 5", then=20 * MS)
+        assert "q lives on n1✓ n4✓ n3✓ and n2→ n5→" in text_of(board, "ring", TILE)
 
 
 def test_hints_that_a_node_finds_on_its_disk_are_no_news():
