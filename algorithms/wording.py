@@ -55,8 +55,3 @@ def _shown(value: object, spec: str) -> str:
     if isinstance(value, Enum):
         return str(value.value)
     return format(value, "" if isinstance(value, str) else spec)
-
-
-def in_all(reason: str) -> str:
-    """A client names the silent servers, but counts its tries at all servers. Its words are part of the history."""
-    return re.sub(r" in (\d+ tries)$", r" (\1 in all)", reason)

@@ -116,9 +116,7 @@ SNAPSHOT = Rule(
     "keeper.zab.log.snapshot", "snapCount", "@ take[s] a snapshot at zxid {zxid} and discard[s] the log before {first}."
 )
 """A snapshot shortens the log."""
-TORN = Rule(
-    "keeper.zab.log.torn", "", "@ discard[s] log record {number}, which was only partly written and never acknowledged."
-)
+TORN = Rule("keeper.zab.log.torn", "", "@ discard[s] log record {number}, which was only partly written.")
 """A last record that was written only in part is dropped at boot."""
 
 # ---------------------------------------------------------------- Zab: who is still there

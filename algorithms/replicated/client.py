@@ -30,7 +30,6 @@ from algorithms.replicated.client_request import ClientSession, Identity, Reques
 from algorithms.replicated.client_settings import LogClientSettings
 from algorithms.replicated.client_view import Asking, LogClientView
 from algorithms.replicated.messages import ClientResponse
-from algorithms.wording import in_all
 
 __all__ = ["LogClient", "LogClientSettings", "LogClientView"]
 
@@ -276,7 +275,7 @@ class LogClient(Client):
         self._count(outcome)
         if isinstance(outcome, (Failed, Unknown)):
             rule = rules.REFUSED if type(outcome) is Failed else rules.UNKNOWN_OUTCOME
-            failure = request.refusal_words if outcome.reason == request.refusal else in_all(outcome.reason)
+            failure = request.refusal_words if outcome.reason == request.refusal else outcome.reason
             self._explain(rule, request=request.words, failure=failure)
         self._effects.append(Answer(request.request_id, outcome))
 

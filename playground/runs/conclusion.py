@@ -57,7 +57,9 @@ UNITS = dict.fromkeys(("put", "cas", "append", "write", "create", "set", "txn"),
 """By the name of an operation in a history: what it stores."""
 UNSERVED = "unserved"
 UNEXPECTED = "not as the scenario expects"
-LATE = " This includes a test after the last step, which ends all faults and sends requests of its own."
+LATE = " The final checks count this; they end all faults, and send requests of their own."
+LONGER = 3
+"""A scenario's time to recover is measured for its own faults. After a user's, a service gets so many times that."""
 
 FIRST_REMARKS = 4
 FEWEST_FOR_USUAL = 10
@@ -125,7 +127,7 @@ class Ending(NamedTuple):
 
     def without_point(self) -> Ending:
         """For a run in which the user has acted: the scenario's words need not be true, nor its time to recover."""
-        expect = replace(self.scenario.expect, settle=3 * self.scenario.expect.settle)
+        expect = replace(self.scenario.expect, settle=LONGER * self.scenario.expect.settle)
         return self._replace(shown=(), scenario=replace(self.scenario, expect=expect))
 
 

@@ -228,7 +228,7 @@ class ElectionState(ServiceState):
         due, first = self.servers.first_timer(self.timer, self.eligible)
         if name := self._favourite():
             own = self.everyone[name]
-            headline = "pre-vote" if own.role == ASKING else f"election, {self.term_noun} {own.aim}"
+            headline = "election, pre-vote" if own.role == ASKING else f"election, {self.term_noun} {own.aim}"
             return Status(Health.DOWN, headline, self._campaign(name), "election", due=due)
         old = self.timeline.seat.last
         if old in self.members and self.members[old].leads and first and self.servers.hears(first, old):

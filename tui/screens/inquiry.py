@@ -35,6 +35,7 @@ class Inquiry:
         run = self._controls.run
         about = run.session.recording(), run.branches, self._selection.service
         harm = " and ".join(filter(None, (each.harm.words for each in run.monitor.services.values())))
+        result = run.finale.known_at(run.branches, run.now) if run.finale is not None else None
 
         def work() -> Answer:
             from tui.screens.answers import Answers  # In the thread, since the first import would delay the keys.
@@ -42,6 +43,8 @@ class Inquiry:
             try:
                 return question(Answers(*about))
             except NothingFails:
+                if result is not None and result.harm and not harm:
+                    raise NothingFails("only the final checks fail, so no moment of this run shows why") from None
                 if harm:  # The header has a cross for it, which looks like a check that fails.
                     raise NothingFails(f"{harm}, but no check forbids that in this run") from None
                 raise

@@ -7,12 +7,12 @@ happens any more.
 
 from __future__ import annotations
 
+import re
 from importlib import import_module
 
 from msgspec.structs import replace
 
 from algorithms.machine import Asked, Failed, Ok, Received, Record, Send, SetTimer, Started, TimerFired, Unknown
-from algorithms.wording import in_all
 from nodes.faults import Fault, When
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn, Watch
 from playground.io.errors import BadInput
@@ -273,9 +273,9 @@ class Follower:
         after = f" after {lasting(took)}" if took else ""
         tone: Tone = "bad"
         if isinstance(outcome, Failed):
-            answer, text = "failed", f"The request fails{after}, and has changed nothing: {in_all(outcome.reason)}."
+            answer, text = "failed", f"The request fails{after}, and has changed nothing: {_in_all(outcome.reason)}."
         elif isinstance(outcome, Unknown):
-            reason = in_all(self._tracer.refusal(outcome.reason))
+            reason = _in_all(self._tracer.refusal(outcome.reason))
             answer, text = "unknown", f"{client} gives up{after}, and cannot know the outcome: {reason}."
             if (is_down := not trail.world.node(client).up) or reason == f"{client} went down":
                 text = f"{client} {'is down' if is_down else 'has restarted'}, and will never know the outcome."
@@ -364,9 +364,14 @@ def _comes_with_faults(seen: Observation) -> bool:
     return type(seen.event) is Started if type(seen) is Turn else type(seen) in (Lost, Booted)
 
 
+def _in_all(reason: str) -> str:
+    """A client names the silent servers, but counts its tries at all servers. Its words are part of the history."""
+    return re.sub(r" in (\d+ tries)$", r" (\1 in all)", reason)
+
+
 def _posthumous(sender: str) -> str:
     """Without this, a step would seem to say that a dead node acts."""
-    return f" That message had left {sender} before it went down." if sender else ""
+    return f" The message from {sender} was sent before it went down." if sender else ""
 
 
 def _fitting(remark: Remark, label: str) -> Remark:

@@ -302,6 +302,6 @@ class QuorumWrite:
         if not self.is_committed:
             up = sorted(filter(self._trail.machine, self.places))  # A power loss may have taken it from the others.
             who = they(up, "has", "have") if up else "Only servers that are down may have"
-            return f"{who} the {self._noun}, uncommitted. A leader may yet commit or drop it."
+            return f"{who} the {self._noun}, uncommitted."
         behind = self._behind()
         return f"{they(behind, 'has', 'have')} not applied the {self._noun} yet." if behind else ""

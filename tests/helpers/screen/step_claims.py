@@ -130,7 +130,7 @@ STEPS = {
     "<n> (was told ok, and the write|takes the write for sent, and it) is lost: <*>": lambda w, _, why: (
         w.has_succeeded and (w.lacks(why.split()[2]) if why.startswith("the") else not w.copies)
     ),
-    "That message had left <n> before it went down": lambda w, name: not w.f.world.node(name).up,
+    "The message from <n> was sent before it went down": lambda w, name: not w.f.world.node(name).up,
     'The message "<*>" from <ns> does not reach <ns>: <*>': lambda w, _, sources, targets, why: (
         "went down" in why or all(any(may_lose(w.f, source, it, why) for source in sources) for it in targets)
     ),
@@ -189,7 +189,6 @@ STEPS = {
     "<ns> {has} the write, uncommitted": lambda w, names: w.holds(*names),
     "Only servers that are down may have the write, uncommitted": lambda w: w.lacks(*w.f.up),
     "<n> hears of the commit, applies the write, but cannot write to its disk": lambda w, name: w.holds(name),
-    "A leader may yet commit or drop it": anything,
     "<ns> {has} not applied the write yet": lambda w, names: all(
         name not in w.f.up or w.token not in repr(w.f.machine(name).view()) or w.f.service == "paxos" for name in names
     ),

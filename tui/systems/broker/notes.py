@@ -23,7 +23,7 @@ KEY = {
     "▮": "to read", "→": "changes hands",
 }  # fmt: skip
 """The signs that the last row explains, if they are in the picture."""
-BY_MEANING = {STRAY: "newest leader lacks it", REMOVED: "removed", UNSURE: "watermark unknown"}
+BY_MEANING = {STRAY: "newest leader lacks it", REMOVED: "removed", UNSURE: "perhaps readable"}
 """The signs for these have other uses too."""
 
 OPEN = {"Ongoing": "open", "PrepareCommit": "commits", "PrepareAbort": "aborts"}

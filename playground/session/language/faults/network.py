@@ -200,7 +200,7 @@ NETWORK = (
         ),
         samples=(faults.Lose(*_LINK, 0.3),),
         write=lambda links, share: f"lose {links} {write_share(share)}",
-        badge=lambda link: f"-{write_share(link.loss)}" if link.loss else "",
+        badge=lambda link: f"{write_share(link.loss)} lost" if link.loss else "",
     ),
     Description(
         "duplicate",

@@ -238,7 +238,7 @@ def test_without_a_leader_no_record_is_said_to_be_above_the_watermark():
     with closing(Watched(spec_of("broker", ()))) as board:
         board.do(then=1_000 * MS)
         board.do("kill n1", "disk n1 wipe", then=50 * MS)
-        assert "? watermark unknown  ■ readable  ♛ leader" in board.text("broker", (120, 20))
+        assert "? perhaps readable  ■ readable  ♛ leader" in board.text("broker", (120, 20))
 
 
 def test_producers_that_start_before_their_topic_are_said_to_lack_it():
