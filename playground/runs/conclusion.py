@@ -26,7 +26,7 @@ from playground.io.escaping import visible
 from playground.runs import gist
 from playground.runs.captions.progress import unmet_caption
 from playground.runs.gist import Figures, Gist, Leaders, Shown
-from playground.runs.result import STEPS
+from playground.runs.result import LIVENESS, STEPS
 from playground.runs.run import Run, allowed_to_fail
 from playground.runs.scenario import Scenario
 from playground.runs.script import Script
@@ -57,7 +57,7 @@ UNITS = dict.fromkeys(("put", "cas", "append", "write", "create", "set", "txn"),
 """By the name of an operation in a history: what it stores."""
 UNSERVED = "unserved"
 UNEXPECTED = "not as the scenario expects"
-LATE = " The final checks count this; they end all faults, and send requests of their own."
+LATE = " The final checks found this: off screen, they end all faults and send more requests."
 LONGER = 3
 """A scenario's time to recover is measured for its own faults. After a user's, a service gets so many times that."""
 
@@ -94,6 +94,8 @@ class Conclusion(NamedTuple):
     sentence: Cell = Cell("")
     told: tuple[str, ...] = ()
     """The labels of the rows that the sentence states."""
+    is_late: bool = False
+    """Whether some harm may have come only with the final checks. A run that goes on need not meet it."""
 
     @property
     def table(self) -> list[Row]:
@@ -186,6 +188,7 @@ def conclude(ending: Ending) -> Conclusion:
     checks = [each for each in run.result().checks if each.name != STEPS]
     figures = {name: _checked(each, name, checks, ending.seen.get(name, Harm())) for name, each in figures.items()}
     late = any(figures[name].lost > old.lost or figures[name].stale > old.stale for name, old in ending.seen.items())
+    late |= any(_is_after(each, recording.until) for each in checks if each.holds is False)
     harm = {name: words for name, each in figures.items() if (words := _harm(each))}
     if general := [each.name for each in checks if each.holds is False and not each.service]:
         harm[""] = f"{listed(general)} fails"
@@ -205,7 +208,11 @@ def conclude(ending: Ending) -> Conclusion:
     # A long list of remarks must not push the checks off the screen.
     notes = (*remarks, *notes) if len(remarks) <= FIRST_REMARKS else (*notes, *remarks)
     sentence = Cell(_sentence(said.text, (*world.names, *figures)) + (LATE if late else ""), headline.tone)
-    return Conclusion(headline, tuple(figures), rows, harm, notes, sentence, said.told)
+    return Conclusion(headline, tuple(figures), rows, harm, notes, sentence, said.told, late)
+
+
+def _is_after(check: CheckResult, end: int) -> bool:
+    return check.name == LIVENESS or all((each.at or 0) > end for each in check.violations)
 
 
 def _summed_up(

@@ -166,7 +166,7 @@ class Scene:
         memory, world = self.memory, self.world
         # A picture may be painted again after a node was added, so its servers can differ from the world's.
         nodes = (self.moment.servers, [(node.up, node.paused) for node in world.nodes.values()], self.topology)
-        news = _without_figures(self.sentence)  # A table must not contradict the sentence below it.
+        news = _without_times(self.sentence)  # A table must not contradict the sentence below it.
         wanted = (nodes, news, self.selected, self.chosen, self.everything, self.followed, self.time.is_still)
         is_due = max(self.time.seconds - memory.taken_at, self.time.step) >= FRESH
         moment = world.turns, world.now, len(self.session.interventions)  # A wiped disk takes no turn.
@@ -177,6 +177,6 @@ class Scene:
 
 
 @lru_cache(maxsize=32)
-def _without_figures(sentence: str) -> str:
-    """Counts and countdowns change in every frame; the digits of names stay."""
-    return re.sub(r"\b\d[\d.,]*", "", sentence)
+def _without_times(sentence: str) -> str:
+    """Countdowns change in every frame, and no table repeats them."""
+    return re.sub(r"\b\d[\d.,]* m?s\b", "", sentence)

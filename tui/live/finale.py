@@ -58,5 +58,6 @@ class Finale(Struct):
         return self.branch is branches.current and now == self.at
 
     def known_at(self, branches: Branches, now: int) -> Conclusion | None:
-        """The conclusion, if the moment on the screen is the end or comes after it."""
-        return self.conclusion if self.branch is branches.current and now >= self.at else None
+        """The conclusion, if the moment on the screen is the end, or a later one of which it is still true."""
+        is_lasting = self.conclusion is not None and not self.conclusion.is_late and now > self.at
+        return self.conclusion if self.branch is branches.current and (now == self.at or is_lasting) else None

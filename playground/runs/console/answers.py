@@ -147,7 +147,8 @@ def _about_fault(situation: Situation, typed: Command, done: Command) -> Iterato
 def _request(situation: Situation, done: Ask) -> str:
     service = done.service or situation.service
     clause = command_clause(done, Naming([service]))
-    return f"Sent to {situation.title(service)}: {clause}."
+    is_able = not done.client or situation.condition(done.client) == "running"
+    return f"{'Sent to' if is_able else 'Meant for'} {situation.title(service)}: {clause}."
 
 
 def _about_request(situation: Situation, typed: Command, done: Ask, before: dict[str, str]) -> Iterator[str]:

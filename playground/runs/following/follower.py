@@ -191,7 +191,7 @@ class Follower:
         dead = event.source if type(event) is Received and not trail.world.node(event.source).up else ""
         if turn.node == trail.client:
             self._sender = dead
-        if dead and len(trail.steps) > told:
+        if dead and len(trail.steps) > told and trail.steps[told].nodes != (dead,):
             trail.steps[told] = replace(trail.steps[told], text=trail.steps[told].text + _posthumous(dead))
 
     def _look_for_outcome(self) -> None:

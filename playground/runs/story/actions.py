@@ -114,7 +114,8 @@ def _partition(groups: tuple[tuple[str, ...], ...], servers: Sequence[str]) -> s
         return f"Cut {one_side} off from {other_side}, with {bridge} as a bridge between them."
     is_whole = all(name in few or name in many for name in servers)
     clients = [name for name in many if name not in servers]
-    others = listed(["the other servers", *(["their clients"] if clients[2:] else clients)])
+    which = "the other servers" if any(name in servers for name in few) else "the servers"
+    others = listed([which, *(["their clients"] if clients[2:] else clients)])
     rest = others if is_whole else _side(many, servers)
     return f"Cut {_side(few, servers)} off from {rest}."
 

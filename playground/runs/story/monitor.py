@@ -330,11 +330,12 @@ class ServiceMonitor:
         return status
 
     def _stray(self, state: ServiceState, now: int) -> str:
-        """The only client that has asked, if it is cut off from a leader that others reach. It speaks for one side."""
-        unserved, talk = self.requests.unserved(now), state.servers.talk
-        if len(unserved) != 1 or state.has_shards or talk(unserved[0], state.leader):
+        """The only client that has asked, if it is cut off from servers that others reach. It speaks for one side."""
+        unserved, reached = self.requests.unserved(now), state.servers.reached
+        needed = [state.leader] if state.leader and not state.has_shards else state.servers.names
+        if len(unserved) != 1 or reached(unserved[0], needed):
             return ""
-        return unserved[0] if any(talk(each, state.leader) for each in self._clients) else ""
+        return unserved[0] if any(reached(each, needed) for each in self._clients) else ""
 
     def _unserved(self, state: ServiceState, status: Status, stalled: int) -> Status:
         """The words for an outage of a service whose servers work. They admit a leader that the picture shows, and
@@ -350,10 +351,8 @@ class ServiceMonitor:
         unserved, servers = self.requests.unserved(self._world.now), state.servers
         if not unserved:
             sentence = f"The clients' requests have failed for {lasting(stalled)}."
-        elif leads and not servers.reached(state.leader, unserved):
+        elif not any(servers.reached(each, [state.leader] if leads else servers.names) for each in unserved):
             sentence = _cut_off(state, unserved)
-        elif not any(servers.reached(each, servers.names) for each in unserved):
-            sentence = f"{they(unserved, 'is', 'are')} cut off from every server that runs."
         else:
             who = they(unserved, "has", "have", 3)
             sentence = f"{f'{leads}, but ' if leads else ''}{who} not been served for {lasting(stalled)}."
@@ -372,5 +371,7 @@ def is_unserved(world: World, service: str) -> bool:
 
 def _cut_off(state: ServiceState, clients: Sequence[str]) -> str:
     """If only the answers are lost, the requests are carried out, and the sentence must not deny that."""
+    if state.has_shards or not state.leader:
+        return f"{they(clients, 'is', 'are')} cut off from every server that runs."
     verb = "hear" if all(state.servers.hears(state.leader, each) for each in clients) else "reach"
     return f"{state.leader} leads, but {listed(clients)} cannot {verb} it."

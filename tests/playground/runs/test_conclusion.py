@@ -289,4 +289,4 @@ def test_harm_that_the_screen_has_not_shown_comes_with_its_origin(lost):
     script = Script(Session(scenario.spec, scenario.seed), scenario.lines, scenario.where)
     script.play()
     ending = Ending.of(scenario, script, {"primary_backup": Harm(lost, 1)})
-    assert ("The final checks count this" in conclude(ending).sentence.text) == (not lost)
+    assert ("The final checks found this" in conclude(ending).sentence.text) == (not lost)

@@ -204,3 +204,15 @@ def test_an_outage_does_not_end_because_some_partitions_get_a_cause_for_it():
     list(watched.watch(600 * MS))
     watched.session.do("kill n5")
     assert (watched.status.health, watched.status.headline) == (Health.DOWN, "3 of 5 cannot commit")
+
+
+@pytest.mark.parametrize("kind", ["ring", "broker"])
+def test_the_only_client_that_asks_does_not_speak_for_a_store_that_others_reach(kind):
+    text = f'title = "t"\n[cluster]\nservices = ["{kind}"]\nclients = 2\n[cluster.{kind}]\n{SETTINGS.get(kind, "")}'
+    session = Session(read_scenario(text, "t", "t.toml").spec, 1)
+    monitor = Monitor(session.world, session.spec)
+    session.run_until(SECOND)
+    session.do("isolate c1")
+    session.do("put x 1" if kind == "ring" else "produce orders x 1")
+    session.run_until(1_500 * MS)
+    assert (monitor.status(kind).health, monitor.status(kind).headline) == (Health.DEGRADED, "c1 is not served")

@@ -14,7 +14,7 @@ SMALL = {"width": 840, "height": 540}
 """A window of 120 by 36 cells, which is cheap to paint without a graphics card."""
 
 TOUR = (
-    ("x", "Watch n3 catch up"),
+    ("x", "Watch n3 go back to work"),
     ("p", "Press Enter"),
     ("Enter", "(?s)Tour 3/(?!.*Press Enter)"),
     ("H", "Tour 4/"),

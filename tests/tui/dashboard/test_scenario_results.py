@@ -321,3 +321,16 @@ def test_a_paused_client_is_answered_after_the_step_that_resumes_it():
 
 def test_the_request_of_a_client_that_is_down_is_not_sent():
     assert steps_of("primary-backup-lost-write", "kill c1")[3] == "A client reads x: not sent, since c1 is down."
+
+
+@pytest.mark.slow
+def test_harm_of_the_final_checks_is_no_fact_of_the_run_that_goes_on():
+    scenario = load("raft-forced-recovery")
+    with closing(Watched(run=presented(scenario, scenario.seed, Pace(UNLIMITED)))) as board:
+        board.do("pause n1")
+        play(board.run)
+        result = board.run.finale.conclusion = conclude(board.run.finale.ending)
+        assert result.harm
+        assert "off screen" in result.sentence.text
+        board.do(then=100_000)
+        assert "fail" not in parts(board)[layout.HEADER]
