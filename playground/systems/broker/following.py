@@ -45,8 +45,8 @@ class Readers:
         self._trail, self._command = trail, command
         self.groups: dict[str, str] = {}
         """By consumer that has got the record: its group."""
-        self.committed: dict[str, None] = {}
-        """The groups that are past the record."""
+        self.committed: dict[str, str] = {}
+        """By group that is past the record: the consumer that has committed that."""
         self._first = self._subscribers()
         """The readers of the topic when the record was sent. They are still expected while they are down."""
         self._commits: dict[tuple[str, int], tuple[str, int]] = {}
@@ -67,7 +67,7 @@ class Readers:
         if type(event) is Received and isinstance(event.message, OffsetCommitResponse):
             commit = self._commits.pop((node, event.message.correlation_id), None)
             if commit is not None and event.message.error is Error.NONE and commit[0] not in self.committed:
-                self.committed[commit[0]] = None
+                self.committed[commit[0]] = node
                 group, position = shown(commit[0]), commit[1]
                 was_read = commit[0] in self.groups.values()
                 effect = "is done with this record" if was_read else "skips this record"
@@ -249,10 +249,9 @@ class ProduceTracer(Tracer):
         if copies.in_transaction:
             return f"offset {outcome.offset}", "It counts only if its transaction commits."
         if copies.is_safe:
-            having = copies.lasting()
-            synced = sum(copies.synced[name] for name in having)
+            synced = sum(copies.synced[name] for name in copies.in_sync)
             disks = f"{synced} synced to disk" if synced else "but no broker waited for its disk"
-            return f"offset {outcome.offset}", f"It is in {len(having)} copies, {disks}."
+            return f"offset {outcome.offset}", f"It is on {len(copies.in_sync)} in-sync replicas, {disks}."
         leads = copies.leader == copies.newest and self.trail.machine(copies.leader) is not None
         risk = f"If {copies.leader} fails now, the record" if leads else "The record"
         return f"offset {outcome.offset}", f"{risk} may be lost."
@@ -283,8 +282,8 @@ class ProduceTracer(Tracer):
                 found.append(Remark(name, f"has {self.label}", "good"))
             else:
                 found.append(Remark(name, "earlier try" if name in copies.offsets else "lacks it"))
-        for name, group in readers.groups.items():
-            found.append(Remark(name, "committed" if group in readers.committed else f"read {self.label}", "good"))
+        done = readers.committed.values()
+        found += [Remark(it, "committed" if it in done else f"read {self.label}", "good") for it in readers.groups]
         return found
 
     def ahead(self) -> Sequence[str]:
@@ -293,7 +292,7 @@ class ProduceTracer(Tracer):
         watermark = copies is None or not copies.is_committed, "The high watermark moves once all in sync have it."
         is_orphaned = copies and not copies.is_committed and not self.trail.machine(copies.newest or self._target)
         stages = (
-            (is_orphaned, "The partition needs a new leader, which may lack the record."),
+            (is_orphaned, "The partition needs a new leader."),
             (copies is None or copies.offset is None, "The leader appends the record to the partition's log."),
             *((watermark, answer) if self._acks == "all" else (answer, watermark)),
             (is_read, "A consumer fetches the record."),

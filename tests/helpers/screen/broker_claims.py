@@ -209,8 +209,12 @@ BROKER = {
     "no broker can write": lambda f: not f.running and any(map(f.is_out_of_space, f.up)),
     "no controller": lambda f: not any(map(f.works, f.up)),
     "The brokers must first elect a new controller": lambda f: not any(map(f.works, f.up)) and not no_controller(f),
-    "No controller (has|can get) a majority, so no <*>": lambda f, _: no_controller(f),
+    "No controller has a majority of the voters .<ns>.": lambda f, names: (
+        no_controller(f) and any({*names} <= {*f.state(it).raft.configuration.voters} for it in f.up)
+    ),
+    "No controller can get a majority, so no <*>": lambda f, _: no_controller(f),
     "The controller declares <*> dead within <t>": will_fence,
+    "The controller has yet to declare <*> dead": lambda f, text: will_fence(f, text, None),
     "The controller has not heard <*> for too long( by its clock)?": lambda f, text: will_fence(f, text, None),
     "The controller has not taken <ns> back yet": lambda f, names: not any(map(f.image.is_active, names)),
     "The controller <n> {misses} <ns>": lambda f, name, names: f.works(name) and not f.reach(name, names),
@@ -310,7 +314,7 @@ BROKER = {
             f, ps, lambda it: any(it.partition in m.assignment and not f.reach(m.client) for m in members(f, group))
         )
     ),
-    "The group does not know yet|the group notices that (in <t>|soon)": will_expel,
+    "The group does not know yet|the group notices that (in <t>|soon|later)": will_expel,
     "The coordinator has not heard <ns> for too long( by its clock)?, so the group <*> (rebalances|is empty)": has_left,
     "rebalance is stuck|The group <*> cannot rebalance: its log lacks in-sync replicas": cannot_rebalance,
     "<ns> {has} missed the rebalance timeout( by the .* clock)?, so the group <*> (rebalances|is empty)": has_left,
@@ -350,7 +354,8 @@ BROKER = {
     ),
     "consumers lag": lambda f: max(unread(f)) > 5,
     "The group <*> is <#> records behind": lambda f, name, count: count in unread(f, name),
-    "The group <*> has caught up": lambda f, name: min(unread(f, name)) <= 30,
+    "The group <*> has caught up": lambda f, name: 0 in unread(f, name),
+    "The group <*> has nearly caught up: its lag is <#>": lambda f, name, lag: lag <= 30 and lag in unread(f, name),
     "a consumer waits": lambda f: (
         any(it.state_word not in ("", "stable") for it in consumers(f))
         or any(not f.talk(broker, name) for broker, _ in coordinated(f) for name in f.session.spec.clients)

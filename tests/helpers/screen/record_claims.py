@@ -56,14 +56,6 @@ def waits_for(w, names):
     return any(w.f.runs(name) and w.has(name) for name in w.leaders()) and w.lacks(*names)
 
 
-def lasting_copies(w, count, _):
-    """Of the brokers that have it, one that is down or follows a deposed leader counts only while it is in sync."""
-    replicas = list(filter(None, map(w.replica, w.f.up)))
-    newest = max((each.leader_epoch for each in replicas), default=0)
-    current = {it for it in w.f.up if w.replica(it) and w.replica(it).leader_epoch == newest}
-    return count == sum(map(w.has, {*current, *home(w).in_sync_replicas}))
-
-
 STEPS = {
     "<n> has hashed the key <*>, which puts the record into partition <#> of the <#> in <*>": (
         lambda w, _, key, number, count, topic: (
@@ -95,7 +87,7 @@ STEPS = {
     "<ns> {is} no longer in sync, so <n> stops waiting for <ns>": lambda w, names, leader, _: (
         not (set(names) & set(w.replica(leader).leading.in_sync_replicas))
     ),
-    "It is in <#> copies, <*>": lasting_copies,
+    "It is on <#> in-sync replicas, <*>": lambda w, count, _: count == sum(map(w.has, home(w).in_sync_replicas)),
     "(If <n> fails now, the|The) record may be lost": lambda w, name: not name or name in w.f.up,
     "The controller makes <n> the leader of <*>/<#>": lambda w, name, topic, number: any(
         it.leading and (key.topic, key.partition) == (topic, number) for key, it in w.f.state(name).replicas.items()

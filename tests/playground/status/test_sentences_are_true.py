@@ -139,7 +139,7 @@ def test_brokers_without_a_majority_say_why_nothing_commits():
     hunt = split("broker")
     status = hunt.monitor.status("broker")
     assert (hunt.wrong, status.headline) == ([], "6 of 6 cannot commit")
-    assert status.sentence == "No controller has a majority, so no missing replica is dropped."
+    assert status.sentence == "No controller has a majority of the voters (n1, n2, n3, n4 and n5)."
 
 
 def test_hash_mod_n_is_no_ring():

@@ -137,7 +137,7 @@ def test_a_stray_success_is_no_recovery_while_partitions_cannot_commit():
     after(session, monitor, "kill n3")
     told = after(session, monitor, "kill n1 n2", 7 * SECOND)["broker"]
     assert not [line for line in told if "served again" in line or "No request" in line]
-    assert monitor.status("broker").sentence == "No controller has a majority, so no leader is replaced."
+    assert monitor.status("broker").sentence == "No controller has a majority of the voters (n1, n2 and n3)."
 
 
 @pytest.mark.slow
@@ -261,7 +261,8 @@ def test_a_group_that_falls_behind_is_degraded_until_it_has_caught_up():
     session, monitor = watched(showcase())
     assert "records behind." in after(session, monitor, "load 3", 5 * SECOND)["broker"][0]
     assert monitor.status("broker").headline == "consumers lag"
-    assert after(session, monitor, "load 1", 4 * SECOND)["broker"] == ["The group billing has caught up."]
+    (told,) = after(session, monitor, "load 1", 4 * SECOND)["broker"]
+    assert told.startswith("The group billing has nearly caught up: its lag is ")
     assert [health for _, health in monitor.lane("broker")][-3:] == [Health.OK, Health.DEGRADED, Health.OK]
     assert monitor.lane("broker")[-3][0] < 600 * MS
 

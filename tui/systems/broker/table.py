@@ -234,6 +234,7 @@ def _rows_of_readers(group: Group, rows: Mapping[TopicPartition, int]) -> dict[s
     own = {each.name: [rows[name] for name in each.partitions if name in rows] for each in group.readers}
     if is_tidy(group) and (places := {name: (min(it) + max(it)) // 2 for name, it in own.items() if it}):
         free = [y for y in range(1, max(count, *ys) + 1) if y not in places.values()]
+        free.sort(key=lambda y: not any(it and min(it) <= y <= max(it) for it in own.values()))  # A wire hides "joins".
         return places | {name: free.pop() for name in reversed(own) if name not in places}
     return {
         each.name: ys[(2 * place + 1) * len(ys) // (2 * count)] - (count < len(ys) and ys[1] - ys[0] > 1)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from algorithms.broker.machine import BrokerMachine
+from algorithms.broker.messages import FetchRequest, Request
 from playground.status.servers import CUT_OFF, Servers
 
 NO_SPACE = "out of disk space"
@@ -29,6 +30,12 @@ class Brokers(Servers):
         if (trouble := super().trouble(name)) != CUT_OFF:
             return trouble
         return "shut down" if self.is_shut_down(name) else NO_SPACE if self.is_out_of_space(name) else trouble
+
+    def may_yet_hear(self, listener: str, names: Sequence[str]) -> bool:
+        """Whether a request of theirs is under way that may renew a session, so that a countdown would start again."""
+        ways = {(name, listener, self.service) for name in names}
+        coming = (it.message for _, it in self.world.in_flight() if (it.source, it.target, it.service) in ways)
+        return any(isinstance(each, Request) and not isinstance(each, FetchRequest) for each in coming)
 
     def by_clock(self, name: str, whose: str = "its") -> str:
         """Words for a timeout that this broker has measured. A clock that jumps or drifts ends it too early."""

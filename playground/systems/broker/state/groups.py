@@ -10,12 +10,12 @@ from algorithms.broker.messages.consumer_group import ConsumerMember
 from algorithms.broker.state import State
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import counted
-from playground.status.servers import Servers
 from playground.status.state import Past
 from playground.status.values import Health, Status
 from playground.status.words import lasting, listed
 from playground.systems.broker.language.consumers import subscribed_topics
 from playground.systems.broker.lookup import client_of
+from playground.systems.broker.state.brokers import Brokers
 
 LAG, CAUGHT_UP = 1_500_000, 500_000
 """A group falls behind if it has not read what was written this long ago, and stays so until it has read what was
@@ -34,7 +34,7 @@ class GroupState:
     """
 
     def __init__(
-        self, timeline: Past, servers: Servers, group: Group, coordinator: State, home: TopicPartition,
+        self, timeline: Past, servers: Brokers, group: Group, coordinator: State, home: TopicPartition,
         ends: Mapping[TopicPartition, tuple[int, int]],
     ) -> None:  # fmt: skip
         self._timeline, self._servers, self._coordinator, self._ends = timeline, servers, coordinator, ends
@@ -122,6 +122,7 @@ class GroupState:
                 due = max(due, check.due)  # A timer that is set does not run out sooner when the clock jumps.
             when = f"in {lasting(due - world.now)}" if due > world.now else "soon"
             first = sorted(each.client for each in expiring if each.deadline - ends <= TOGETHER)
+            when = "later" if servers.may_yet_hear(self.coordinator, first) else when
             sentence = f"{servers.absence(first)}; the group notices that {when}."
             return Status(Health.DEGRADED, servers.short_absence(absent), sentence, "rebalance", due=due)
         if self.group.state in REBALANCING:

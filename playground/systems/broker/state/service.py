@@ -352,7 +352,7 @@ class BrokerState(ServiceState):
     def _fail_over(self) -> Status | None:
         if self.leader and not self.unfenced:
             return None
-        blocked, health = self.blocked(), self._health
+        health = self._health
         headline = self._stuck_headline if self._stuck else "no controller"
         if self.leader:
             headline = headline if self._stuck else self.servers.short_absence(self.gone)
@@ -364,13 +364,14 @@ class BrokerState(ServiceState):
             silent = [name for name in silent if self._fence_due(name) == due]
             who, clock = self.as_brokers(silent, 3), self.servers.by_clock(self.leader)
             sentence = f"The controller declares {who} dead within {lasting(due - self.world.now)}."
+            if self.servers.may_yet_hear(self.leader, silent):
+                sentence = f"The controller has yet to declare {who} dead."
             if not due:  # It may have decided already, and wait for a majority to store that.
                 sentence = f"The controller has not heard {who} for too long{clock}."
             return Status(health, headline, sentence, "fail-over", due=due)
         eligible = [name for name in self.states if self.reaches_majority(name)]
         if not eligible:
-            what = "leader is replaced" if self.leaderless() or not blocked else "missing replica is dropped"
-            return Status(health, headline, f"No controller has a majority, so no {what}.")
+            return Status(health, headline, f"No controller has a majority of the voters ({listed(self.voters)}).")
         due, _ = self.servers.first_timer("metadata election", eligible)
         return Status(health, headline, "The brokers must first elect a new controller.", "fail-over", due=due)
 

@@ -63,11 +63,6 @@ class Copies:
         is_copied = all(name in self.offsets for name in (*self.in_sync, self.newest))
         return is_copied and len(self.in_sync) > 1 and not self.in_transaction
 
-    def lasting(self) -> list[str]:
-        """The holders that are in sync, or follow the newest leader. Another may have a copy that it must drop."""
-        following = [name for name in self.offsets if (own := self.replica(name)) and own.leader == self.newest]
-        return [name for name in self.offsets if name in self.in_sync or name in following]
-
     def is_in(self, batches: Sequence[RecordBatch]) -> bool:
         """Whether one of these batches has the record."""
         return any(self._record in batch.records for batch in batches)

@@ -90,7 +90,8 @@ class GroupNarrator:
             text += f" {group.hindrance(state.shard_leaders, state.names)}"
             self._say(text.rstrip(), group.members, Health.DEGRADED)
         else:
-            self._say(f"The group {group.name} has caught up.", group.members)
+            how = f"nearly caught up: its lag is {group.lag}" if group.lag else "caught up"
+            self._say(f"The group {group.name} has {how}.", group.members)
 
     def _tell_absent(self, state: BrokerState, group: Group, known: GroupAccount) -> None:
         absent = state.groups[group.name].absent if known.coordinator not in state.gone else []

@@ -48,6 +48,10 @@ def slow(*values):
         (("drift n1 +300000ppm", "kill n4", 50), "The controller declares n4 dead within 501 ms."),
         (("drift n2 +300000ppm", "kill c1", 50), "the group notices that in 8"),
         (("kill c1", 100, "skew n2 +5s --monotonic"), "the group notices that in 6"),
+        (("slow n4 -> n1 400ms", 600, "kill n4", 50), "The controller has yet to declare n4 dead."),
+        (("slow n4 -> n1 400ms", 600, "kill n4", 450), "The controller declares n4 dead within"),
+        (("slow c1 -> n2 500ms", 400, "kill c1", 10), "the group notices that later."),
+        (("slow c1 -> n2 500ms", 400, "kill c1", 550), "the group notices that in "),
         (("disk n1 full", 200), "The controller declares its own broker dead within"),
         (("kill n4", 900, "isolate app1", 300), "a producer waits: app1 cannot reach n"),
         (("cut n2 -> c1", 50), "c1 cannot hear n2, the coordinator of billing."),
@@ -160,7 +164,7 @@ def test_the_log_of_a_stopped_broker_says_so():
 
 def test_a_deposed_leader_drops_its_copy_although_the_new_leader_has_the_retry():
     text = " ".join(each.text for each in after("isolate n4", TO_P3, 2_500, "heal", 1_000).follower.steps)
-    assert "It is in 2 copies" in text
+    assert "It is on 2 in-sync replicas" in text
     assert "n4 drops the record: it must fetch the leader's copy." in text
 
 
@@ -310,3 +314,17 @@ def test_records_that_compaction_has_removed_are_not_in_the_log():
         logs, text = logs_at(board, 5_000)
         assert logs["n1"] == "···■■■"
         assert "6 acknowledged, 3 in the log, 3 removed" in text
+
+
+def test_only_the_consumer_that_commits_is_labelled_so():
+    hunt = after(TO_P3)
+    hunt.run(1_000 * MS, until="Consumer c2")
+    hunt.do("kill c2", then=3_000 * MS)
+    assert [each.node for each in hunt.follower.followed().remarks if each.text == "committed"] == ["c1"]
+
+
+def test_consumers_without_partitions_do_not_stand_beside_the_wires_of_another():
+    with closing(Watched(spec_of("broker", ()))) as board:
+        board.do("kill c2", then=300 * MS)
+        board.do("add consumer", then=300 * MS)
+        assert re.findall(r"joins? +(c\d)", board.text("broker", (40, 20))) == ["c1", "c3"]
