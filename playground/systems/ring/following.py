@@ -98,7 +98,8 @@ class RingTracer(Tracer):
         self._heard, self._is_answered = self._earlier.setdefault(self._operation, {}), False
         self._asked[self._operation] = [tuple(operation.asked)]
         self._place(node, state, operation.owners)
-        if skipped := [name for name in operation.owners if name not in operation.asked and not state.is_alive(name)]:
+        homes = dict.fromkeys((*operation.owners, *(operation.next_owners if self.is_write else ())))
+        if skipped := [name for name in homes if name not in operation.asked and not state.is_alive(name)]:
             rest = f" {they([*operation.stand_ins], 'stands', 'stand')} in." if operation.stand_ins else ""
             text = f"{node} does not ask {listed(skipped)}, which it takes for down.{rest}"
             self.trail.tell_once(text, text, node)
@@ -315,7 +316,7 @@ class WriteTracer(RingTracer):
             is_kept = self._request.version in held.siblings
             return Remark(node, f"{self.label} on disk", "good") if is_kept else Remark(node, "overwritten")
         if targets := self._hinted(node):
-            return Remark(node, f"hint for {listed(targets)}", "waiting")
+            return Remark(node, f"{len(targets)} hints" if targets[1:] else f"hint for {targets[0]}", "waiting")
         if node in self.replicas and node in self._state(node).homes(self.key):
             return Remark(node, "replica")
         if node == self._operation[0] and self._is_waiting():

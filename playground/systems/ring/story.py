@@ -126,6 +126,8 @@ class RingNarrator(Narrator):
     def __init__(self, *given: Any) -> None:
         super().__init__(*given)
         self._ring = RingState(self.timeline).ring
+        self._is_replanned = False
+        """Whether the latest change got a new goal on its way. Copies for the old goal are in no count."""
         self._suspected: list[str] = []
         self._dead: list[str] = []
         self._hinted: list[str] = []
@@ -190,6 +192,7 @@ class RingNarrator(Narrator):
         by = (turn.node,) if turn is not None else ()
         side = f"On {ring.proposer}'s side: " if state.is_split and self.settings.membership == "gossip" else ""
         if ring.coming:
+            self._is_replanned = bool(before.coming) and before.members == ring.members
             change = self.timeline.memory = state.change()  # The picture must show the same figures.
             moved, total = change.movement.moved, change.movement.copies
             moves = f", so {moved:,} of the {total:,} copies of keys must move" if total > 1 else ""
@@ -198,14 +201,14 @@ class RingNarrator(Narrator):
             self.say("The change of members is taken back, and the keys stay where they were.", by, is_outcome=True)
         elif before.coming and isinstance(latest := self.timeline.memory, Change):
             moved, by_modulo = state.copies[0], latest.movement.by_modulo
-            if moved < latest.movement.moved:  # As after a wiped disk: the plan's figures are not what happened.
+            if self._is_replanned or moved < latest.movement.moved:  # The last plan's figures are not what happened.
                 self.timeline.memory, by_modulo = None, 0
             text = f"The store has {counted(len(ring.members), 'node')} now"
             text = text if before.names != ring.names else "The new weights are in force"
-            text = f"{side}{text}; {copies_of(moved)} {'has' if moved == 1 else 'have'} moved."
+            text += "." if self._is_replanned else f"; {copies_of(moved)} {'has' if moved == 1 else 'have'} moved."
             if not self._has_modulo() and by_modulo > moved and before.names != ring.names:
                 text += f" Without a ring (node = hash mod {len(ring.names)}), {by_modulo:,} would have."
-            self.say(text, by, is_outcome=True)
+            self.say(side + text, by, is_outcome=True)
         self._ring = ring
 
     def _has_modulo(self) -> bool:

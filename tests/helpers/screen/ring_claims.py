@@ -213,7 +213,7 @@ STEPS = {
         operation_of(w, name).asked_others and {*names} <= {*operation_of(w, name).silent}
     ),
     "<n> does not ask <ns>, which it takes for down": lambda w, name, names: (
-        {*names} <= {*operation_of(w, name).owners} - {*operation_of(w, name).asked}
+        {*names} <= {*(own := operation_of(w, name)).owners, *own.next_owners} - {*own.asked}
     ),
     "<ns> stands? in": lambda w, names: {*names} == {*operation_of(w, w.subject).stand_ins},
     "<n> has too few answers in time, so it turns to itself": lambda w, name: (

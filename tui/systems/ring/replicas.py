@@ -45,7 +45,7 @@ def draw_key_row(canvas: Canvas, face: KeyFace) -> None:
     colors, y = canvas.colors, canvas.height - 1
     x = canvas.text(0, y, f"{canvas.look.glyphs.chosen} {visible(face.key)[-12:]} ", colors.bright, bold=True)
     replicas = list({(each.node, each.copy): each for each in face.replicas}.values())  # One sign for a node's hints.
-    strays = [it for it in replicas if it.token is None and it.copy is not Copy.HINT and not _plus(face, it)]
+    strays = [it for it in replicas if it.token is None and not _plus(face, it)]
     replicas = [each for each in replicas if each not in strays]
     room = canvas.width - x - sum(len(each.node) + 2 + len(_plus(face, each)) for each in replicas) + 1
     wordings = (f"{face.verb} ", "on " * (face.verb == "lives on"), "")
@@ -56,7 +56,8 @@ def draw_key_row(canvas: Canvas, face: KeyFace) -> None:
         x = canvas.text(x, y, _plus(face, replica), colors.gold)
         x = _sign(canvas, canvas.name(x, y, replica.node), y, replica) + 1
     words = "but still on " if face.verb == "deleted on" else "and "
-    for stray in (each for each in strays if {*each.values} - {"deleted"}):
+    for stray in (each for each in strays if each.copy is Copy.HINT or {*each.values} - {"deleted"}):
+        words = "hint " if stray.copy is Copy.HINT else words
         if x + len(words + stray.node) < canvas.width:
             x, words = _sign(canvas, canvas.name(canvas.text(x, y, words), y, stray.node), y, stray) + 1, ""
 

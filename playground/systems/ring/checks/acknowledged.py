@@ -42,9 +42,8 @@ def watch_for_drops(evidence: Evidence, node: str, key: str, held: Versions) -> 
                 continue
             winner = version(key, held.siblings[-1])
             written.dropped = f"{node} overwrote it at {moment(evidence.world.now)} with the concurrent write {winner}"
-            evidence.harm.lose(
-                1, f"last write wins, so {node} kept only the write to {key} with the latest timestamp", node
-            )
+            cause = f"{node} kept only the write to {key} with the latest timestamp, whose writer had not seen"
+            evidence.harm.lose(1, f"{cause} the other", node)
 
 
 class Findings:

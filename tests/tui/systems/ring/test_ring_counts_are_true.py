@@ -310,3 +310,38 @@ def test_copies_that_were_wiped_before_their_turn_have_not_moved():
     hunt.do("kill n2", "disk n2 wipe", "restart n2", then=500 * MS)
     assert hunt.facts.arrived() < len(hunt.facts.moves())
     assert (times_told(hunt, "copies have moved"), hunt.wrong) == (1, [])
+
+
+def test_a_change_that_got_a_new_goal_on_its_way_ends_without_a_count():
+    with watched(transfer_rate=80) as board:
+        board.do("remove node n1", then=50 * MS)
+        board.do("remove node n2", then=12_000 * MS)
+        assert "The store has 3 nodes now." in board.whole((200, 50))
+        assert "moved" not in board.whole((200, 50))
+        board.do("add node n6", then=12_000 * MS)
+        assert "copies have moved" in board.whole((200, 50))
+
+
+def test_a_stand_in_for_a_future_replica_is_told():
+    hunt = Hunt("ring")
+    hunt.do("add node n6", then=100 * MS)
+    hunt.do("kill n6", then=2_500 * MS)
+    hunt.follow("put k1 5")
+    hunt.session.run_until(hunt.world.now + 300 * MS)
+    hunt.follower.look()
+    assert all(words in steps_of(hunt) for words in ("does not ask n6", "stands in"))
+
+
+def test_several_hints_are_counted_because_a_label_would_cut_their_list():
+    hunt = Hunt("ring", preloaded_keys=0)
+    hunt.do(f"kill {' '.join(hunt.facts.state('n1').homes('zq1z'))}", then=3_000 * MS)
+    hunt.follow()
+    hunt.run(3_000 * MS, until="gets its answer")
+    assert "2 hints" in [each.text for each in hunt.follower.followed().remarks]
+
+
+def test_an_overwrite_that_counts_as_a_loss_says_why():
+    with watched(conflicts="last_write_wins") as board:
+        for value, client in enumerate(board.run.session.spec.clients[:2]):
+            board.do(f"put x {value} on {client}", then=300 * MS)
+        assert "whose writer had not seen the other" in board.whole((200, 50))

@@ -166,7 +166,7 @@ def test_the_walk_passes_a_dead_node_and_ends_where_the_hint_really_goes(board):
     assert board.run.session.world.node(keeper).disk.durable.cells["ring", f"hint/{dead}/k7"].counted
     assert stops == {"1": first, "✕": dead, "3": third, "◪": keeper}
     assert f'{keeper} ◪ hint for {dead}: "new"' in text_of(board, "ring", HIGH)
-    assert f"{first}✓ {dead}✕ {third}✓ {keeper}◪" in text_of(board, "ring", TILE)
+    assert f"{first}✓ {dead}✕ {third}✓ hint {keeper}◪" in text_of(board, "ring", TILE)
 
 
 @pytest.mark.slow
