@@ -270,7 +270,7 @@ async def test_what_is_done_on_the_screen_is_saved_at_once_and_replays() -> None
         began = reader.screen.run.now
         reader.screen.console.enter("wait 30ms")
         await reader.type("kill n2")
-        assert ("Done:" in reader.sees, reader.screen.run.now) == (True, began + 30_000)
+        assert ("Accepted:" in reader.sees, reader.screen.run.now) == (True, began + 30_000)
         await reader.press("b")
         Path("record.json").write_bytes(msgspec.json.encode(ProgressStore().attempt(sitting.key)))
         assert "will open on page 2" in reader.screen.farewell()
@@ -314,7 +314,7 @@ async def test_after_a_goal_the_first_key_goes_on(size, line, monkeypatch) -> No
         await reader.press("colon")
         assert "[ ] n2 is down [✓] n3 is up" in reader.sees
         await reader.type(line)
-        assert "Done: Stop n2. [✓] n2 is down [✓] n3 is up" in reader.sees
+        assert "Accepted: Stop n2. [✓] n2 is down [✓] n3 is up" in reader.sees
         await reader.press("n")
         assert reader.sees.startswith("The moral.")
 

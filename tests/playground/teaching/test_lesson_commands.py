@@ -121,7 +121,7 @@ def test_a_learners_class_is_tested_by_the_checks_and_again_in_a_sandbox(shell: 
     Path("ids.py").write_text("class (")
     assert "ids.py, line 1" in shell("learn your-own-server --plain", "\n")
     Path("ids.py").write_text(mine.replace("id=self.count", "id=[self.name, self.count]"))
-    assert "Done:" in shell("learn your-own-server --plain", "\n")
+    assert "Accepted:" in shell("learn your-own-server --plain", "\n")
     assert "3 of 6 points" in shell("grade your-own-server ids.py", code=1)
     Path("record.json").write_text(shell("learn your-own-server --record"))
     assert "3 of 7 points; the record replays" in shell("grade your-own-server record.json")
