@@ -62,7 +62,8 @@ def _harm(picture: Picture) -> str:
     services = picture.run.monitor.services
     name = max(services, key=lambda each: (services[each].harm.lost, services[each].harm.stale))
     words = services[name].harm.words
-    return f"{words} in {picture.run.monitor.title(name)}" if words and len(services) > 1 else words
+    where = "" if name in picture.shown else " (tile hidden)"
+    return f"{words} in {picture.run.monitor.title(name)}{where}" if words and len(services) > 1 else words
 
 
 def _shortened(pace: str, room: int) -> str:

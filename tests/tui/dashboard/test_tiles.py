@@ -384,3 +384,8 @@ def test_a_late_refusal_of_an_earlier_term_is_no_answer_to_the_present_campaign(
 def test_a_side_does_not_count_a_voter_that_nobody_on_it_hears(board):
     board.do("partition n1 n2", "mute n5")
     assert "minority: 2 of 5, 1 cut off" in board.text("machines", (130, 4))
+
+
+def test_the_header_says_if_a_harmed_service_has_no_tile(board):
+    board.run.monitor.services["keeper"].harm.read_stale("app1")
+    assert "1 stale read in the keeper (tile hidden)" in board.text("header", (120, 1))
