@@ -362,12 +362,11 @@ class BrokerState(ServiceState):
                 return Status(health, headline, f"The controller {self.servers.gap(self.leader, *self.unfenced)}.")
             due = min(map(self._fence_due, silent))
             silent = [name for name in silent if self._fence_due(name) == due]
-            who, clock = self.as_brokers(silent, 3), self.servers.by_clock(self.leader)
+            who = self.as_brokers(silent, 3)
             sentence = f"The controller declares {who} dead within {lasting(due - self.world.now)}."
-            if self.servers.may_yet_hear(self.leader, silent):
-                sentence = f"The controller has yet to declare {who} dead."
-            if not due:  # It may have decided already, and wait for a majority to store that.
-                sentence = f"The controller has not heard {who} for too long{clock}."
+            # Without a time, it may be new, or have decided already and wait for a majority to store that.
+            if not due or self.servers.may_yet_hear(self.leader, silent):
+                sentence = f"The controller has yet to record {who} as dead."
             return Status(health, headline, sentence, "fail-over", due=due)
         eligible = [name for name in self.states if self.reaches_majority(name)]
         if not eligible:
