@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import deque
 
-from algorithms.machine import Answer, Asked, Failed, Invoke, Record
+from algorithms.machine import Answer, Asked, Failed, Invoke, Record, Unknown
 from nodes.observation import Turn
 from playground.checks.harm import Harm
 from playground.checks.histories.history import Reading
@@ -26,7 +26,7 @@ OK, SLOW, FAILED = 1, 2, 3
 
 
 class Requests:
-    """Give `observe` the turns of the service's clients. The requests are those that a history would have."""
+    """Give `observe` the turns of the service's clients. Only requests that a history has count for outages."""
 
     def __init__(self, reading: Reading, kind: type[ServiceState], patience: int, harm: Harm | None = None) -> None:
         self._reading, self._kind = reading, kind
@@ -66,7 +66,9 @@ class Requests:
                     self.harm.read_stale(turn.node)
                 self._end(turn.node, began, turn.at, self._is_served(outcome, result))
             elif type(effect) is Answer and (asked := self.lengthy.pop((turn.node, effect.request_id), None)):
-                outcome, _ = self._reading.outcome(asked, effect.result)
+                outcome = {Failed: "fail", Unknown: "info"}.get(type(effect.result), "ok")
+                if self._reading.call(asked) is not None:
+                    outcome, _ = self._reading.outcome(asked, effect.result)
                 self._count(turn.at, OK if self._is_served(outcome, effect.result) else FAILED)
 
     def _is_served(self, outcome: str, result: Record) -> bool:
@@ -83,8 +85,9 @@ class Requests:
     def _begin(self, turn: Turn, request_id: int, command: Record) -> None:
         call = self._reading.call(command)
         if call is None:
-            return
-        if call[0] in self._kind.blocking:
+            if type(turn.event) is Asked and turn.event.request_id == request_id:
+                self.lengthy[turn.node, request_id] = command
+        elif call[0] in self._kind.blocking:
             if call[0] != "poll":  # A consumer's empty polls would hide that writes fail.
                 self.lengthy[turn.node, request_id] = command
         elif (turn.node, request_id) not in self._open:

@@ -94,7 +94,7 @@ def _cell(canvas: Canvas, served: RequestCounts) -> tuple[str, str, str]:
     if not troubled and served.ok:
         return "▆", colors.mint, "clients got their answers in this tenth of a second"
     if not troubled:
-        return "·", colors.faint, "no request ended in this tenth of a second"
+        return "·", colors.faint, "no request ended in this tenth of a second, apart from polls"
     if served.ok or served.slow:
         return "▃", colors.gold, "some requests were slow, failed, timed out or are still waiting"
     return "▁", colors.vermilion, "clients waited or failed, and no request succeeded"

@@ -216,3 +216,11 @@ def test_the_only_client_that_asks_does_not_speak_for_a_store_that_others_reach(
     session.do("put x 1" if kind == "ring" else "produce orders x 1")
     session.run_until(1_500 * MS)
     assert (monitor.status(kind).health, monitor.status(kind).headline) == (Health.DEGRADED, "c1 is not served")
+
+
+def test_the_strip_of_requests_has_those_that_no_history_has():
+    session = Session(read_scenario('title = "t"\n[cluster]\nservices = ["redis_server"]', "t", "t.toml").spec, 1)
+    monitor = Monitor(session.world, session.spec)
+    session.do('redis_server: call "SET stock 10"')
+    session.run_until(500 * MS)
+    assert [each.ok for each in monitor.served("redis_server", 1, SECOND)] == [1]
