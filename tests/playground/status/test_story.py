@@ -137,7 +137,7 @@ def test_a_stray_success_is_no_recovery_while_partitions_cannot_commit():
     after(session, monitor, "kill n3")
     told = after(session, monitor, "kill n1 n2", 7 * SECOND)["broker"]
     assert not [line for line in told if "served again" in line or "No request" in line]
-    assert monitor.status("broker").sentence == "No controller has a majority of the voters (n1, n2 and n3)."
+    assert monitor.status("broker").sentence == "No controller has a majority of the voters (n1, n2, n3, n4 and n5)."
 
 
 @pytest.mark.slow
