@@ -176,7 +176,7 @@ class WriteTracer(Tracer):
         logs, write = self._logs, self._write
         if logs.carries(message):
             return self.label
-        is_awaited = target == write.leader != source and not write.is_committed
+        is_awaited = target == write.leader != source and not write.is_committed and source not in write.confirmed
         if is_awaited and write.place is not None and logs.confirms(message, write.place):
             return "on disk"
         return logs.tries.carried(message, self.label)

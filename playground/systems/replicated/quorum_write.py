@@ -83,7 +83,7 @@ class QuorumWrite:
         self.places: dict[str, tuple[int, ...]] = {}
         """By server that has the write. One that is down keeps its entry, as its disk does."""
         self._leaders = {name: logs.leadership(name) for name in self._trail.running(logs.machine)}
-        self._confirmed: Sequence[str] = ()
+        self.confirmed: Sequence[str] = ()
         self._applied: dict[str, None] = {}
         self._voters: Sequence[str] = ()
         self._quorums: Sequence[tuple[Sequence[str], int]] = ()
@@ -124,7 +124,7 @@ class QuorumWrite:
             return
         text = f"{node} wins the election, and leads in {now}."
         if node in self.places:
-            self.leader, self.place, self._confirmed = node, self.places[node][0], ()
+            self.leader, self.place, self.confirmed = node, self.places[node][0], ()
             fate = f"so the {self._noun} survives" if self.is_committed else "and can still commit it"
             if not self.is_committed and self._logs.deciding(node, self.place) != self.place:
                 fate = "but may commit it only along with an entry of its own term"
@@ -157,7 +157,7 @@ class QuorumWrite:
                 text = f"{node} logs the retry too, as {name}. With client sessions, only one copy takes effect."
                 self._trail.tell_once(("second", place), text, node)
         elif self._leaders[node] and not self.is_committed:
-            self.leader, self.place, self._confirmed = node, place, ()
+            self.leader, self.place, self.confirmed = node, place, ()
             sent = [each.target for each in turn.effects if type(each) is Send and logs.carries(each.message)]
             others = [each for each in logs.voters(node) if each != node and each in sent]  # None to one far behind.
             crashes = self._trail.world.node(node).disk.fails_next
@@ -192,8 +192,8 @@ class QuorumWrite:
         if self._has_committed(node, place):
             self._commit(node, place, deciding, confirmed)
         elif is_leader and node == self.leader:
-            new = [each for each in confirmed if each not in self._confirmed and each != node]
-            self._confirmed, self._voters, self._quorums = confirmed, logs.voters(node), logs.quorums(node)
+            new = [each for each in confirmed if each not in self.confirmed and each != node]
+            self.confirmed, self._voters, self._quorums = confirmed, logs.voters(node), logs.quorums(node)
             if new and not self._is_enough():
                 that = f"With {node} itself, that" if node in confirmed else "That"
                 needed = "a majority of each is" if self._quorums[1:] else f"{self._quorums[0][1]} are"
@@ -201,17 +201,17 @@ class QuorumWrite:
                 self._trail.tell(f"{new[0]} confirms that {logs.name(deciding)} is on its disk. {count}.", node)
 
     def _is_enough(self) -> bool:
-        return all(len({*voters} & {*self._confirmed}) >= needed for voters, needed in self._quorums)
+        return all(len({*voters} & {*self.confirmed}) >= needed for voters, needed in self._quorums)
 
     def _count(self) -> str:
         """`2 of 5`, or `3 of 5 old members and 1 of 3 new ones`."""
-        old, *new = (f"{len({*voters} & {*self._confirmed})} of {len(voters)}" for voters, _ in self._quorums)
+        old, *new = (f"{len({*voters} & {*self.confirmed})} of {len(voters)}" for voters, _ in self._quorums)
         return f"{old} old members and {new[0]} new ones" if new else old
 
     def _commit(self, node: str, place: int, deciding: int, confirmed: Sequence[str]) -> None:
         logs, name = self._logs, self._logs.name(place)
-        last = [each for each in confirmed if each not in self._confirmed]
-        self.is_committed, self.leader, self.place, self._confirmed = True, node, place, confirmed
+        last = [each for each in confirmed if each not in self.confirmed]
+        self.is_committed, self.leader, self.place, self.confirmed = True, node, place, confirmed
         self._applied[node], self._committed_at, counted = None, self._trail.world.now, self._quorums
         self._voters, self._quorums = logs.voters(node), logs.quorums(node)
         is_safe = self._noun == "write" and not self._trail.liars(self.holders())
@@ -273,8 +273,8 @@ class QuorumWrite:
 
     def _remark(self, node: str) -> Remark:
         is_counting = not self.is_committed or self._trail.world.now == self._committed_at
-        if node == self.leader and self._logs.leadership(node) and self._confirmed and is_counting:
-            words = f"{len(self._confirmed)} of {len(self._voters)} confirmed"
+        if node == self.leader and self._logs.leadership(node) and self.confirmed and is_counting:
+            words = f"{len(self.confirmed)} of {len(self._voters)} confirmed"
             return Remark(node, words, "good" if self.is_committed else "waiting")
         if node in self._applied and self._logs.committed(node) >= (self.place or 0):
             return Remark(node, f"applied {self._label}", "good")

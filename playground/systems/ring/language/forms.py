@@ -42,7 +42,7 @@ FORMS = Forms(
         Form(
             "weight",
             "[SERVICE:] weight NODE W",
-            "give this node W times the usual share of the ring",
+            "give this node W times the usual number of tokens",
             "weight n3 2",
             grammar='"weight" node number -> set_weight',
         ),
