@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from functools import cached_property, lru_cache
-from itertools import permutations, product
+from itertools import chain, permutations, product
 from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
@@ -195,10 +195,10 @@ class RingState(ServiceState):
     def _short_of(self, copies: int) -> int:
         """The keys with fewer copies, as after a wiped disk. Deleted keys and writes under way do not count."""
         stores = [each.storage.keys for each in self.states.values()]
-        if (held := sum(map(len, stores))) > MOST_COPIES or held >= copies * len(set().union(*stores)):
+        counts = Counter(chain(*stores) if sum(map(len, stores)) <= MOST_COPIES else ())
+        if min(counts.values(), default=copies) >= copies:
             return 0
         busy = {each.key for state in self.states.values() for each in state.operations.values() if each.is_write}
-        counts = Counter(key for store in stores for key in store)
         return len({key for store in stores for key in store if counts[key] < copies and alive(store[key])} - busy)
 
     def _transfer(self) -> Status | None:

@@ -389,3 +389,8 @@ def test_a_side_does_not_count_a_voter_that_nobody_on_it_hears(board):
 def test_the_header_says_if_a_harmed_service_has_no_tile(board):
     board.run.monitor.services["keeper"].harm.read_stale("app1")
     assert "1 stale read in the keeper (tile hidden)" in board.text("header", (120, 1))
+
+
+def test_extra_copies_of_one_key_do_not_make_up_for_those_that_another_lacks(board):
+    board.do("ring: put y 1 --n 5 --w 5", "ring: put z 1 --n 1 --w 1", then=100 * MS)
+    assert board.run.monitor.status("ring").sentence == "1 key has fewer than 3 copies."
