@@ -23,9 +23,11 @@ from nodes.observation import Turn
 from nodes.world import World
 from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Tracer, Trail, sends, shown
+from playground.status.timeline import Timeline
 from playground.status.words import listed, they
 from playground.systems.broker.lookup import leading_replica
 from playground.systems.broker.state.brokers import Brokers
+from playground.systems.broker.state.service import BrokerState
 from playground.systems.broker.story.copies import ALL, Copies, named
 
 SAMPLE_KEY = "x"
@@ -249,9 +251,12 @@ class ProduceTracer(Tracer):
         if copies.in_transaction:
             return f"offset {outcome.offset}", "It counts only if its transaction commits."
         if copies.is_safe:
-            synced = sum(copies.synced[name] for name in copies.in_sync)
+            state = BrokerState(Timeline.of(self.trail.world, self.trail.service))
+            record = state.image.partitions.get(copies.partition)  # A replica may have joined since the commit.
+            having = [it for it in (record.in_sync_replicas if record else copies.in_sync) if it in copies.offsets]
+            synced = sum(copies.synced[name] for name in having)
             disks = f"{synced} synced to disk" if synced else "but no broker waited for its disk"
-            return f"offset {outcome.offset}", f"It is on {len(copies.in_sync)} in-sync replicas, {disks}."
+            return f"offset {outcome.offset}", f"It is on {len(having)} in-sync replicas, {disks}."
         leads = copies.leader == copies.newest and self.trail.machine(copies.leader) is not None
         risk = f"If {copies.leader} fails now, the record" if leads else "The record"
         return f"offset {outcome.offset}", f"{risk} may be lost."

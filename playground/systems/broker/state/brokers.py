@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.messages import FetchRequest, Request
-from playground.status.servers import CUT_OFF, Servers
+from playground.status.servers import CUT_OFF, Servers, hindrance
 
 NO_SPACE = "out of disk space"
 
@@ -33,6 +33,8 @@ class Brokers(Servers):
 
     def may_yet_hear(self, listener: str, names: Sequence[str]) -> bool:
         """Whether a request of theirs is under way that may renew a session, so that a countdown would start again."""
+        if hindrance(self.world.node(listener)) == "slow":  # Their requests and its own timers wait in its inbox.
+            return True
         ways = {(name, listener, self.service) for name in names}
         coming = (it.message for _, it in self.world.in_flight() if (it.source, it.target, it.service) in ways)
         return any(isinstance(each, Request) and not isinstance(each, FetchRequest) for each in coming)

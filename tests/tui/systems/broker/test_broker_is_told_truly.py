@@ -49,6 +49,7 @@ def slow(*values):
         (("drift n2 +300000ppm", "kill c1", 50), "the group notices that in 8"),
         (("kill c1", 100, "skew n2 +5s --monotonic"), "the group notices that in 6"),
         (("slow n4 -> n1 400ms", 600, "kill n4", 50), "The controller has yet to record n4 as dead."),
+        (("slow-node n1 5ms", "kill n4", 20), "The controller has yet to record n4 as dead."),
         (("slow n4 -> n1 400ms", 600, "kill n4", 450), "The controller declares n4 dead within"),
         (("slow c1 -> n2 500ms", 400, "kill c1", 10), "the group notices that later."),
         (("slow c1 -> n2 500ms", 400, "kill c1", 550), "the group notices that in "),
