@@ -279,8 +279,9 @@ async def test_a_key_says_that_it_has_changed_nothing_until_a_command_does() -> 
         assert not app.main.status.plain
 
 
-@pytest.mark.parametrize(("setting", "keys"), [("nodes=2", "ich"), ('raft.members=["n1"]', "michlb")])
-async def test_no_minority_is_offered_where_there_can_be_none(setting: str, keys: str) -> None:
+@pytest.mark.parametrize(("setting", "keys"), [("nodes=2", "mich"), ('raft.members=["n1"]', "michlsb")])
+async def test_a_small_cluster_has_the_usual_keys_but_no_minority_for_its_leader(setting: str, keys: str) -> None:
     async with opened(spec=varied(Spec(), [setting])) as (app, pilot):
         await pilot.press("p")
         assert "".join(each.key for each in app.screen.sides.choices) == keys
+        assert not any("in the minority" in each.label for each in app.screen.sides.choices)

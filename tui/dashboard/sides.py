@@ -109,16 +109,15 @@ def leader_minority(session: Session, leader: str) -> set[str]:
 
 
 def classic_choices(session: Session, selected: str, leader: str) -> tuple[Choice, ...]:
-    """The ready-made partitions that are possible now."""
+    """The ready-made partitions. Those about a leader are left out while there is none."""
     servers = [name for name in session.world.names if name not in session.spec.clients]
-    # These come first, so that arrow keys reach what they always have.
-    found = [each for each in partition_choices(selected) if len(servers) >= {"m": 3, "i": 2}.get(each.key, 1)]
+    found = list(partition_choices(selected))  # These come first, so that arrow keys reach what they always have.
     if leader and len(servers) > 2:
         found.append(Choice("l", f"Isolate the leader, {leader}", f"isolate {leader}"))
-    if leader and len(_led_by(session, leader).voters or servers) > 2:
         across = leader_minority(session, leader)
         names = listed([name for name in session.world.names if name in across])
-        found.append(Choice("s", f"Put the leader in the minority: {names}", partition_command(session, across)))
+        where = "in the minority" if len(_led_by(session, leader).voters or servers) > 2 else "on the smaller side"
+        found.append(Choice("s", f"Put the leader {where}: {names}", partition_command(session, across)))
     if len(servers) > 2:
         bridge = next(name for name in (*servers[len(servers) // 2 :], *servers) if name != leader)
         rest = [name for name in servers if name != bridge]
