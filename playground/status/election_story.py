@@ -142,11 +142,11 @@ class ElectionNarrator(Narrator):
     def _tell_vacancy(self, state: ElectionState) -> None:
         old, eligible = self._leader_told[0], state.eligible
         if self._has_quorum and not eligible:
-            self.say(f"{self._shortage(state)}, so nothing new commits.", (), Health.DOWN)
+            self.say(f"{self._shortage(state)}.", (), Health.DOWN)
         elif self._is_led and old in state.voters and old not in eligible:
             trouble = self.servers.trouble(old)
-            cause = f"is cut off from the {state.quorum_noun}" if trouble == "cut off" else f"is {trouble}"
-            self.say(f"The leader {old} {cause}, so nothing new commits.", (old,), Health.DOWN)
+            cause = f"cut off from the {state.quorum_noun}" if trouble == "cut off" else trouble
+            self.say(f"The leader {old} is {cause}, and writes need a working one.", (old,), Health.DOWN)
         self._is_led, self._has_quorum = False, bool(eligible)
 
     def _tell_campaign(self, state: ElectionState, turn: Turn) -> None:
@@ -155,8 +155,9 @@ class ElectionNarrator(Narrator):
         if spare(own.to_win, reached) < 0:
             if self._has_quorum and not self._is_hopeless_told:
                 is_plain = own.to_win == state.quorums[:1]  # Otherwise it counts other voters than the screen does.
-                count = f"can get at most {len(reached)} of {len(own.voters)}" if is_plain else "cannot get enough"
-                self.say(f"{name} wants to lead, but {count} {state.vote_noun}s.", (name,), Health.DEGRADED)
+                count = f"only {len(reached)} of {len(own.voters)}" if is_plain else "too few"
+                text = f"{name} wants to lead, but is in touch with {count} {state.voters_noun}, counting itself."
+                self.say(text, (name,), Health.DEGRADED)
                 self._is_hopeless_told = True
         elif not leader and not self._rounds:
             silence = self.world.now - self.timer_set.get(name, self.world.now)

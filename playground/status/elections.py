@@ -232,15 +232,14 @@ class ElectionState(ServiceState):
             return Status(Health.DOWN, headline, self._campaign(name), "election", due=due)
         old = self.timeline.seat.last
         if old in self.members and self.members[old].leads and first and self.servers.hears(first, old):
-            sentence = f"{old} still leads, but no {self.quorum_noun} answers it, so nothing new commits."
+            sentence = f"{old} still leads, but cannot work with a {self.quorum_noun}."
             return Status(Health.DOWN, "leader is cut off", sentence, "election")
         is_lost = old in self.voters and old not in self.eligible
         still_leads = is_lost and old in self.members and self.members[old].leads  # The picture shows its crown.
         title = "The leader" if still_leads else "The old leader"
         cause = f"{title} {self._electorate.absence([old])}" if is_lost else "Nobody leads"
-        wait = f"; {first} times out in {lasting(max(0, due - self.world.now))}" if first else ""
-        if first and due - self.world.now > FAR_OFF:
-            wait = ", and no timer runs out soon"
+        left = max(0, due - self.world.now)  # No forecast: a heartbeat that is under way may refill the timer.
+        wait = f"; {first}'s timer has {lasting(left)} left" if first and left <= FAR_OFF else ""
         headline = f"leader is {self.servers.trouble(old)}" if still_leads else "no leader"
         return Status(Health.DOWN, headline, f"{cause}{wait}.", "election", due=due)
 
@@ -277,7 +276,7 @@ class ElectionState(ServiceState):
             return f"{name} needs a {self.quorum_noun} of the old {self.voters_noun}, and one of the new."
         lacks = own.to_win[0][1] - own.votes
         if lacks <= 0:
-            return f"{name} has enough {self.vote_noun}s and is about to lead."
+            return f"{name} has enough {self.vote_noun}s to lead."
         needs = f"{name} needs {'one' if lacks == 1 else lacks} more {self.vote_noun}{'s' if lacks > 1 else ''}"
         rivals = [
             other

@@ -128,10 +128,10 @@ ELECTIONS = {
     ),
     "<n> needs a {majority} of the old {voters}, and one of the new": lambda f, name: f.halves(name)[1:],
     "<n> no longer has a vote and steps down": lambda f, name: not f.leads(name) and name not in f.voters_of(name),
-    "<n> reaches too few of the {voters} it knows .<ns>.(, so nothing new commits)?": lambda f, name, names: (
+    "<n> reaches too few of the {voters} it knows .<ns>.": lambda f, name, names: (
         sorted(names) == f.voters_of(name) and f.runs(name) and not any(map(f.has_majority, f.running))
     ),
-    "No (old |new )?(voter|acceptor) is running(, so nothing new commits)?": lambda f: any(
+    "No (old |new )?(voter|acceptor) is running": lambda f: any(
         not any(map(f.runs, half)) for name in f.up for half in (f.voters, *f.halves(name))
     ),
     "no {majority}": lambda f: not any(map(f.has_majority, f.running)),
@@ -158,21 +158,20 @@ ELECTIONS = {
     ),
     "stale leader": lambda f: sum(map(f.leads, f.running)) > 1,
     "<n> still thinks that it leads": lambda f, name: f.leads(name) and f.runs(name),
-    "<n> still leads, but no {majority} answers it, so nothing new commits": lambda f, name: (
+    "<n> still leads, but cannot work with a {majority}": lambda f, name: (
         f.leads(name) and f.is_leaderless
     ),
-    "The leader <n> is cut off from the {majority}, so nothing new commits": lambda f, name: (
+    "The leader <n> is cut off from the {majority}, and writes need a working one": lambda f, name: (
         f.runs(name) and not f.has_majority(name) and f.is_leaderless
     ),
-    "The leader <n> is <why>, so nothing new commits": lambda f, name, why: (
+    "The leader <n> is <why>, and writes need a working one": lambda f, name, why: (
         f.is_absent([name], why) and f.is_leaderless
     ),
-    "Only <#> of <#> (old |new )?{voters} can work together, and <#> {is} needed(, so nothing new commits)?": too_few,
-    "No server is running, so nothing new commits": lambda f: not any(map(f.runs, f.voters)),
-    "<n> times out in <t>": lambda f, name, time: any(f.timer_in(name, it, time) for it in ("election", "zab silence")),
+    "Only <#> of <#> (old |new )?{voters} can work together, and <#> {is} needed": too_few,
+    "<n>'s timer has <t> left": lambda f, name, time: any(f.timer_in(name, it, time) for it in ("election", "zab silence")),
     "<n> asks whether the others have lost the leader too": is_asking,
     "<n> is elected, and brings its followers up to date": lambda f, name: f.state(name).leading is not None,
-    "<n> has enough {votes} and is about to lead": lambda f, name: f.service != "raft" and not f.leads(name),
+    "<n> has enough {votes} to lead": lambda f, name: f.service != "raft" and not f.leads(name),
     "<n> needs <#> more {votes}(, and <ns> competes? with it)?": needs,
     "<n> wins {term} <#> with <#> of <#> {votes}": wins,
     "<n> reaches a {majority} again": lambda f, name: f.works(name),
@@ -192,10 +191,10 @@ ELECTIONS = {
         not f.leads(name) and f.has_timed_out(name)
     ),
     "<n> steps down": lambda f, name: not f.leads(name),
-    "<n> wants to lead, but can get at most <#> of <#> {votes}": lambda f, name, *counts: (
+    "<n> wants to lead, but is in touch with only <#> of <#> {voters}, counting itself": lambda f, name, *counts: (
         counts == reached(f, name) and not f.has_majority(name) and 2 * counts[0] <= counts[1] == len(f.voters)
     ),
-    "<n> wants to lead, but cannot get enough {votes}": lambda f, name: not f.has_majority(name),
+    "<n> wants to lead, but is in touch with too few {voters}, counting itself": lambda f, name: not f.has_majority(name),
     "<n> (has heard no leader( for <t>)?|times out) and calls an election": lambda f, name, _: (
         f.has_timed_out(name) and not is_asking(f, name)
     ),

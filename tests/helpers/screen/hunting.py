@@ -114,8 +114,9 @@ class Hunt:
 
     def _check_standstill(self, sentence):
         """No write that was sent since a tile began to say so may succeed while it does."""
-        if "nothing new" not in sentence or self._standstill is None:
-            self._standstill = self._writes if "nothing new" in sentence else None
+        is_said = "nothing new" in sentence or "cannot work with" in sentence
+        if not is_said or self._standstill is None:
+            self._standstill = self._writes if is_said else None
         elif self._writes > self._standstill:
             self._claim("no write succeeds", not self.write.has_succeeded, sentence)
 

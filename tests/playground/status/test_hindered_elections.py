@@ -71,7 +71,7 @@ def test_a_paused_client_does_not_wait_for_the_service():
 
 
 def test_servers_that_have_missed_a_change_of_members_are_not_counted_as_the_new_members():
-    assert " reaches too few of the acceptors it knows (n1, n2, n3), so " in story_of_scenario("paxos-reconfiguration")
+    assert " reaches too few of the acceptors it knows (n1, n2, n3)." in story_of_scenario("paxos-reconfiguration")
 
 
 def test_two_votes_against_two_are_split():

@@ -54,7 +54,7 @@ def test_a_killed_leader_and_its_return_are_told_phase_by_phase():
     told = after(session, monitor, f"kill {old}")
     assert_told(
         told["raft"],
-        f"The leader {old} is down, so nothing new commits.",
+        f"The leader {old} is down, and writes need a working one.",
         r"n\d has heard no leader for (1[5-9]|2\d)\d ms and tries to start an election.",
         f"{session.leader('raft')} wins term 2 with 3 of 5 votes.",
     )
@@ -80,7 +80,7 @@ def test_a_leader_in_the_minority_steps_down_and_drops_what_it_could_not_commit(
     told = after(session, monitor, "put x 2", SECOND)["raft"]
     assert not any("still" in line for line in told), "A line stays on the screen when that is no longer so."
     assert f"{old} has heard no majority for too long and steps down." in told
-    assert told.count(f"{old} wants to lead, but can get at most 1 of 5 votes.") == 1
+    assert told.count(f"{old} wants to lead, but is in touch with only 1 of 5 voters, counting itself.") == 1
     told = after(session, monitor, "heal", SECOND)["raft"]
     assert f"{old} drops its uncommitted entries from index 3 on, and takes the leader's." in told
 
