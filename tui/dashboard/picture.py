@@ -148,13 +148,13 @@ class Picture(Struct, frozen=True):
         return run.monitor.services[service].harm.words or known or ("a check has failed" if watcher.violations else "")
 
     def status(self, service: str) -> Status:
-        """How the service is doing. One that has lost data is not green, however well its servers are now."""
+        """How the service is doing. One that has lost data is red, however well its servers are now."""
         status = self.run.monitor.status(service)
-        if status.health is not Health.OK or not (harm := self.harm(service)):
+        if status.health is Health.DOWN or not (harm := self.harm(service)):
             return status
         if self.view.telling == RESULT:  # The result says how much, and says it once.
             return replace(status, health=Health.DOWN, headline="see the result")
-        sentence = f"It runs, but the harm is done: {harm}."
+        sentence = f"It runs, but the harm is done: {harm}." if status.health is Health.OK else status.sentence
         return replace(status, health=Health.DOWN, headline=harm, sentence=sentence)
 
     @property

@@ -69,7 +69,7 @@ def voting(session: Session, services: Iterable[str]) -> ServiceState:
 
 
 def side_label(state: ServiceState, servers: Names, is_planned: bool = False) -> str:
-    """`majority: 3 of 5`, `minority: 2 of 5 voters, 1 down`.
+    """`majority: 3 of 5`, `minority: 2 of 5 Raft voters, 1 down`.
 
     Only servers count that run and have a vote, and on a side that exists already, only those that can work together.
     """
@@ -80,7 +80,8 @@ def side_label(state: ServiceState, servers: Names, is_planned: bool = False) ->
     word = "majority" if 2 * count > len(voters) else "half" if 2 * count == len(voters) else "minority"
     if state.voters and state.has_quorum({*here} - {*missing}) != (word == "majority"):  # Flexible or joint quorums.
         word = "quorum" if word != "majority" else "no quorum"
-    label = f"{word}: {count} of {len(voters)}{' voters' if len(voters) < len(state.servers) else ''}"
+    whose = f" {state.title.removeprefix('the ') or state.service} voters" if len(voters) < len(state.servers) else ""
+    label = f"{word}: {count} of {len(voters)}{whose}"
     troubles = Counter(map(state.servers.trouble, missing))
     return ", ".join((label, *(f"{number} {trouble}" for trouble, number in troubles.items())))
 

@@ -68,7 +68,7 @@ class Graph(NamedTuple):
     spokes: Sequence[Spoke] = ()
     wording: Wording = usual_words
     clients: Sequence[Member] | None = None
-    """None for those that have made requests, each with how they ended."""
+    """None for those that have made requests."""
     has_mesh: bool = False
     """Whether faint lines show which servers can talk, in a system without lasting ties."""
 
@@ -193,14 +193,11 @@ def _client(name: str, view: Record | None) -> Member | None:
         return None
     if not hasattr(view, "done"):
         return Member(name)
-    done, failed, unknown = (getattr(view, each, 0) for each in ("done", "failed", "unknown"))
     waiting = getattr(view, "outstanding", None) or getattr(view, "waiting", ())
     if isinstance(waiting, tuple) and any(getattr(each, "tries", 1) > 1 for each in waiting):
         return Member(name, remark="retrying", tone="waiting")
-    if failed or unknown:
-        return Member(name, f"{done:,} of {done + failed + unknown:,} ok")  # A timeout is no failure.
-    if done:
-        return Member(name, f"{done:,} ok")
+    if any(getattr(view, each, 0) for each in ("done", "failed", "unknown")):
+        return Member(name, "client")
     return Member(name, "waiting") if waiting else None
 
 

@@ -158,9 +158,7 @@ ELECTIONS = {
     ),
     "stale leader": lambda f: sum(map(f.leads, f.running)) > 1,
     "<n> still thinks that it leads": lambda f, name: f.leads(name) and f.runs(name),
-    "<n> still leads, but cannot work with a {majority}": lambda f, name: (
-        f.leads(name) and f.is_leaderless
-    ),
+    "<n> still leads, but cannot work with a {majority}": lambda f, name: f.leads(name) and f.is_leaderless,
     "The leader <n> is cut off from the {majority}, and writes need a working one": lambda f, name: (
         f.runs(name) and not f.has_majority(name) and f.is_leaderless
     ),
@@ -168,7 +166,9 @@ ELECTIONS = {
         f.is_absent([name], why) and f.is_leaderless
     ),
     "Only <#> of <#> (old |new )?{voters} can work together, and <#> {is} needed": too_few,
-    "<n>'s timer has <t> left": lambda f, name, time: any(f.timer_in(name, it, time) for it in ("election", "zab silence")),
+    "<n>'s timer has <t> left": lambda f, name, time: any(
+        f.timer_in(name, it, time) for it in ("election", "zab silence")
+    ),
     "<n> asks whether the others have lost the leader too": is_asking,
     "<n> is elected, and brings its followers up to date": lambda f, name: f.state(name).leading is not None,
     "<n> has enough {votes} to lead": lambda f, name: f.service != "raft" and not f.leads(name),
@@ -194,7 +194,9 @@ ELECTIONS = {
     "<n> wants to lead, but is in touch with only <#> of <#> {voters}, counting itself": lambda f, name, *counts: (
         counts == reached(f, name) and not f.has_majority(name) and 2 * counts[0] <= counts[1] == len(f.voters)
     ),
-    "<n> wants to lead, but is in touch with too few {voters}, counting itself": lambda f, name: not f.has_majority(name),
+    "<n> wants to lead, but is in touch with too few {voters}, counting itself": lambda f, name: (
+        not f.has_majority(name)
+    ),
     "<n> (has heard no leader( for <t>)?|times out) and calls an election": lambda f, name, _: (
         f.has_timed_out(name) and not is_asking(f, name)
     ),

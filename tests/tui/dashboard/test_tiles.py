@@ -394,3 +394,18 @@ def test_the_header_says_if_a_harmed_service_has_no_tile(board):
 def test_extra_copies_of_one_key_do_not_make_up_for_those_that_another_lacks(board):
     board.do("ring: put y 1 --n 5 --w 5", "ring: put z 1 --n 1 --w 1", then=100 * MS)
     assert board.run.monitor.status("ring").sentence == "1 key has fewer than 3 copies."
+
+
+def test_a_kill_does_not_put_an_unsynced_entry_on_disk():
+    with closing(Watched(Spec())) as board:
+        board.do("disk n1 slow 500ms", "put x 5", then=50 * MS)
+        board.do("kill n1")
+        assert board.text("raft", (120, 30)).count("(x=5") == 1
+
+
+def test_another_fault_does_not_hide_that_a_service_has_lost_data(board):
+    board.run.monitor.services["raft"].harm.lost = 1
+    board.do("kill follower(raft)")
+    text = board.text("raft", (120, 30))
+    assert "✕ 1 acknowledged write lost" in text
+    assert " is down." in text

@@ -112,8 +112,8 @@ def test_machines_without_a_vote_do_not_count(board):
         board.do(*add_machine(board.session).commands, then=1_500 * MS)
     board.do(partition_command(board.session, {"n1", "n2", "n3"}))
     strip = board.text("machines", (160, 4))
-    assert "majority: 3 of 5 voters" in strip
-    assert "minority: 2 of 5 voters" in strip
+    assert "majority: 3 of 5 Raft voters" in strip
+    assert "minority: 2 of 5 Raft voters" in strip
     assert "nothing crosses" in strip
 
 

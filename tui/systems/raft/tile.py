@@ -95,7 +95,7 @@ def logs_of(scene: Scene, states: Mapping[str, State]) -> Logs:
                 is_final = None
             return Entry(found.term, authors.get(found.term, ""), is_final, found.payload)
 
-        return Log(cache(entry), own.last, own.base, known, lambda index: index < writing or name not in states)
+        return Log(cache(entry), own.last, own.base, known, lambda index: index < writing)
 
     return Logs({name: copy_of(name, own) for name, own in stored.items()}, TERMS, payload_words)
 
