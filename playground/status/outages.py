@@ -64,11 +64,6 @@ class Outages:
             self._unserved = {}
         return self._close(at, has_waited)
 
-    @property
-    def is_used(self) -> bool:
-        """Whether any client has ever asked."""
-        return bool(self._used)
-
     def unserved_for(self, now: int) -> int:
         """How long clients have asked without any success, whether or not that counts as an outage yet."""
         return len(self._stretch(now)) if not self._is_forgotten(now) else 0

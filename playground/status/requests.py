@@ -46,7 +46,7 @@ class Requests:
         self._open: dict[tuple[str, int], tuple[int, Record]] = {}
         """By client and request, oldest first: when it began, and its command."""
         self.lengthy: dict[tuple[str, int], Record] = {}
-        """The open requests that may take any time, such as for a lock or a file. Only their ends are counted."""
+        """The open requests that may take any time, as for a lock, or that no history has. Only their ends count."""
         self._failed: dict[str, int] = {}
         """By client: when its latest failure was."""
         self._buckets: deque[tuple[int, ...]] = deque(maxlen=MAX_BUCKETS)

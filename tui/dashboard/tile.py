@@ -105,7 +105,8 @@ def _state(canvas: Canvas, picture: Picture, service: str, status: Status, roomy
     latest = requests.served(picture.run.now, 5, SLICE)
     if status.stalled >= SLICE:  # A shorter time would be taken for how long the clients have waited.
         return f"stuck {lasting(status.stalled)}" if roomy else "stuck", colors.vermilion
-    if status.health is Health.DOWN and not status.is_starting and requests.outages.is_used:
+    is_asked = bool(requests.clients) or any(each.ok or each.slow or each.failed for each in latest)
+    if status.health is Health.DOWN and not status.is_starting and is_asked:
         return "unserved" if roomy else "none", colors.vermilion
     if requests.waiting(picture.run.now):
         return "some wait" if roomy else "wait", colors.gold

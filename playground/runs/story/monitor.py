@@ -331,11 +331,9 @@ class ServiceMonitor:
 
     def _stray(self, state: ServiceState, now: int) -> str:
         """The only client that has asked, if it is cut off from servers that others reach. It speaks for one side."""
-        unserved, reached = self.requests.unserved(now), state.servers.reached
-        needed = [state.leader] if state.leader and not state.has_shards else state.servers.names
-        if len(unserved) != 1 or reached(unserved[0], needed):
-            return ""
-        return unserved[0] if any(reached(each, needed) for each in self._clients) else ""
+        unserved = self.requests.unserved(now)
+        is_stray = len(unserved) == 1 and _are_cut_off(state, unserved) and not _are_cut_off(state, self._clients)
+        return unserved[0] if is_stray else ""
 
     def _unserved(self, state: ServiceState, status: Status, stalled: int) -> Status:
         """The words for an outage of a service whose servers work. They admit a leader that the picture shows, and
@@ -348,10 +346,10 @@ class ServiceMonitor:
         is_aside = status.episode == "hand-off" or (leads and status.episode == "repair")
         if status.health is not Health.OK and status.episode and not is_aside:
             return status
-        unserved, servers = self.requests.unserved(self._world.now), state.servers
+        unserved = self.requests.unserved(self._world.now)
         if not unserved:
             sentence = f"The clients' requests have failed for {lasting(stalled)}."
-        elif not any(servers.reached(each, [state.leader] if leads else servers.names) for each in unserved):
+        elif _are_cut_off(state, unserved):
             sentence = _cut_off(state, unserved)
         else:
             who = they(unserved, "has", "have", 3)
@@ -367,6 +365,11 @@ def is_unserved(world: World, service: str) -> bool:
         for each in owners
         if isinstance(each, ServiceMonitor) and each.timeline.servers.service == service
     )
+
+
+def _are_cut_off(state: ServiceState, clients: Sequence[str]) -> bool:
+    needed = [state.leader] if state.leader and not state.has_shards else state.servers.names
+    return not any(state.servers.reached(each, needed) for each in clients)
 
 
 def _cut_off(state: ServiceState, clients: Sequence[str]) -> str:

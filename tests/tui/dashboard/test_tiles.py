@@ -409,3 +409,9 @@ def test_another_fault_does_not_hide_that_a_service_has_lost_data(board):
     text = board.text("raft", (120, 30))
     assert "✕ 1 acknowledged write lost" in text
     assert " is down." in text
+
+
+def test_nobody_is_unserved_while_nobody_asks(board):
+    board.do("kill app1 app2", then=1_200 * MS)
+    board.do("kill all")
+    assert clients_word(board, "raft") == "idle"
