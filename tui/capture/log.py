@@ -13,6 +13,8 @@ from itertools import islice
 from algorithms.machine import Record
 from nodes.faults import Kill, Pause, PowerLoss, Restart, StartService, StopService
 from nodes.observation import Crashed, Injected, Lost, Observation, Turn
+from nodes.world import World
+from playground.runs.story.actions import is_void
 from playground.session.events.happening import Happening, Sort
 from playground.session.events.log import EventLog, join
 from playground.session.events.selection import Selection
@@ -54,6 +56,8 @@ class ScreenLog(EventLog):
         """By node and service."""
         self.operations = {name: Operations(system, patience) for name, system in self.systems.items()}
         self._clients = clients
+        self.world: World | None = None
+        """Set it, so that a fault which changes nothing gets no line and no mark."""
         self.previous = self._latest = 0
         """The last instant but one at which anything happened."""
         self._shown: Happenings | None = None
@@ -71,7 +75,7 @@ class ScreenLog(EventLog):
             if seen.node in self._clients:
                 self.operations[seen.service].observe(seen)
             self._turn(seen)
-        else:
+        elif not (type(seen) is Injected and self.world and is_void(seen.fault, self.world)):
             self._rare(seen)
 
     def _rare(self, seen: Observation) -> None:

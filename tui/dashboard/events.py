@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from rich.cells import cell_len
 
 from playground.session.events.happening import Happening, Sort
-from playground.session.events.sentences import repeats, sentence
+from playground.session.events.sentences import in_all, repeats, sentence
 from tui.capture.happenings import SORTS
 from tui.dashboard.picture import EventPlace, Picture, draw_box, draw_hint
 from tui.dashboard.story import NEW
@@ -85,16 +85,17 @@ def _tag(line: Happening, has_tags: bool) -> str:
 def whole(line: Happening) -> str:
     """The sentence with the section of the paper and the rule."""
     origin = ", ".join(filter(None, (line.source, line.rule and f"rule {line.rule}")))
-    return f"{sentence(line)} ({origin})" if origin else sentence(line)
+    return in_all(sentence(line)) + (f" ({origin})" if origin else "")
 
 
 def _parts(line: Happening, width: int, picked: bool, tag: str, is_tall: bool) -> list[str]:
     """The text in rows. Important and selected events are shown in full, others only if two rows can be spared."""
-    is_spared = is_tall and width - INDENT < cell_len(tag + sentence(line) + repeats(line)) < 2 * (width - INDENT)
+    text = whole(line) if picked else in_all(sentence(line))
+    is_spared = is_tall and width - INDENT < cell_len(tag + text + repeats(line)) < 2 * (width - INDENT)
     if line.sort not in LOUD and not picked and not is_spared:
-        return [sentence(line)]
+        return [text]
     room = width - INDENT - len(tag) - len(repeats(line))
-    text = " ".join((whole(line) if picked else sentence(line)).split())
+    text = " ".join(text.split())
     first = "".join(wrap(text, max(12, room))[:1])
     return [first, *wrap(text[len(first) :], width - INDENT)]
 

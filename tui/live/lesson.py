@@ -41,7 +41,7 @@ class Taught:
         """The log and the checkers must see the earlier pages too, which are played before there is a run."""
         self.log = ScreenLog.of(spec)
         session = Session(spec, seed, (self.log,))
-        self.watchers = watching(session, None)
+        self.log.world, self.watchers = session.world, watching(session, None)
         self.monitor = Monitor(session.world, spec, self.watchers)
         return session
 
@@ -150,7 +150,7 @@ class LessonRun(LiveRun):
         past, session = copy(self), self.session
         past.log = ScreenLog.of(session.spec)
         past.session = Session(session.spec, session.seed, (past.log,))
-        past.watchers = watching(past.session, None)
+        past.log.world, past.watchers = past.session.world, watching(past.session, None)
         past.monitor = Monitor(past.session.world, session.spec, past.watchers)
         past.session.kept = session.kept
         play_again(past.session, session.recording(), at)

@@ -77,7 +77,7 @@ class LiveRun:
         """`watchers` and `monitor` are those that have watched the session so far, if it is not a new one. A run that
         `defers_host` shows its first picture sooner, and its world must be run directly until `catch_up`."""
         self.session = session
-        self.log = log
+        self.log, log.world = log, session.world
         """The run's event log. It has observed the session from the start."""
         self.watchers = watching(session, watchers)
         """They report at once if an invariant of a system is broken."""

@@ -15,6 +15,7 @@ from playground.debug.causes.diagram import Diagram
 from playground.debug.causes.graph import Flight, Graph, Point, clocks
 from playground.debug.causes.why import Explanation, Reason, chain
 from playground.io.escaping import visible
+from playground.session.events.sentences import in_all
 from tui.control.controls import Controls
 from tui.dashboard.picture import draw_box, draw_hint
 from tui.dashboard.space_time import Lit, Plot, draw_diagram
@@ -90,20 +91,20 @@ class Causes(Sheet):
         if self.answer is None:
             yield from ((-1, line) for each in self._details() for line in wrap(visible(each), width, max_lines=3))
             return
-        yield from ((-1, line) for line in wrap(visible(self.answer.heading), width))
+        yield from ((-1, line) for line in wrap(visible(in_all(self.answer.heading)), width))
         yield from ((-1, line) for each in self._proof for line in wrap(each, width, subsequent_indent="    "))
         if self._is_short:
             yield -1, ""
         for number, reason in enumerate(self._reasons):
             text, indent = (reason.line, 12) if self._is_short else (str(reason), 17)
-            yield from ((number, line) for line in wrap(visible(text), width, subsequent_indent=" " * indent))
+            yield from ((number, line) for line in wrap(visible(in_all(text)), width, subsequent_indent=" " * indent))
 
     def _details(self) -> Iterator[str]:
         point, graph = self.selected, self.diagram.graph
         if point is None:
             yield "Nothing is selected. The arrow keys and a click select a turn."
             return
-        yield f"{point.at / 1e6:.6f} s  {point}"
+        yield f"{point.at / 1e6:.6f} s  {in_all(str(point))}"
         if point.turn and graph.start is None and point.number < MOST_CLOCKED:
             *_, (_, lamport, vector) = clocks(graph.points[: point.number + 1])
             yield f"Lamport clock {lamport}, vector clock {' '.join(f'{n}:{vector.get(n, 0)}' for n in graph.nodes)}"

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput, NothingFails
+from playground.session.events.sentences import in_all
 from tui.control.background import Background
 from tui.control.controls import Controls
 
@@ -54,7 +55,7 @@ class Inquiry:
     def _open(self, answer: Answer) -> str:
         window, words = answer
         self._screen.app.push_screen(window(self._controls))
-        return words
+        return in_all(words)
 
     def _attempt(self, doing: str, question: Callable[[Answers], Answer]) -> None:
         self._voice.attempt(partial(self._ask, doing, question))

@@ -27,11 +27,12 @@ from algorithms.machine import (
     TimerFired,
 )
 from nodes.agenda import Arrival
-from nodes.faults import Fault
+from nodes.faults import Fault, LinkFault
 from nodes.observation import Crashed, Injected, Observation, Turn, Watch
 from playground.debug.causes.sentences import contents_words, outcome_words, request_words
 from playground.debug.travel.keyframes import Keyframe
 from playground.io.job import checkpoint
+from playground.runs.story.actions import is_void
 from playground.session.events.faults import fault_line
 from playground.session.events.sentences import note_clause
 from playground.session.plugin.catalogue import BUILT_IN, OWN_CODE
@@ -190,6 +191,8 @@ class Graph:
         self._machines: dict[tuple[str, str], _Life] = {}
         self._requests: dict[int, str] = {}
         self._command, self._command_point = "", -1
+        self._idle: tuple[Fault, ...] = ()
+        """The command's links that it has left as they were. They are told if it changes another."""
         self._is_booted = False
         watch = Watch(self._observe, tap=self._tap)
         if start is None:
@@ -220,7 +223,7 @@ class Graph:
             yield from self._run(each.at)
             self._command, self._command_point = each.text, len(self.points)
             request_id = self.session.do(each.text, "the recording").request_id
-            self._command = ""
+            self._command, self._idle = "", ()
             if request_id is not None:
                 self._requests[request_id] = each.text
             if len(self.points) > self._command_point:
@@ -248,10 +251,16 @@ class Graph:
         elif type(seen) is Crashed:
             self._fault(seen.at, seen.node, f"{seen.node} crashes: {seen.reason}")
         elif type(seen) is Injected:
+            is_idle = self._is_booted and is_void(seen.fault, self.session.world)
+            is_first = not (self._command and self.faults and self.faults[-1].number >= self._command_point)
+            if is_idle and (is_first or not isinstance(seen.fault, LinkFault)):  # It must not get the blame.
+                self._idle += (seen.fault,) if self._command and isinstance(seen.fault, LinkFault) else ()
+                return
             _, node, words = fault_line(seen.fault)
-            if not (self._command and self.faults and self.faults[-1].number >= self._command_point):
+            if is_first:
                 self._fault(seen.at, node, self._command or f"{node} {words}".strip())
-            self.faults[-1].faults += (seen.fault,)
+            self.faults[-1].faults += (*self._idle, seen.fault)
+            self._idle = ()
 
     def _fault(self, at: int, node: str, words: str) -> None:
         self.faults.append(Point(len(self.points), at, node, command=words))

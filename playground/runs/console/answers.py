@@ -14,7 +14,8 @@ from playground.runs.captions.commands import command_clause
 from playground.runs.captions.naming import Naming
 from playground.runs.console.aiming import in_view, read
 from playground.runs.console.situation import Situation, capital, sentence
-from playground.runs.story.actions import action_lines, ends_partition
+from playground.runs.story.actions import action_lines, ends_partition, worth_telling
+from playground.session.events.sentences import in_all
 from playground.session.language import Ask, Command, concerned, faults_of, parse, write
 from playground.session.language.requests import done as no_value
 from playground.session.language.requests import nodes_of, request_of, verb_of
@@ -76,7 +77,7 @@ def answered(session: Session, text: str, is_good: bool) -> str:
     for ask in reversed(session.answers.requests.values()):
         if ask.service and text.startswith(start := f"{write(ask)}: "):
             title, request = title_of(session.spec, ask.service), write(Ask(ask.request, reach=ask.reach))
-            result, row = text.removeprefix(start), request_of(type(ask.request))
+            result, row = in_all(text.removeprefix(start)), request_of(type(ask.request))
             if result == "0" and row is not None and row.answer is no_value:  # Such a request has no value to tell.
                 result = "ok"
             request = '"{}"'.format(request.replace('"', "'"))
@@ -94,13 +95,13 @@ def offer(situation: Situation, purpose: str, line: str) -> str:
 
 
 def _fault(situation: Situation, typed: Command, done: Command, before: dict[str, str], void: dict[Fault, str]) -> str:
-    faults = [each for each in faults_of(done) if not void.get(each)]
+    faults = worth_telling({each: void.get(each) for each in faults_of(done)})
     if faults_of(done) and not faults:
         names = names_in(done.nodes) if isinstance(done, OnNodes) else ()
         way = offer(situation, f"start {'them' if names[1:] else 'it'} again", f"restart {' '.join(names)}")
         return f"{UNCHANGED}: {listed(list(dict.fromkeys(void[each] for each in faults_of(done))), ALL)}.{way}"
     if isinstance(done, OnLinks):
-        names, faults = names_in(done.sources), list(faults_of(done))
+        names = names_in(done.sources)
         is_whole = {*names, *names_in(done.targets)} == set(situation.session.world.names)
         if done.fault == "heal" and done.both and not done.message and is_whole and {*names} <= {*situation.servers}:
             return f"Healed all links of {listed(names, ALL)}." if names[1:] else f"Healed all of {names[0]}'s links."

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import pickle
 from collections.abc import Mapping, Sequence
-from copy import deepcopy
 from dataclasses import dataclass, field
 
 from msgspec.structs import replace
@@ -107,25 +105,23 @@ class Situation:
                     return f"{self.title(command.service)} is not running on {name}"
                 if name == self.session.leader(command.service):
                     return f"{name} already leads {self.title(command.service)}"
-        # A command for the network is harmless, and help would lose its examples.
-        whys = [self.why_void(each) for each in faults_of(command)] if isinstance(command, OnNodes) else []
+        # Any other command that changes nothing is harmless, and help would lose its examples.
+        struck = faults_of(command) if isinstance(command, OnNodes) else ()
+        whys = [self.why_void(each) for each in struck if isinstance(each, faults.LifeFault | faults.ServiceFault)]
         return whys[0] if whys and all(whys) else ""
 
     def why_void(self, fault: faults.Fault) -> str:
         """Why a fault that is about to strike changes nothing; empty if it may change something."""
-        world = self.session.world
-        if is_void(fault, world):
-            name = getattr(fault, "node", "")
-            if isinstance(fault, faults.ServiceFault) and world.node(name).up:
-                state = "stopped" if isinstance(fault, faults.StopService) else "started"
-                return f"{self.title(fault.service)} is already {state} on {name}"
-            return f"{name} is {self.condition(name)}" if name else "all links work"
-        if isinstance(fault, faults.LinkFault) and not world.held:
-            link = deepcopy(world.network.link(fault.source, fault.target))
-            before = pickle.dumps(link)  # In the compiled build, nothing else lists a link's fields.
-            link.disturb(fault)
-            return "the network is like that already" if pickle.dumps(link) == before else ""
-        return ""
+        if not is_void(fault, self.session.world):
+            return ""
+        if isinstance(fault, faults.ServiceFault) and self.condition(fault.node) != "down":
+            state = "stopped" if isinstance(fault, faults.StopService) else "started"
+            return f"{self.title(fault.service)} is already {state} on {fault.node}"
+        if isinstance(fault, faults.LifeFault | faults.ServiceFault):
+            return f"{fault.node} is {self.condition(fault.node)}"
+        if isinstance(fault, faults.Calm):
+            return "there is no fault that calm ends"
+        return "all links work" if isinstance(fault, faults.Heal) else "that is so already"
 
 
 def example_of(form: Form) -> Command | None:

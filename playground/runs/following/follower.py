@@ -7,7 +7,6 @@ happens any more.
 
 from __future__ import annotations
 
-import re
 from importlib import import_module
 
 from msgspec.structs import replace
@@ -16,7 +15,8 @@ from algorithms.machine import Asked, Failed, Ok, Received, Record, Send, SetTim
 from nodes.faults import Fault, When
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn, Watch
 from playground.io.errors import BadInput
-from playground.runs.story.actions import action_lines, fired, is_void
+from playground.runs.story.actions import action_lines, fired, is_void, worth_telling
+from playground.session.events.sentences import in_all
 from playground.session.language import Ask, write
 from playground.session.language.requests import verb_of
 from playground.session.plugin.followed import Carrier, Followed, Remark, Step, Tone
@@ -126,7 +126,7 @@ class Follower:
         self._has_begun = False
         self._answer = Remark(ask.client, "waiting", "waiting")
         self._answer_step: Step | None = None
-        self._faults: list[Fault] = []
+        self._faults: dict[Fault, bool] = {}
         self._effects: list[Observation] = []
         """What has come between the `_faults`. It waits, since the faults of one command belong into one sentence."""
         self._trigger: When | None = None
@@ -163,7 +163,7 @@ class Follower:
         if not self._faults:
             self._look_for_outcome()
         if type(observation) is Injected:
-            self._faults += [] if is_void(observation.fault, self._session.world) else [observation.fault]
+            self._faults.setdefault(observation.fault, is_void(observation.fault, self._session.world))
             self._trigger = self._session.world.firing
         elif self._faults and _comes_with_faults(observation):
             self._effects.append(observation)
@@ -239,7 +239,7 @@ class Follower:
         self._look_for_outcome()
 
     def _tell_faults(self) -> None:
-        faults, self._faults = self._faults, []
+        faults, self._faults = worth_telling(self._faults), {}
         world, clients = self._session.world, self._session.spec.clients
         servers = [name for name in world.names if name not in clients] if faults else []
         for line in action_lines(world.now, faults, servers):
@@ -273,9 +273,9 @@ class Follower:
         after = f" after {lasting(took)}" if took else ""
         tone: Tone = "bad"
         if isinstance(outcome, Failed):
-            answer, text = "failed", f"The request fails{after}, and has changed nothing: {_in_all(outcome.reason)}."
+            answer, text = "failed", f"The request fails{after}, and has changed nothing: {in_all(outcome.reason)}."
         elif isinstance(outcome, Unknown):
-            reason = _in_all(self._tracer.refusal(outcome.reason))
+            reason = in_all(self._tracer.refusal(outcome.reason))
             answer, text = "unknown", f"{client} gives up{after}, and cannot know the outcome: {reason}."
             if (is_down := not trail.world.node(client).up) or reason == f"{client} went down":
                 text = f"{client} {'is down' if is_down else 'has restarted'}, and will never know the outcome."
@@ -362,11 +362,6 @@ class Follower:
 
 def _comes_with_faults(seen: Observation) -> bool:
     return type(seen.event) is Started if type(seen) is Turn else type(seen) in (Lost, Booted)
-
-
-def _in_all(reason: str) -> str:
-    """A client names the silent servers, but counts its tries at all servers. Its words are part of the history."""
-    return re.sub(r" in (\d+ tries)$", r" (\1 in all)", reason)
 
 
 def _posthumous(sender: str) -> str:

@@ -18,7 +18,7 @@ from nodes.faults import Fault, Kill, LinkFault, Pause, PowerLoss, Restart, Stop
 from nodes.observation import Booted, Crashed, Injected, Observation, Turn, Watch
 from nodes.world import World
 from playground.checks.harm import Harm
-from playground.runs.story.actions import action_line, continues, ends_partition, fired, is_void
+from playground.runs.story.actions import action_line, continues, ends_partition, fired, is_void, worth_telling
 from playground.runs.story.losses import Losses
 from playground.session.load import load_of
 from playground.session.plugin.registry import system_of
@@ -57,6 +57,8 @@ class Monitor:
         self._lines: deque[Line] = deque(maxlen=MAX_LINES)
         self.told = 0
         """How many lines the story has had, including those that it has dropped."""
+        self._links: dict[Fault, bool] = {}
+        """What the present command has done to links, each with `is_void`."""
         self._faults: list[Fault] = []
         self._trigger: When | None = None
         """The faults of the story's last line, and what has fired them."""
@@ -131,7 +133,9 @@ class Monitor:
         self.told += 1
 
     def _notice(self, seen: Observation) -> None:
-        if type(seen) is Injected and not is_void(seen.fault, self._world):
+        if type(seen) is Injected and isinstance(seen.fault, LinkFault) and not self._world.firing:
+            self._links.setdefault(seen.fault, is_void(seen.fault, self._world))
+        elif type(seen) is Injected and (isinstance(seen.fault, LinkFault) or not is_void(seen.fault, self._world)):
             if ends_partition(seen.fault, self._world):
                 self.tell(fired(Line(seen.at, "", "Ended the earlier partition."), self._world.firing))
             self._tell_of(seen.at, seen.fault)
@@ -144,13 +148,17 @@ class Monitor:
             self.tell(Line(seen.at, "", f"{ADDED} {seen.node}.{bridge}", (seen.node,)))
 
     def _end_command(self) -> None:
-        if self._faults and isinstance(self._faults[-1], LinkFault):
-            self._faults = []  # Together with the next command's links, a sentence could only count them.
+        links, self._links = worth_telling(self._links), {}
+        if links:
+            self.tell(action_line(self._world.now, links, self._servers()))
         before, self._load = self._load, load_of(self._world, self._spec)
         if self._load != before:
             level = "the usual level" if self._load == 1 else f"{self._load:g} times the usual"
             verb = "Raised" if self._load > before else "Lowered"
             self.tell(Line(self._world.now, "", f"{verb} the load to {level}."))
+
+    def _servers(self) -> list[str]:
+        return [name for name in self._world.names if name not in self._clients]
 
     def _tell_of(self, at: int, fault: Fault) -> None:
         done, trigger = self._faults, self._world.firing
@@ -159,8 +167,7 @@ class Monitor:
             self.told -= 1
         else:
             done = []
-        servers = [name for name in self._world.names if name not in self._clients]
-        self.tell(fired(action_line(at, [*done, fault], servers), trigger))
+        self.tell(fired(action_line(at, [*done, fault], self._servers()), trigger))
         self._faults, self._trigger = [*done, fault], trigger
 
 

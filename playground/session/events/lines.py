@@ -10,7 +10,7 @@ from algorithms.machine import Record
 from playground.io.escaping import visible, visible_sentence
 from playground.session.events.happening import Happening, Sort
 from playground.session.events.log import merged
-from playground.session.events.sentences import repeats, sentence
+from playground.session.events.sentences import in_all, repeats, sentence
 
 
 class Event(Record, frozen=True, omit_defaults=True):
@@ -66,4 +66,5 @@ def _text(line: Happening, named: bool, rules: bool) -> str:
     why = f"  [{visible(reasons)}]" if reasons else ""
     numbers = "".join(f"  #{each}" for each in line.messages) if rules else ""
     mark = "✗ " if line.sort is Sort.WRONG else ""
-    return f"{line.at / 1e6:>11.6f}  {mark}{service}{visible_sentence(sentence(line))}{repeats(line)}{why}{numbers}"
+    said = visible_sentence(in_all(sentence(line)))
+    return f"{line.at / 1e6:>11.6f}  {mark}{service}{said}{repeats(line)}{why}{numbers}"

@@ -63,6 +63,11 @@ def subject(nodes: str) -> str:
     return listed(names)
 
 
+def in_all(text: str) -> str:
+    """A client names the silent servers, but counts its tries at all servers. Histories and JSON keep its words."""
+    return re.sub(r"(no answer from [\w, -]+?) in (\d+ tries)", r"\1 (\2 in all)", text)
+
+
 def repeats(line: Happening) -> str:
     """What follows the sentence of a line that stands for others too."""
     return f" (+{line.more} similar)" if line.more else ""

@@ -213,10 +213,9 @@ def test_a_service_that_cannot_start_says_that_its_machine_crashes():
     assert "n2 crashed at once" in answer
 
 
-@pytest.mark.parametrize("line", ["heal", "heal n1", "cut n3 n4", "slow n1 -- n2 off", "lose n1 -> n2 5%"])
-def test_a_command_for_links_changes_nothing_the_second_time(line):
-    said(situation := console(), "slow n1 -- n2 5ms")
-    assert [said(situation, line).startswith("Nothing changed") for _ in range(2)] == [False, True]
+def test_the_tries_of_a_client_are_not_put_down_to_the_silent_server():
+    text = (session := console().session).do("raft: put x 1").text
+    assert answered(session, f"{text}: failed, no answer from n3 in 9 tries", False).endswith("n3 (9 tries in all)")
 
 
 @pytest.mark.parametrize(("line", "idle"), [("kill raft", "stop raft on n1"), ("elect n1", "raft: transfer n1")])

@@ -197,14 +197,15 @@ def test_why_explains_the_very_turn_that_a_line_tells_of():
         ("skew n1 +5s --monotonic", "Set n1's clock 5 s ahead, and the monotonic clock too."),
         ("skew n1 n2 -200ms", "Set the clocks of n1 and n2 200 ms behind."),
         ("drift n1 -500ppm", "Made n1's clock run 0.05% slow."),
-        ("drift n1 0ppm", "Made n1's clock run at the right speed."),
+        ("drift n1 5ppm; drift n1 0ppm", "Made n1's clock run at the right speed."),
         ("disk n1 slow 50ms", "Made n1's disk take 50 ms for each sync."),
         ("slow-node n1 20ms", "Made n1 take 20 ms for each message or timer."),
         ("load 3", "Raised the load to 3 times the usual."),
     ],
 )
 def test_a_command_is_one_sentence(command, sentence):
-    assert after(*watched(showcase(), MS), command, 0)[""] == [sentence]
+    run = watched(showcase(), MS)
+    assert [after(*run, each, 0)[""] for each in command.split("; ")][-1] == [sentence]
 
 
 def test_a_system_without_a_state_of_its_own_still_has_a_health(monkeypatch):
