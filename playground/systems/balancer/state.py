@@ -55,7 +55,7 @@ class BalancerState(ServiceState):
     @property
     def status(self) -> Status:
         if not self.balancers:
-            return Status(Health.DOWN, "no balancer", "No balancer is running, so no request reaches a worker.")
+            return Status(Health.DOWN, "no balancer", "No balancer is running.")
         if trouble := next(filter(None, map(self._trouble, self.balancers)), None):
             return trouble
         running = list(self.balancers)
@@ -73,7 +73,7 @@ class BalancerState(ServiceState):
         if not working:
             is_alone = not any(self.servers.reached(other, each.pool) for other, each in self.balancers.items())
             health = Health.DOWN if is_alone else Health.DEGRADED
-            return Status(health, f"no worker for {name}", f"{name} reaches none of its workers.")
+            return Status(health, f"no worker for {name}", f"{name} can talk to none of its workers.")
         if unnoticed := [each for each in missing if each not in out]:
             them = "them" if unnoticed[1:] else "it"
             sentence = f"{name} gets no answer from {listed(unnoticed, 3)}, but keeps {them} in rotation."

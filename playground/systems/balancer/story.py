@@ -53,7 +53,7 @@ class BalancerNarrator(Narrator):
             return
         name, balancer = next(iter(state.balancers.items()))
         if turn is not None and turn.node == name and cites(turn, rules.POOL):
-            self.say(f"{name} now sends jobs to {listed(list(balancer.pool), 7)}.", (name,), is_outcome=True)
+            self.say(f"{name}'s pool is now {listed(list(balancer.pool), 7)}.", (name,), is_outcome=True)
         out, router = state.out_of_rotation(balancer), (name, self.world.node(name).booted_at)
         if router != self._router:
             self._router, self._out, self._is_overloaded = router, out, False

@@ -88,7 +88,7 @@ class PrimaryTracer(Tracer):
         if not self.is_write:
             text = f"{node} answers from its own state: {holds(self.key, response.value)}."
         elif is_alone:
-            text = f"{node} answers although no backup has the {noun}. If {node} fails now, the {noun} can be lost."
+            text = f"{node} answers although no backup has the {noun}."
         elif silent := [name for name, each in backups.items() if each.version < self._holders.get(node, 0)]:
             text = f"{node} answers without waiting for {listed(silent)}."
         else:
@@ -111,9 +111,8 @@ class PrimaryTracer(Tracer):
             return shown(value), ""
         if value is False:
             return "no match", ""
-        if lacking := self._lacking():
-            heir = lacking[0] if len(lacking) == 1 else "a backup that lacks it"
-            return "ok", f"The write is lost if {heir} takes over now."
+        if self._lacking():
+            return "ok", "A write is lost if a server that lacks it takes over."
         return "ok", "Every server has the write." if self._servers[1:] else ""
 
     def _lacking(self) -> list[str]:

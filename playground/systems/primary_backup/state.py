@@ -70,13 +70,13 @@ class PrimaryBackupState(ServiceState):
     def status(self) -> Status:
         members, primaries = self.machines, self.primaries
         if len(primaries) > 1:
-            sentence = f"{listed(primaries, 3)} each act as primary; only one's data will survive."
+            sentence = f"{listed(primaries, 3)} each act as primary, on their own data."
             return Status(Health.DEGRADED, "split brain", sentence)
         primary = primaries[0] if primaries else ""
         orphans = [name for name in members if self.servers.runs(name) and not self.servers.hears(name, primary)]
         due, heir = self.servers.first_timer("takeover", orphans)
-        when = f"in {lasting(due - self.world.now)}" if due > self.world.now else "now"
-        wait = f"{heir} hears no primary and takes over {when}."
+        left = f"{lasting(due - self.world.now)} left" if due > self.world.now else "run out"
+        wait = f"{heir} waits to hear a primary, and its timer has {left}."
         if not primary:
             sentence = wait if heir else f"No {'primary' if self.members else 'server'} is running."
             headline = "primary is paused" if self.leaders else "no primary"

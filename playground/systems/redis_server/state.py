@@ -58,13 +58,13 @@ class RedisState(ServiceState):
     def status(self) -> Status:
         servers, primary = self.servers, self.leader
         if len(primaries := [each.node for each in self.leaders if each.works]) > 1:
-            sentence = f"{listed(sorted(primaries), 3)} each act as primary; only {primary}'s data will survive."
+            sentence = f"{listed(sorted(primaries), 3)} each act as primary; {primary} has the newest epoch."
             return Status(Health.DEGRADED, "two primaries", sentence)
         orphans = [name for name in self.replications if servers.runs(name) and not servers.hears(name, primary)]
         hopeful = (name for name in orphans if len(servers.reached(name, orphans)) >= self.replications[name].quorum)
         due, heir = servers.first_timer(DOWN, hopeful)
-        when = f"in {lasting(due - self.world.now)}" if due > self.world.now else "now"
-        wait = f"{heir} hears no primary and tries to take over {when}."
+        left = f"{lasting(due - self.world.now)} left" if due > self.world.now else "run out"
+        wait = f"{heir} waits to hear a primary, and its timer has {left}."
         if not primary:
             why = "too few replicas are in touch to promote one" if self.settings.failover else "fail-over is off"
             idle = f"No primary runs, and {why}." if orphans else "No server is running."

@@ -40,7 +40,7 @@ class RedisNarrator(Narrator):
 
     def narrate(self, state: RedisState, turn: Turn | None) -> None:
         if self._primary and not state.leader and not self.servers.runs(self._primary):
-            rest = "" if state.settings.failover else " Nothing replaces it."
+            rest = "" if state.settings.failover else " Fail-over is off."
             self.say(f"The primary {self.servers.absence([self._primary])}.{rest}", (self._primary,), Health.DOWN)
         self._primary = state.leader
         if turn is None:

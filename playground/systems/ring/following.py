@@ -17,16 +17,18 @@ from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Tracer, Trail, sends, shown
 from playground.status.words import lasting, listed, they
 from playground.systems.ring.lookup import newest
+from playground.systems.ring.workload import unpadded
 
 
 def values_of(versions: Versions) -> str:
     """`5`, `5 and 6`, `nothing`."""
-    return listed([shown(each) for each in live_values(versions)]) or "nothing"
+    return listed([shown(unpadded(each)) for each in live_values(versions)]) or "nothing"
 
 
 def content_of(versions: Versions) -> str:
     """As `values_of`, for what a node has. A client is not told of a tombstone."""
-    return listed(["a tombstone" if each.deleted else shown(each.value) for each in versions.siblings]) or "nothing"
+    found = ["a tombstone" if each.deleted else shown(unpadded(each.value)) for each in versions.siblings]
+    return listed(found) or "nothing"
 
 
 class RingTracer(Tracer):
@@ -216,7 +218,7 @@ class WriteTracer(RingTracer):
         if reply is None or reply[0] in self._heard:
             return
         self._heard[reply[0]] = None
-        if self._is_waiting():
+        if self._is_waiting() and self.trail.outcome is None:  # The coordinator of an earlier try may wake up later.
             what = "the hint" if reply[0] in self._hints and reply[0] not in self._holders else self.label
             text = f"{reply[0]} confirms that {what} is on its disk.{self._count()}"
             self.trail.tell(text, reply[0], turn.node)
@@ -268,7 +270,7 @@ class WriteTracer(RingTracer):
             if target not in self._hints.get(node, ()):
                 if node not in self._holders:  # A hint that its disk refuses does not take its own copy away.
                     self.trail.note_write(turn)
-                text = f"{target} lacks the write, so {node} keeps it for {target} as a hint."
+                text = f"{target} lacks the write, and {node} keeps it for {target} as a hint."
                 if target in self.holders():
                     text = f"{node} keeps a hint for {target}, and does not know that {target} has the write."
                 if not self.trail.can_write(node):
@@ -290,19 +292,30 @@ class WriteTracer(RingTracer):
 
     def success(self, outcome: Record) -> tuple[str, str]:
         if self.trail.has_told("loses"):
-            return "ok", "Readers will not see it: another version wins."
+            return "ok", "But another version has won over it."
         if self._wanted < 2:
-            return "ok", "Only one disk is known to have the write."
-        return "ok", f"The write is on {self._wanted} disks or more, so it survives the loss of {self._wanted - 1}."
+            return "ok", "W=1 promises only one copy on disk."
+        return "ok", f"That promises {self._wanted} copies on disk, enough to survive the loss of {self._wanted - 1}."
 
     def assurance(self) -> Tone:
         return "waiting" if self._wanted < 2 or self.trail.has_told("loses") else "good"
 
     def loss(self) -> str:
-        return "" if self._holders or self._hints else "no node has it"
+        if any(map(self._keeps, (*self._holders, *self._hints))):
+            return ""
+        sent = (each.message for _, each in self.trail.world.in_flight() if isinstance(each.message, Store))
+        return "" if any(each.key == self.key and self._is_in(each.versions) for each in sent) else "no node has it"
+
+    def _keeps(self, node: str) -> bool:
+        """Whether a node that had the write or a hint still does. A disk can lose it while its node takes no turns."""
+        if self.trail.machine(node):
+            return True
+        cells = self.trail.world.node(node).disk.saved(self.trail.service).cells
+        own = (getattr(each.value, "versions", each.value) for each in cells if each.name.endswith(f"/{self.key}"))
+        return any(isinstance(each, Versions) and self._is_in(each) for each in own)
 
     def holders(self) -> tuple[str, ...]:
-        return tuple(name for name in self._holders if not self.trail.is_refused(name))
+        return tuple(name for name in self._holders if self._keeps(name) and not self.trail.is_refused(name))
 
     def remarks(self) -> Sequence[Remark]:
         concerned = dict.fromkeys((*self.replicas, *self._holders, *self._hints, self._operation[0]))
@@ -311,7 +324,7 @@ class WriteTracer(RingTracer):
     def _remark(self, node: str) -> Remark | None:
         """It is read from the node, since it stays on the screen after the last step."""
         if self.trail.is_syncing(node):
-            return Remark(node, "writing to disk", "waiting")
+            return Remark(node, "writing to disk" if self.trail.can_write(node) else "not on disk", "waiting")
         if self._is_in(held := self._state(node).storage.get(self.key)) and isinstance(self._request, WriteRequest):
             is_kept = self._request.version in held.siblings
             return Remark(node, f"{self.label} on disk", "good") if is_kept else Remark(node, "overwritten")
@@ -332,9 +345,9 @@ class WriteTracer(RingTracer):
         lacking = [name for name in homes if name not in self.holders()]
         if not lacking or not (self._holders or self._hints):
             return ""
-        keepers = [name for name, targets in self._hints.items() if set(targets) & set(lacking)]
-        how = f"{they(keepers, 'keeps', 'keep')} a hint" if keepers else "No node keeps a hint"
-        return f"{they(lacking, 'lacks', 'lack')} the write. {how}."
+        keepers = [name for name, targets in self._hints.items() if {*targets} & {*lacking} and self._keeps(name)]
+        how = f" {they(keepers, 'keeps', 'keep')} it as a hint." if keepers else ""
+        return f"{they(lacking, 'lacks', 'lack')} the write.{how}"
 
 
 class ReadTracer(RingTracer):
@@ -401,7 +414,7 @@ class ReadTracer(RingTracer):
     def success(self, outcome: Record) -> tuple[str, str]:
         values = outcome.values if isinstance(outcome, Found) else ()
         siblings = "These writes did not know of each other, so the client must choose." if len(values) > 1 else ""
-        return listed([shown(each) for each in values]) or "nothing", siblings
+        return listed([shown(unpadded(each)) for each in values]) or "nothing", siblings
 
     def remarks(self) -> Sequence[Remark]:
         running = [name for name in self.replicas if self.trail.machine(name)]

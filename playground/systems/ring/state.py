@@ -56,6 +56,7 @@ class RingState(ServiceState):
         self.present = [name for name in everyone if name not in self.missing]
         self.sides = self.servers.sides(everyone)
         """The members that run, grouped by who can talk."""
+        self.is_split = len(self.sides) > 1
         self.suspected: dict[str, str] = {}
         self.dead: dict[str, str] = {}
         """By node: the first of the running members that thinks so."""
@@ -74,11 +75,6 @@ class RingState(ServiceState):
             if known.status in (SUSPECTED, DEAD) and name in everyone:
                 (self.dead if known.status == DEAD else self.suspected).setdefault(name, state.name)
         self.hints.update({(state.name, target): count for target, count in state.hints.counts()})
-
-    @property
-    def is_split(self) -> bool:
-        """Whether members run that cannot talk, not even through others."""
-        return len(self.sides) > 1
 
     @property
     def is_estranged(self) -> bool:
@@ -193,13 +189,14 @@ class RingState(ServiceState):
         return Status(Health.OK, "healthy", f"Each key belongs on {copies} of the {nodes}.")
 
     def _short_of(self, copies: int) -> int:
-        """The keys with fewer copies, as after a wiped disk. Deleted keys and writes under way do not count."""
+        """The live keys with fewer copies, as after a wiped disk. It is 0 if writes under way explain them all."""
         stores = [each.storage.keys for each in self.states.values()]
         counts = Counter(chain(*stores) if sum(map(len, stores)) <= MOST_COPIES else ())
         if min(counts.values(), default=copies) >= copies:
             return 0
         busy = {each.key for state in self.states.values() for each in state.operations.values() if each.is_write}
-        return len({key for store in stores for key in store if counts[key] < copies and alive(store[key])} - busy)
+        short = {key for store in stores for key in store if counts[key] < copies and alive(store[key])}
+        return len(short) if short - busy else 0
 
     def _transfer(self) -> Status | None:
         """A client is writing or reading a file. It is stuck if it has had to ask for a chunk again."""
@@ -240,8 +237,9 @@ class RingState(ServiceState):
         """Each node has its own view, and one that restarts begins anew. So the sentence says whose view it is."""
         idle = [name for name in undecided if not self.servers.runs(name)]
         due, watcher, name = next(iter(self._verdicts(idle)), (0, "", ""))
-        if due > self.world.now:
-            sentence = f"{watcher} suspects {name}, and declares it dead in {lasting(due - self.world.now)}."
+        if due > self.world.now and (timer := self.world.timer(watcher, self.service, f"suspicion {name}")):
+            spent, limit = lasting(self.world.now - timer.set_at), lasting(due - timer.set_at)
+            sentence = f"{watcher} has suspected {name} for {spent}; at {limit} a suspect counts as dead."
         elif idle != undecided:
             return self._absence()  # Other nodes vouch for it, so it may never count as dead.
         else:
@@ -291,10 +289,10 @@ class RingState(ServiceState):
             why = servers.full_disks(full) if awaited & {*full} or not idle else servers.absence(idle)
             sentence = f"{count}; {why}." if total else f"{why}."
             if is_stuck or awaited & {*full, *idle}:
-                return Status(Health.DEGRADED, "rebalance cannot end", sentence)
+                return Status(Health.DEGRADED, "rebalance is held up", sentence)
         elif arrived == total:
             done = f"All {total:,} copies have arrived; the" if total > 1 else "The"
-            sentence = f"{done} nodes complete the change."
+            sentence = f"{done} change is not in force yet."
         else:
             sentence = f"{count}."
         progress = arrived / total if arrived < total else None
@@ -330,26 +328,17 @@ def _unrest(world: World, service: str) -> Iterator[str]:
         yield f"no server of {service} is up"
         return
     yield from (f"{name} is a member and is down" for name in ring.everyone if name not in states)
-    yield from _movement(states, ring)
-    yield from _doubts(states, ring)
-    yield from _leftovers(states)
-    yield from differences(states)
-
-
-def _movement(states: dict[str, State], ring: Ring) -> Iterator[str]:
     if ring.coming:
         yield f"ranges still move in epoch {ring.epoch}"
     for name, state in states.items():
         is_out = name not in ring.everyone and name not in state.everyone
         if state.ring != ring and not is_out:  # A node that knows that it is not a member may have an old table.
             yield f"{name} believes in epoch {state.ring.epoch} while there is {ring.epoch}"
-
-
-def _doubts(states: dict[str, State], ring: Ring) -> Iterator[str]:
-    for name in ring.names:
-        for other in ring.names:
-            if not states[name].is_alive(other):
-                yield f"{name} believes that {other} is {states[name].membership.status(other)}"
+    for name, other in product(ring.names, repeat=2):
+        if not states[name].is_alive(other):
+            yield f"{name} believes that {other} is {states[name].membership.status(other)}"
+    yield from _leftovers(states)
+    yield from differences(states)
 
 
 def _leftovers(states: dict[str, State]) -> Iterator[str]:

@@ -128,6 +128,8 @@ class RingNarrator(Narrator):
         self._ring = RingState(self.timeline).ring
         self._is_replanned = False
         """Whether the latest change got a new goal on its way. Copies for the old goal are in no count."""
+        self._disputed: set[str] = set()
+        """The nodes that are members by their own table, and not by the newest."""
         self._suspected: list[str] = []
         self._dead: list[str] = []
         self._hinted: list[str] = []
@@ -172,6 +174,7 @@ class RingNarrator(Narrator):
 
     def narrate(self, state: RingState, turn: Turn | None) -> None:
         self._tell_epoch(state, turn)
+        self._tell_rivals(state)
         self._has_delivered |= turn is not None and cites(turn, rules.HINTS_DELIVERED)
         self._tell_suspicion(state, turn)
         self._tell_hints(state)
@@ -187,7 +190,7 @@ class RingNarrator(Narrator):
 
     def _tell_epoch(self, state: RingState, turn: Turn | None) -> None:
         before, ring = self._ring, state.ring
-        if ring.epoch <= before.epoch:
+        if (ring.epoch, ring.proposer) <= (before.epoch, before.proposer):
             return
         by = (turn.node,) if turn is not None else ()
         side = f"On {ring.proposer}'s side: " if state.is_split and self.settings.membership == "gossip" else ""
@@ -201,6 +204,7 @@ class RingNarrator(Narrator):
             self.say("The change of members is taken back, and the keys stay where they were.", by, is_outcome=True)
         elif before.coming and isinstance(latest := self.timeline.memory, Change):
             moved, by_modulo = state.copies[0], latest.movement.by_modulo
+            self._is_replanned |= latest.after != ring.members
             if self._is_replanned or moved < latest.movement.moved:  # The last plan's figures are not what happened.
                 self.timeline.memory, by_modulo = None, 0
             text = f"The store has {counted(len(ring.members), 'node')} now"
@@ -210,6 +214,17 @@ class RingNarrator(Narrator):
                 text += f" Without a ring (node = hash mod {len(ring.names)}), {by_modulo:,} would have."
             self.say(side + text, by, is_outcome=True)
         self._ring = ring
+
+    def _tell_rivals(self, state: RingState) -> None:
+        """With gossip, each side of a split can have its own table. The other lines go by the newest."""
+        for name, own in state.states.items() if self.settings.membership == "gossip" else ():
+            table = f"the ring that {state.ring.proposer} has announced"
+            if state.is_split and name in {*own.everyone} - {*state.ring.everyone, *self._disputed}:
+                self._disputed.add(name)
+                self.say(f"{name} takes itself for a member, but is not in {table}.", (name,), Health.DEGRADED)
+            elif name in self._disputed and own.ring == state.ring:
+                self._disputed.remove(name)
+                self.say(f"{name} adopts {table}{', and is no longer a member' * (name not in own.everyone)}.", (name,))
 
     def _has_modulo(self) -> bool:
         """Whether this store or one beside it uses hash mod n. That one has its own figure."""

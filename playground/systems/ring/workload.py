@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import re
+
 from algorithms import kv
 from algorithms.machine import Record
 from algorithms.ring.commands import Delete, Quorum, Read, Write
 from algorithms.ring.settings import RingSettings
+from algorithms.ring.versions import Value
 from playground.io.tables import Table
 from playground.session.language.values import Ask, Reach
 from playground.session.plugin.system import Workloads
@@ -57,6 +60,12 @@ class RingWorkloads(Workloads):
     def validate(self, table: Table, workload: RingWorkload, settings: RingSettings, nodes: tuple[str, ...]) -> None:
         super().validate(table, workload, settings, nodes)
         check_reach(table, workload.n or settings.n, workload.r or settings.r, workload.w or settings.w, nodes)
+
+
+def unpadded(value: Value) -> Value:
+    """A generated value, such as `v7`, `30` or `c1.30`, without the dots that fill it to its size."""
+    match = isinstance(value, str) and re.fullmatch(r"(?=.{8})((?:v|[\w.]+\.)?\d+)\.+", value)
+    return match[1] if match else value
 
 
 def as_request(command: Record) -> Ask:

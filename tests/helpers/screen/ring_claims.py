@@ -7,6 +7,7 @@ from algorithms.machine import Send
 from algorithms.ring.table import placement
 from helpers.screen.claims import are_full
 from helpers.screen.patterns import anything, names_in
+from helpers.screen.small_claims import is_about
 from helpers.screen.step_claims import has
 
 CHANGES = ("add node n6", "remove node {a}", "weight {a} 2")
@@ -73,8 +74,7 @@ def cannot_end(f):
 def are_short(f, count, copies):
     held = Counter(key for name in f.up for key in f.state(name).storage.keys)
     short = sum(each < (copies or f.settings.n) for each in held.values())
-    busy = sum(len(f.state(it).operations) for it in f.up)
-    return short > 0 and (count is None or short - busy <= count <= short)
+    return short > 0 and count in (None, short)
 
 
 RING = {
@@ -108,8 +108,14 @@ RING = {
     "<ns> {is} <why>, and not suspected yet": lambda f, names, why: (
         f.is_absent(names, why) and all(f.believes(name, "alive", [it]) for name in names for it in f.ring_sides[0])
     ),
-    "<n> suspects <n>, and declares it dead in <t>": lambda f, watcher, name, time: (
-        f.believes(name, "suspected", [watcher]) and f.timer_in(watcher, f"suspicion {name}", time)
+    "<n> has suspected <n> for <t>": lambda f, watcher, name, time: (
+        f.believes(name, "suspected", [watcher])
+        and is_about(time, f.world.now - f.world.timer(watcher, f.service, f"suspicion {name}").set_at)
+    ),
+    "at <t> a suspect counts as dead": lambda f, time: any(
+        timer.startswith("suspicion") and is_about(time, each.due - each.set_at)
+        for name in f.running
+        for (_, timer), each in f.world.node(name).timers.items()
     ),
     "<n> gets no answer from <n>, and suspects it": lambda f, watcher, name: (
         f.believes(name, "suspected", [watcher]) and f.has_timed_out(watcher)
@@ -144,7 +150,7 @@ RING = {
     "The running nodes have handed over their hints for <ns>": lambda f, names: (
         all(map(f.runs, names)) and not f.hints(targets=names)
     ),
-    "rebalancing|The nodes complete the change": lambda f: f.ring.coming,
+    "rebalancing|The change is not in force yet": lambda f: f.ring.coming,
     "changing members|The nodes are agreeing on a change of members": lambda f: any(
         f.state(it).proposal for it in f.up
     ),
@@ -153,11 +159,11 @@ RING = {
         and all(len(side & {*f.ring.names}) < needed for side in writers(f))
     ),
     "Some keys have no replica that runs": some_keys_are_offline,
-    "rebalance cannot end": cannot_end,
+    "rebalance is held up": cannot_end,
     "<*>, so <#> of the <#> copies of keys must move": joins,
     "<#> of <#> cop(y|ies) {has} arrived": lambda f, count, total: (count, total) == (f.arrived(), len(f.moves())),
     "All <#> copies have arrived": lambda f, count: count == f.arrived() == len(f.moves()),
-    "the nodes complete the change": lambda f: f.ring.coming,
+    "the change is not in force yet": lambda f: f.ring.coming,
     "The new weights are in force": lambda f: not f.ring.coming,
     "The store has <#> nodes? now": lambda f, count: count == len(f.ring.names) and not f.ring.coming,
     "<#> cop(y|ies) {has} moved": lambda f, count: count == f.arrived(),
@@ -224,8 +230,8 @@ STEPS = {
     "<ns> {has} confirmed it: W=2 is reached, so <n> answers( without waiting for <ns>)?": lambda w, names, _, rest: (
         len(names) >= 2 and all(w.has(name) or w.hint(name) for name in names) and not set(names) & set(rest or ())
     ),
-    "The write is on 2 disks or more, so it survives the loss of 1": lambda w: w.copies >= 2,
-    "<n> lacks the write, so <n> keeps it for <n> as a hint": lambda w, name, holder, _: (
+    "That promises 2 copies on disk, enough to survive the loss of 1": lambda w: w.copies >= 2,
+    "<n> lacks the write, and <n> keeps it for <n> as a hint": lambda w, name, holder, _: (
         w.lacks(name) and w.hint(holder)
     ),
     "<n> keeps a hint for <n>, and does not know that <n> has the write": lambda w, holder, name, _: (
@@ -243,10 +249,7 @@ STEPS = {
         w, name, "Timeout"
     ),
     "<ns> lacks? the write": lambda w, names: w.lacks(*names),
-    "<ns> keeps? a hint": lambda w, names: w.hint(*names),
-    "No node keeps a hint": lambda w: (
-        not any(w.hint(each) and w.f.state(each).hints.get(w.subject, w.token) for each in w.f.up)
-    ),
+    "<ns> keeps? it as a hint": lambda w, names: w.hint(*names),
     # Reads. The only value that a token ever has is 1.
     "<n> has 1": lambda w, name: w.has(name) or w.hint(name),
     "<n> has nothing": lambda w, name: w.lacks(name),

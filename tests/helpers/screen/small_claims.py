@@ -10,6 +10,10 @@ DISKS = {
 }
 
 
+def is_about(said, time):
+    return abs(said - time) <= (1_000 if said < 1e6 else 50_000)
+
+
 def unheard(f, name):
     backups, settings = f.machine(name).backups, f.settings
     return [it for it in backups if backups[it].silent * settings.heartbeat_interval > settings.takeover_timeout]
@@ -33,24 +37,23 @@ PRIMARIES = {
     "No primary runs, and too few replicas are in touch to promote one": lambda f: (
         not f.primaries and not any(map(f.has_majority, f.running))
     ),
-    "<ns> each act as primary": lambda f, names: set(names) <= set(f.primaries) and len(f.primaries) > 1,
-    "only one's data will survive": lambda f: len({f.state(name).order for name in f.primaries}) > 1,
-    "only <n>'s data will survive": lambda f, name: all(
+    "<ns> each act as primary(, on their own data)?": lambda f, names: {*names} <= {*f.primaries} and f.primaries[1:],
+    "<n> has the newest epoch": lambda f, name: all(
         f.state(each).configuration.epoch <= f.state(name).configuration.epoch for each in f.primaries
     ),
     "<n> is the primary": lambda f, name: f.primaries == [name],
     "<n> is the primary and copies its (state|writes) to the (backups?|replicas)": lambda f, name: (
         f.primaries == [name] and f.reach(name) == f.servers and not DISKS["disk full"](f)
     ),
-    "<n> hears no primary and (takes over|tries to take over) in <t>": lambda f, name, time: (
+    "<n> waits to hear a primary, and its timer has <t> left": lambda f, name, time: (
         not any(f.hears(name, each) for each in f.primaries)
         and any(f.timer_in(name, it, time) for it in ("takeover", "down"))
         and (f.service == "primary_backup" or f.has_majority(name))
     ),
-    "<n> hears no primary and (takes over|tries to take over) now": lambda f, name: any(
+    "<n> waits to hear a primary, and its timer has run out": lambda f, name: any(
         (timer := f.world.timer(name, f.service, it)) and timer.due <= f.world.now for it in ("takeover", "down")
     ),
-    "Nothing replaces it": lambda f: not f.settings.failover,
+    "Fail-over is off": lambda f: not f.settings.failover,
     "<n> (has heard no primary for <t> and takes over|becomes the first primary)": lambda f, name, _: (
         f.leads(name) and f.has_timed_out(name)
     ),
@@ -85,14 +88,14 @@ def queues(f):
 
 
 BALANCER = {
-    "no balancer|No balancer is running, so no request reaches a worker": lambda f: not router(f),
-    "(no worker for )?<n>( reaches none of its workers)?": lambda f, name: not f.reach(name, f.machine(name).pool),
+    "no balancer|No balancer is running": lambda f: not router(f),
+    "(no worker for )?<n>( can talk to none of its workers)?": lambda f, name: not f.reach(name, f.machine(name).pool),
     "<n> gets no answer from <ns>, but keeps (it|them) in rotation": lambda f, name, names: (
         not f.reach(name, names) and not any(out(f, name, [each]) for each in names)
     ),
     "overloaded": lambda f: sum(queues(f)) >= 5 * len(queues(f)) > 0,
     "Requests pile up at <ns>": lambda f, names: all(len(f.machine(name).queue) >= 5 for name in names),
-    "<n> now sends jobs to <ns>": lambda f, name, names: {*names} <= {*f.machine(name).pool},
+    "<n>'s pool is now <ns>": lambda f, name, names: {*names} <= {*f.machine(name).pool},
     "The backlog is gone": lambda f: all(len(getattr(f.machine(name), "queue", ())) <= 1 for name in f.up),
     "<#> of <#> workers": lambda f, count, _: (
         count == sum(not out(f, router(f), [it]) for it in f.machine(router(f)).pool)
@@ -156,10 +159,7 @@ STEPS = {
     "<n> answers although no backup has the write": lambda w, name: (
         w.has(name) and all(map(w.f.leads, filter(w.has, w.f.up)))
     ),
-    "If <n> fails now, the write can be lost": has,
-    "The write is lost if (<n>|a backup that lacks it) takes over now": lambda w, name: (
-        w.lacks(name) if name else w.copies < len(w.f.voters)
-    ),
+    "A write is lost if a server that lacks it takes over": lambda w: w.copies < len(w.f.voters),
     "Every server has the write": lambda w: w.has(*w.f.voters),
     "<n> drops the write: <*>": lambda w, name, _: w.token not in repr(w.f.state(name).log.entries),
     "<n> adopts the new primary's state, and drops the write": lambda w, name: w.token not in repr(w.f.state(name)),

@@ -60,7 +60,7 @@ def test_a_rebalance_that_cannot_end_says_why(change, fault, why):
     hunt = Hunt("ring")
     hunt.do(change, then=20 * MS)
     hunt.do(fault, then=1_800 * MS)
-    assert status_of(hunt).startswith("rebalance cannot end: ")
+    assert status_of(hunt).startswith("rebalance is held up: ")
     assert status_of(hunt).endswith(f" arrived; {why}.")
 
 

@@ -97,7 +97,7 @@ def test_the_first_balancer_does_not_speak_for_the_second():
     hunt = Hunt("balancer", balancers=2)
     assert sentence_of(hunt) == "n1 and n2 spread requests over 3 workers."
     hunt.do("isolate n2")
-    assert sentence_of(hunt) == "n2 reaches none of its workers."
+    assert sentence_of(hunt) == "n2 can talk to none of its workers."
 
 
 def test_a_paused_balancer_routes_nothing():

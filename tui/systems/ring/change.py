@@ -31,7 +31,8 @@ def move_of(scene: Scene, spread: Spread) -> Move:
     state = scene.state
     assert isinstance(state, RingState), f"{scene.spec.name} is a ring store with the state of another kind."
     lacking = (key for key, nodes in spread.moves.items() for node in nodes if key not in spread.stored.get(node, ()))
-    (arrived, total), is_known = state.copies, all(each.ring == spread.ring for each in state.states.values())
+    arrived, total = state.copies if spread.beats else (0, 0)  # Of two rival tables, only one has figures.
+    is_known = all(each.ring == spread.ring for each in state.states.values())
     return Move(TRAVELLING if arrived else MARKING if is_known else LANDING, arrived, total, frozenset(lacking))
 
 

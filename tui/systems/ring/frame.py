@@ -35,7 +35,7 @@ class Copy(Enum):
     DOWN = "down"
     IDLE = "does not run"
     HINT = "hint for"
-    STRAY = "hands it on"
+    STRAY = "is no owner"
 
 
 class Replica(Struct, frozen=True):

@@ -11,7 +11,7 @@ from functools import reduce
 from algorithms.machine import Erase, Record, Save
 from algorithms.placement.fixed_buckets import TOP
 from algorithms.placement.ring import HashRing
-from algorithms.ring.hints import Hint
+from algorithms.ring.hints import PREFIX, Hint
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.storage import PREFIX as KEY_CELL
 from algorithms.ring.versions import NOTHING, Versions, is_deleted, join, live_values
@@ -19,7 +19,7 @@ from nodes.node import Node
 from tui.systems.ring.frame import Copy, KeyFace, Replica
 from tui.systems.ring.words import sibling_words
 
-HINT_CELL = "hint/"
+HINT_CELL = PREFIX
 
 
 class Cells:

@@ -34,10 +34,8 @@ def _example(scene: Scene, spread: Spread) -> str:
     """The example stays the same as long as it will do, so that the picture is calm."""
     log, last = scene.log, scene.memory.item
     assert isinstance(log, RingLog), f"{scene.spec.name} is a ring store with the log of another kind."
-    if log.asked:
-        return log.asked
     candidates = spread.hinted or spread.keys
-    return last if last in candidates else next(iter(candidates), "")
+    return log.asked or (last if last in candidates else next(iter(candidates), ""))
 
 
 def draw_key_row(canvas: Canvas, face: KeyFace) -> None:
@@ -101,7 +99,6 @@ def draw_key(canvas: Canvas, face: KeyFace) -> None:
         else:
             x = canvas.text(x, y, _standing(replica, canvas.width - x - len(values)), colors.gold)
         x = canvas.fitted(x, y, values, colors.text if replica.copy is Copy.WHOLE else "") + 1
-        canvas.explain('.."', colors.text, "generated values are padded with dots to a fixed size")
         if face.coming and replica.token is not None and replica.node not in face.coming and x + 11 <= canvas.width:
             canvas.text(x, y, "gives it up", colors.gold)
 

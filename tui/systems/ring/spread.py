@@ -93,7 +93,7 @@ def take_spread(moment: Moment, spec: ServiceSpec) -> Spread:
         if isinstance(machine, RingMachine):
             rings[name], view = machine.state.ring, machine.view()
             hints[name] = sum(each.count for each in view.hints)
-            error = 1 + (view.reads + view.writes) // COUNTERS  # A count can be too high by so much.
+            error = 5 + (view.reads + view.writes) // COUNTERS  # By chance, retries and shared counters.
             requests.update({each.key: each.requests for each in view.hottest if each.requests > 2 * error})
         else:
             hints[name] = sum(each.startswith(HINT_CELL) for each in Cells(moment.world.node(name), spec.name).names())

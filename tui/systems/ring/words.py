@@ -16,6 +16,7 @@ from algorithms.ring.commands import (
     Write,
 )
 from algorithms.ring.versions import Chunk, Manifest, Value, Versions
+from playground.systems.ring.workload import unpadded
 from tui.drawing.words import size_words
 
 LONGEST = 24
@@ -24,7 +25,7 @@ LONGEST = 24
 
 def value_words(value: Value) -> str:
     """The value as it is typed, shortened if it is long."""
-    match value:
+    match value := unpadded(value):
         case Chunk(sha256, size):
             return f"chunk {sha256[:8]} of {size_words(size)}"
         case Manifest(size=size, chunks=chunks):

@@ -42,8 +42,11 @@ def watch_for_drops(evidence: Evidence, node: str, key: str, held: Versions) -> 
                 continue
             winner = version(key, held.siblings[-1])
             written.dropped = f"{node} overwrote it at {moment(evidence.world.now)} with the concurrent write {winner}"
-            cause = f"{node} kept only the write to {key} with the latest timestamp, whose writer had not seen"
-            evidence.harm.lose(1, f"{cause} the other", node)
+            cause = f"{node} kept only the write to {key} with the later timestamp, whose writer had not seen the other"
+            rival = evidence.ledger.writes[key].get(held.siblings[-1].dot)
+            if rival is not None and rival.asked_at >= (written.acked_at or 0):
+                cause = f"{rival.client} overwrote {key} without reading that value, which the check counts as a loss"
+            evidence.harm.lose(1, cause, node)
 
 
 class Findings:

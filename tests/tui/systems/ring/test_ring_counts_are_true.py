@@ -77,7 +77,7 @@ def test_a_rebalance_cannot_end_without_enough_owners_of_a_range():
     (loser,) = {*before} - {*after}
     hunt.do(f"kill {loser} {next(name for name in before if name != loser)}", then=1_500 * MS)
     hunt.do("add node n6", then=700 * MS)
-    assert (hunt.monitor.status("ring").headline, hunt.wrong) == ("rebalance cannot end", [])
+    assert (hunt.monitor.status("ring").headline, hunt.wrong) == ("rebalance is held up", [])
 
 
 def test_a_coordinator_that_has_waited_in_vain_says_whom_it_turns_to():
@@ -344,4 +344,50 @@ def test_an_overwrite_that_counts_as_a_loss_says_why():
     with watched(conflicts="last_write_wins") as board:
         for value, client in enumerate(board.run.session.spec.clients[:2]):
             board.do(f"put x {value} on {client}", then=300 * MS)
-        assert "whose writer had not seen the other" in board.whole((200, 50))
+        assert "overwrote x without reading that value, which the check counts as a loss" in board.whole((200, 50))
+
+
+def test_a_node_that_joined_the_losing_ring_is_told_to_be_dropped():
+    with played("ring-double-view") as board:
+        board.do(then=8_000 * MS)
+        told = [line.text for line in board.run.monitor.story if "no longer a member" in line.text]
+        assert told == ["n6 adopts the ring that n5 has announced, and is no longer a member."]
+        assert "n6" not in state_of(board).states["n6"].everyone
+
+
+def test_only_generated_values_are_shown_without_their_dots():
+    with watched() as board:
+        assert '"v1"' in text_of(board, "ring", ZOOM)
+        board.do('put x "wait for it..."', then=50 * MS)
+        assert '"wait for it..."' in text_of(board, "ring", ZOOM)
+
+
+@pytest.mark.parametrize("is_wiped", [False, True])
+def test_a_followed_write_is_lost_with_the_disks_of_nodes_that_are_down(is_wiped):
+    hunt = Hunt("ring", preloaded_keys=0)
+    hunt.follow()
+    hunt.run(100 * MS, until="is reached")
+    hunt.do("kill all", *["disk all wipe"] * is_wiped, then=50 * MS)
+    assert (hunt.follower.is_lost, bool(hunt.follower.followed().holders)) == (is_wiped, not is_wiped)
+
+
+def test_no_confirmation_is_counted_after_the_answer():
+    hunt = Hunt("ring")
+    hunt.follow()
+    hunt.run(100 * MS, until="waits for")
+    hunt.do("pause n1 n3", then=600 * MS)
+    hunt.do("resume all", then=50 * MS)
+    assert "of W=2" not in steps_of(hunt).split("gets its answer")[1]
+
+
+def test_an_even_load_has_no_hottest_keys():
+    with closing(Watched(spec_of("ring", ()))) as board:
+        board.do(then=4_000 * MS)
+        assert "Most requests" not in text_of(board, "ring", ZOOM)
+
+
+def test_a_key_that_lacks_a_copy_counts_while_it_is_written():
+    with watched() as board:
+        board.do("kill n1", "disk n1 wipe", "restart n1", "slow * -> n1 50ms", "put k1 5", then=6 * MS)
+        held = sum(len(each.keys) for each in state_of(board).stores.values())
+        assert state_of(board).status.sentence == f"{60 - held} keys have fewer than 3 copies."
