@@ -56,7 +56,7 @@ def test_no_replica_is_about_to_take_over_without_a_majority():
     hunt.do("kill n1")
     assert sentence_of(hunt) == "No primary runs, and too few replicas are in touch to promote one."
     hunt.do("heal")
-    assert "tries to take over" in sentence_of(hunt)
+    assert "its timer has" in sentence_of(hunt)
 
 
 def test_a_primary_that_restarts_is_not_promoted():
