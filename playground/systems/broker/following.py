@@ -23,11 +23,9 @@ from nodes.observation import Turn
 from nodes.world import World
 from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Tracer, Trail, sends, shown
-from playground.status.timeline import Timeline
 from playground.status.words import listed, they
-from playground.systems.broker.lookup import leading_replica
+from playground.systems.broker.lookup import leading_replica, record_of
 from playground.systems.broker.state.brokers import Brokers
-from playground.systems.broker.state.service import BrokerState
 from playground.systems.broker.story.copies import ALL, Copies, named
 
 SAMPLE_KEY = "x"
@@ -80,7 +78,7 @@ class Readers:
     def _delivered(self, node: str) -> None:
         group = self._trail.machine(node).consumer.group
         if group and group in self.groups.values():
-            why = "" if group in self.committed else ", because its offset was not committed"
+            why = "" if group in self.committed else ": no commit past it was confirmed"
             self._trail.tell(f"{node} gets the record a second time for {shown(group)}{why}.", node, tone="waiting")
         else:
             member = f" of the group {shown(group)}" if group else ""
@@ -122,7 +120,7 @@ class Readers:
                 return f"{name} has skipped it."
             if client.session.settings.isolation_level == "read_committed" and replica.last_stable_offset <= offset:
                 return f"An open transaction holds {name} back."
-            if position < offset:
+            if 0 <= position < offset:
                 return f"{name} has older records to read first."
             return f"A fault hinders {name}'s fetches from {leader}." if nodes.are_hindered((name, leader)) else ""
         return f"No running consumer reads {where} for {shown(reader)}."
@@ -247,30 +245,29 @@ class ProduceTracer(Tracer):
     def success(self, outcome: Record) -> tuple[str, str]:
         copies = self._copies
         if not isinstance(outcome, Produced) or copies is None or outcome.offset < 0:
-            return "sent", "With acks=0 it waits for nothing, and will never hear of a loss."
+            return "sent", "With acks=0 it waits for no answer, and cannot notice a loss."
         if copies.in_transaction:
             return f"offset {outcome.offset}", "It counts only if its transaction commits."
-        if copies.is_safe:
-            state = BrokerState(Timeline.of(self.trail.world, self.trail.service))
-            record = state.image.partitions.get(copies.partition)  # A replica may have joined since the commit.
-            having = [it for it in (record.in_sync_replicas if record else copies.in_sync) if it in copies.offsets]
+        record = record_of(self.trail.world, self.trail.service, copies.partition)  # It may have changed since.
+        having = [it for it in (record.in_sync_replicas if record else ()) if it in copies.offsets]
+        if copies.is_safe and having[1:]:
             synced = sum(copies.synced[name] for name in having)
             disks = f"{synced} synced to disk" if synced else "but no broker waited for its disk"
             return f"offset {outcome.offset}", f"It is on {len(having)} in-sync replicas, {disks}."
-        leads = copies.leader == copies.newest and self.trail.machine(copies.leader) is not None
-        risk = f"If {copies.leader} fails now, the record" if leads else "The record"
-        return f"offset {outcome.offset}", f"{risk} may be lost."
+        risk = " A new leader without it would lose it." * any(name not in copies.offsets for name in self.replicas)
+        return f"offset {outcome.offset}", f"It is on {listed(self.holders(), 5)}.{risk}" if copies.offsets else ""
 
     def assurance(self) -> Tone:
         return "good" if self._copies is not None and self._copies.is_safe else "waiting"
 
     def loss(self) -> str:
         copies = self._copies
-        if copies is None or copies.offset is None:
+        if copies is None or copies.offset is None or copies.is_deleted:
             return ""
         copies.look_at_disks()
-        # A leader whose disk has lost the record gives way to an in-sync replica that has it.
-        if copies.newest in copies.offsets or (copies.leader == copies.newest and copies.offsets):
+        # Only a leader's log decides. Without one, a copy may be on its way, or on the disk of the next.
+        replica = leading_replica(self.trail.world, self.trail.service, copies.partition)
+        if replica is None or replica.leader != copies.newest or copies.newest in copies.offsets:
             return ""
         return f"the leader {copies.newest} does not have it" if copies.offsets else "no broker has it"
 
@@ -279,7 +276,7 @@ class ProduceTracer(Tracer):
 
     def remarks(self) -> Sequence[Remark]:
         copies, readers = self._copies, self._readers
-        if copies is None or copies.offset is None:
+        if copies is None or copies.offset is None or copies.is_deleted:
             return ()
         found = []
         for name in filter(self.trail.machine, self.replicas):
@@ -309,10 +306,10 @@ class ProduceTracer(Tracer):
 
     def unfinished(self) -> str:
         copies = self._copies
-        if copies is None or (copies.offset is not None and not copies.offsets):
+        if copies is None or copies.is_deleted:
             return ""
-        if copies.offset is None:
-            return "No broker has stored the record." if isinstance(self.trail.outcome, Produced) else ""
+        if copies.offset is None or not copies.offsets:
+            return "No broker has the record." if isinstance(self.trail.outcome, Produced) else ""
         if not copies.leader:
             return f"Only {they(self.holders(), 'has', 'have')} the record, and must drop it to follow the new leader."
         if not copies.is_committed:

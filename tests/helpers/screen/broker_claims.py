@@ -4,7 +4,7 @@ import re
 
 from algorithms.broker.groups.group import COMPLETING, PREPARING, REBALANCING
 from algorithms.machine import Note
-from helpers.screen.patterns import NAME
+from helpers.screen.patterns import NAME, anything
 
 CHANGES = (
     "add consumer", "remove consumer", "pause c1", "restart c2", "consume orders --group audit on c7",
@@ -98,14 +98,18 @@ def time_left(f, name, deadline):
     return (deadline - clock.read(f.world.now)) / (1 + clock.ppm / 1e6)
 
 
-def will_fence(f, text, time):
-    def is_due(controller, name):
-        heard = f.state(controller).active.contact.get(name)
-        left = heard and time_left(f, controller, heard + f.settings.broker_session_timeout)
-        return not (time and heard) or -1_000 <= time - left <= f.settings.broker_heartbeat_interval
-
-    controllers = filter(f.works, f.up)
-    return any(all(not f.hears(it, name) and is_due(it, name) for name in fenced(it, text)) for it in controllers)
+def has_waited(f, role, name, part, limit, awaited):
+    """A wrong clock must be named. Without a `part`, the limit is past."""
+    awaited, clock = name if awaited == "its broker" else awaited, f.world.node(name).clock
+    if awaited in f.servers:
+        timers = [(f.state(name).active.contact[awaited], f.settings.broker_session_timeout)] * f.works(name)
+    else:
+        own = (it for broker, group in coordinated(f) if broker == name for it in group.members.values())
+        timers = [(it.deadline - it.session_timeout, it.session_timeout) for it in own if it.client == awaited]
+    waits = [clock.read(f.world.now) - since for since, timeout in timers if timeout == limit]
+    is_read = any(each > limit if part is None else part == each // 1_000 for each in waits)
+    title = "By its clock," if clock.wrong else "Controller" if awaited in f.servers else "Coordinator"
+    return is_read and role == title and not f.hears(name, awaited)
 
 
 def fenced(controller, text):
@@ -176,20 +180,17 @@ def unread(f, name=None):
         lag = 0
         for key in (each.partition for each in f.partitions() if each.partition.topic == "orders"):
             end = max((it.high_watermark for broker in f.up if (it := f.replica(broker, key))), default=0)
-            lag += max(0, end - max([0, *(offset for each, offset in places if each == key)]))
+            if (own := f.replica(f.image.partitions[key].leader, key)) and own.leading:
+                end = min(end, own.log.end_offset)
+            lag += max(0, end - next((offset for each, offset in places if each == key and offset >= 0), 0))
         yield lag
 
 
-def will_expel(f, time):
-    def left(broker, member):
-        check = f.world.timer(broker, f.service, "group check")
-        return max(time_left(f, broker, member.deadline), check.due - f.world.now if check else 0)
-
-    return any(
-        not f.hears(broker, each.client) and (not time or abs(left(broker, each) - time) <= 50_000)
-        for broker, group in coordinated(f)
-        for each in group.members.values()
-    )
+def still_belong(f, names, why, group, text):
+    own = [it for it in members(f, group) if it.client in names]
+    is_theirs = not text or each_of(f, text, lambda it: any(it.partition in each.assignment for each in own))
+    is_unheard = any(not any(f.hears(broker, name) for name in names) for broker, _ in coordinated(f, group))
+    return f.is_absent(names, why) and {it.client for it in own} == {*names} and is_theirs and is_unheard
 
 
 def is_awaited(f, group, text):
@@ -208,13 +209,12 @@ BROKER = {
     ),
     "no broker can write": lambda f: not f.running and any(map(f.is_out_of_space, f.up)),
     "no controller": lambda f: not any(map(f.works, f.up)),
-    "The brokers must first elect a new controller": lambda f: not any(map(f.works, f.up)) and not no_controller(f),
+    "The brokers have no working controller": lambda f: not any(map(f.works, f.up)) and not no_controller(f),
     "No controller has a majority of the voters .<ns>.": lambda f, names: (
         no_controller(f) and any({*names} <= {*f.state(it).raft.configuration.voters} for it in f.up)
     ),
-    "No controller can get a majority, so no <*>": lambda f, _: no_controller(f),
-    "The controller declares <*> dead within <t>": will_fence,
-    "The controller has yet to record <*> as dead": lambda f, text: will_fence(f, text, None),
+    "No controller can get a majority, which it needs to replace leaders": no_controller,
+    "<*> <n> has waited (<#> of|over) <t> for <*>'s heartbeat": has_waited,
     "The controller has not taken <ns> back yet": lambda f, names: not any(map(f.image.is_active, names)),
     "The controller <n> {misses} <ns>": lambda f, name, names: f.works(name) and not f.reach(name, names),
     "The controller <n> declares <*> dead .fenced.: no heartbeat for over <t>( by its <*>)?": is_silent,
@@ -223,10 +223,13 @@ BROKER = {
         f.works(f.turn.node) and any(type(each) is Note and each.rule == "broker.kip-106" for each in f.turn.effects)
     ),
     "The brokers elect <n> as their controller": lambda f, name: f.works(name),
-    "<ns> {is} <why>( from <ns>)?, so nothing commits in <*> (until (the|a new) controller acts|for now)": (
-        lambda f, names, why, whence, ps: f.is_absent(names, why, whence) and stuck(f, ps)
+    "<ns> {is} <why>( from <ns>)?, but still listed as in sync in <*>": lambda f, names, why, whence, ps: (
+        f.is_absent(names, why, whence)
+        and stuck(f, ps)
+        and each_of(f, ps, lambda it: {*names} & {*it.in_sync_replicas})
     ),
-    "<n> {misses} <ns>, so commits in <*> wait": lambda f, name, names, ps: (
+    "A commit needs all that are listed": anything,
+    "<n> {misses} <ns>, which holds up <*>": lambda f, name, names, ps: (
         not f.reach(name, names) and each_of(f, ps, lambda it: it.leader == name and {*names} <= {*it.in_sync_replicas})
     ),
     "<n> {misses} <n>, which is not in sync": lambda f, leader, name: (
@@ -254,15 +257,15 @@ BROKER = {
         for name in names
     ),
     "<n> had fallen behind in <*>( by the leader's <*>)?, and no longer counts as in sync": has_lagged,
-    "All replicas of the <#> partitions are in sync": lambda f, count: (
+    "All replicas of the <#> partitions count as in sync": lambda f, count: (
         count == len(f.partitions()) and in_sync(f) and not moving(f)
     ),
     "<ns> {is} no longer out of sync": lambda f, names: not any(lagging(it) & {*names} for it in f.partitions()),
     "metadata differ|<ns> {has} metadata that the controller <n> has lost": lambda f, *_: (
         sum("wipe" in each.text for each in f.session.interventions) > 1
     ),
-    "All replicas are in sync again": lambda f: in_sync(f) and not moving(f),
-    "All replicas but the new ones are in sync again": in_sync,
+    "All replicas count as in sync again": lambda f: in_sync(f) and not moving(f),
+    "All replicas but the new ones count as in sync again": in_sync,
     "<leaders>": new_leaders,
     "no topic|<n> wants to write, but no topic exists|The brokers are up, and there is no topic": lambda f, _: (
         not f.partitions()
@@ -307,13 +310,7 @@ BROKER = {
     "no coordinator|The group <*> has no coordinator: its own log has no leader": lambda f, _: (
         not all(map(f.is_led, own_logs(f)))
     ),
-    "<ns> {is} <why>, so nobody in <*> reads <*>": lambda f, names, why, group, ps: (
-        f.is_absent(names, why)
-        and each_of(
-            f, ps, lambda it: any(it.partition in m.assignment and not f.reach(m.client) for m in members(f, group))
-        )
-    ),
-    "The group does not know yet|the group notices that (in <t>|soon|later)": will_expel,
+    "<ns> {is} <why>, but still in the group <*>(, with <*>)?": still_belong,
     "The coordinator has not heard <ns> for too long( by its clock)?, so the group <*> (rebalances|is empty)": has_left,
     "rebalance is stuck|The group <*> cannot rebalance: its log lacks in-sync replicas": cannot_rebalance,
     "<ns> {has} missed the rebalance timeout( by the .* clock)?, so the group <*> (rebalances|is empty)": has_left,
@@ -327,7 +324,7 @@ BROKER = {
     "<ns> joins? the group <*>, which rebalances": lambda f, names, group: (
         {*names} <= {each.client for each in members(f, group)}
     ),
-    "<ns> {has} given up all partitions, and reads? nothing until the rebalance ends": lambda f, names: (
+    "<ns> {has} given up all partitions, as an eager rebalance demands": lambda f, names: (
         not any(f.machine(name).view().consumed for name in names if f.runs(name))
     ),
     "(The group <*> is stable: )?(the old )?<n> gets <*>": is_assigned,
@@ -365,7 +362,7 @@ BROKER = {
     "<n> {misses} <n>, the leader of <*>": lambda f, name, leader, ps: (
         f.runs(name) and not f.talk(name, leader) and each_of(f, ps, lambda it: it.leader == leader)
     ),
-    "<n> still takes <n> for the leader of <*>, and gets no new records": lambda f, name, old, ps: each_of(
+    "<n> still takes <n> for the leader of <*>": lambda f, name, old, ps: each_of(
         f, ps, lambda it: f.machine(name).session.leader(it.partition) == old != it.leader
     ),
     "<n> waits to join <*>": lambda f, name, _: f.runs(name) and f.machine(name).consumer.state_word != "stable",

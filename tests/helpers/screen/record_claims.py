@@ -4,6 +4,7 @@ from algorithms.broker.client.partitioner import partition_of_key
 from algorithms.broker.messages import OffsetCommitResponse, ProduceResponse
 from algorithms.machine import Answer, Send
 from helpers.screen.broker_claims import consumers
+from helpers.screen.patterns import anything
 from helpers.screen.step_claims import has
 
 
@@ -51,11 +52,6 @@ def is_transactional(w):
     return all(it.is_transactional for replica, _ in place(w) for it in replica.log.batches if w.token in repr(it))
 
 
-def waits_for(w, names):
-    """A leader that runs has the record, and these replicas do not."""
-    return any(w.f.runs(name) and w.has(name) for name in w.leaders()) and w.lacks(*names)
-
-
 STEPS = {
     "<n> has hashed the key <*>, which puts the record into partition <#> of the <#> in <*>": (
         lambda w, _, key, number, count, topic: (
@@ -71,24 +67,30 @@ STEPS = {
         offset in [at for it, at in place(w) if it is w.replica(name)][1:]
     ),
     "Idempotence would have prevented that": lambda w: w.replica(w.subject).log.batches[-1].producer_id < 0,
-    "With acks=all, it answers only when in-sync <ns> {has} it too": lambda w, names: w.outcome is None,
+    "With acks=all, it waits for the in-sync followers: <ns>": lambda w, names: w.outcome is None,
     "Nobody else has it": lambda w: w.copies == 1,
     "With acks=1, it answers at once, without waiting for a follower": answers_at_once,
     "No other replica is in sync": lambda w: w.replica(w.subject).leading.in_sync_replicas == (w.subject,),
-    "With acks=0 it waits for nothing, and will never hear of a loss": lambda w: w.outcome.offset < 0,
+    "With acks=0 it waits for no answer, and cannot notice a loss": lambda w: w.outcome.offset < 0,
     "<n> gets the record, but its disk does not take it": lambda w, name: w.lacks(name),
     "It counts only if its transaction commits": is_transactional,
     "Follower <n> gets the record that it has fetched from <n>, and appends it": has,
-    "The (leader|high watermark) still waits for <ns>": waits_for,
-    "Its next fetch tells the leader so": lambda w: any(w.f.talk(name, w.subject) for name in w.leaders()),
-    "(Every in-sync replica has it|Only <n> is in sync), so the high watermark moves past the record: <*>": (
+    "<ns> lacks? it": lambda w, names: w.lacks(*names),
+    "Followers confirm by fetching again": anything,
+    "The record is deleted, with its topic": lambda w: any(
+        "topic delete" in it.text for it in w.f.session.interventions
+    ),
+    "The record is deleted, as the log now starts at offset <#>": lambda w, start: all(
+        at < start for _, at in place(w)
+    ),
+    "(Every in-sync replica has confirmed|Only <n> is in sync), so the high watermark moves past the record: <*>": (
         lambda w, alone, _: w.copies >= (1 if alone else 2)
     ),
     "<ns> {is} no longer in sync, so <n> stops waiting for <ns>": lambda w, names, leader, _: (
         not (set(names) & set(w.replica(leader).leading.in_sync_replicas))
     ),
     "It is on <#> in-sync replicas, <*>": lambda w, count, _: count == sum(map(w.has, home(w).in_sync_replicas)),
-    "(If <n> fails now, the|The) record may be lost": lambda w, name: not name or name in w.f.up,
+    "A new leader without it would lose it": lambda w: not w.has(*home(w).replicas),
     "The controller makes <n> the leader of <*>/<#>": lambda w, name, topic, number: any(
         it.leading and (key.topic, key.partition) == (topic, number) for key, it in w.f.state(name).replicas.items()
     ),
@@ -104,7 +106,7 @@ STEPS = {
         w.has(*names) and len(names) == w.copies
     ),
     "It is on <ns>": lambda w, names: w.has(*names) and len(names) == w.copies,
-    "No broker has stored the record": lambda w: not w.copies,
+    "No broker has the record": lambda w: not w.copies,
     "The record is below the high watermark, but <*> {has} not read it": lambda w, text: (
         w.copies and not any(it.group in text and is_past(w, it, "committed") for it in consumers(w.f))
     ),

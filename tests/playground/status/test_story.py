@@ -64,12 +64,12 @@ def test_a_killed_leader_and_its_return_are_told_phase_by_phase():
         rf"n\d gets no answer from {old}, and suspects it.",
         f"{old} has stayed silent, and is declared dead.",
     )
-    assert told["broker"][0].startswith(f"{old} is down, so nothing commits in ")
+    assert told["broker"][0].startswith(f"{old} is down, but still listed as in sync in ")
     assert told["broker"][-1].startswith("The controller picks ")
     told = after(session, monitor, f"restart {old}")
     assert_told(told["raft"], f"{old} follows {session.leader('raft')} and has caught up.")
     assert_told(told["ring"], rf"The running nodes have handed over their hints for {old}.")
-    assert "All replicas are in sync again." in told["broker"]
+    assert "All replicas count as in sync again." in told["broker"]
 
 
 def test_a_leader_in_the_minority_steps_down_and_drops_what_it_could_not_commit():
@@ -102,11 +102,11 @@ def test_a_group_tells_who_comes_and_goes_and_who_reads_what():
     session, monitor = watched(showcase())
     assert after(session, monitor, "consume orders --group billing on c3", 500 * MS)["broker"] == [
         "c3 joins the group billing, which rebalances.",
-        "c1 and c2 have given up all partitions, and read nothing until the rebalance ends.",
+        "c1 and c2 have given up all partitions, as an eager rebalance demands.",
         "The group billing is stable: c1 reads p0 and p1; c2 reads p2 and p3; c3 reads p4 and p5.",
     ]
     assert after(session, monitor, "kill c2")["broker"][:2] == [
-        "c2 is down, so nobody in billing reads p2 and p3. The group does not know yet.",
+        "c2 is down, but still in the group billing, with p2 and p3.",
         "The coordinator has not heard c2 for too long, so the group billing rebalances.",
     ]
     told = after(session, monitor, "consume stop on c3", 500 * MS)["broker"]
@@ -128,7 +128,9 @@ def test_a_replica_that_is_dropped_is_told_with_its_partitions_and_nobody_else_c
     told = after(session, monitor, "cut n2 -- n3", 3 * SECOND)["broker"]
     assert "n3 had fallen behind in p1, and no longer counts as in sync." in told
     after(session, monitor, "heal")
-    assert after(session, monitor, "restart all", 3 * SECOND)["broker"].count("All replicas are in sync again.") == 1
+    assert (
+        after(session, monitor, "restart all", 3 * SECOND)["broker"].count("All replicas count as in sync again.") == 1
+    )
 
 
 @pytest.mark.slow
@@ -152,7 +154,7 @@ def test_a_consumer_that_is_cut_off_does_not_keep_its_group_rebalancing():
     ("fault", "cause"),
     [
         ("cut c1 -- n1", "c1 cannot reach n1, the leader of p0."),
-        ("isolate n5", "c2 still takes n5 for the leader of p4, and gets no new records."),
+        ("isolate n5", "c2 still takes n5 for the leader of p4."),
     ],
 )
 def test_a_group_that_falls_behind_is_told_with_the_cause(fault, cause):
@@ -297,7 +299,9 @@ def test_a_dead_broker_that_is_to_get_replicas_does_not_count_as_in_sync():
         session.world.run_until(session.world.now + MS)
     after(session, monitor, "kill n6")
     after(session, monitor, "isolate n1", 3 * SECOND)
-    assert "All replicas but the new ones are in sync again." in after(session, monitor, "heal", 4 * SECOND)["broker"]
+    assert (
+        "All replicas but the new ones count as in sync again." in after(session, monitor, "heal", 4 * SECOND)["broker"]
+    )
 
 
 @pytest.mark.parametrize(

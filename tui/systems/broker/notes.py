@@ -15,7 +15,7 @@ from tui.drawing.flow import Flow
 from tui.frame.scene import Scene
 from tui.systems.broker.partitions import Partition
 from tui.systems.broker.readers import Group, Reader, clients_of
-from tui.systems.broker.replica_logs import REMOVED, STRAY, UNSURE
+from tui.systems.broker.replica_logs import REMOVED, STORED, STRAY
 
 KEY = {
     "■": "readable", "□": "not readable", "x": "aborted", "?": "undecided", "C": "commit", "A": "abort",
@@ -23,7 +23,7 @@ KEY = {
     "▮": "to read", "→": "changes hands",
 }  # fmt: skip
 """The signs that the last row explains, if they are in the picture."""
-BY_MEANING = {STRAY: "newest leader lacks it", REMOVED: "removed", UNSURE: "perhaps readable"}
+BY_MEANING = {STRAY: "newest leader lacks it", REMOVED: "removed", STORED: "stored"}
 """The signs for these have other uses too."""
 
 OPEN = {"Ongoing": "open", "PrepareCommit": "commits", "PrepareAbort": "aborts"}
@@ -56,7 +56,9 @@ def draw_notes(
         draw_members(flow, group, min(rows_of_members(group, canvas.width), flow.rows_left))
     transactions = _transactions(state)  # Their markers take offsets, so the log's length would not count records.
     acknowledged = sum(each.produced_records for each in clients_of(scene).values())
-    if acknowledged and not named and not transactions and all(each.is_led for each in partitions):
+    nodes = (each for name, each in state.world.nodes.items() if name in state.servers.clients)
+    is_whole = all(each.up and each.life == 1 for each in nodes)  # A client's count dies with it.
+    if acknowledged and is_whole and not named and not transactions and all(each.is_led for each in partitions):
         stored = sum(state.records_of(each.partition, each.leader) for each in state.partitions)
         removed = sum(state.end_of(each.partition, each.leader) for each in state.partitions) - stored
         rest = f", {removed:,} removed" if removed else ""
@@ -145,7 +147,7 @@ def _cells(reader: Reader, plan: ConsumerMember, epoch: int, has_one_topic: bool
     missing = [each for each in target if each not in reader.partitions]
     surplus = [each for each in reader.partitions if each not in target]
     if surplus:
-        step = f"{'gives up' if plan.revoking else 'will lose'} {_named(surplus, has_one_topic)}"
+        step = f"{'gives up' if plan.revoking else 'must yield'} {_named(surplus, has_one_topic)}"
     elif missing:
         step = f"waits for {_named(missing, has_one_topic)}"
     else:

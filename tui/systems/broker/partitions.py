@@ -64,9 +64,9 @@ def _partition(state: BrokerState, record: PartitionRecord) -> Partition:
         why = "disk full" if state.servers.is_out_of_space(leader) else "paused"
         trouble = (f"leader {state.servers.trouble(leader)}", why, "stuck")
     elif awaited := " ".join(state.awaited(record)):
-        trouble = (f"commits wait for {awaited}", f"waits for {awaited}", f"needs {awaited}", "stuck")
+        trouble = (f"new records wait for {awaited}", f"waits for {awaited}", f"needs {awaited}", "stuck")
     elif len(record.in_sync_replicas) < needs:
-        trouble = ("too few replicas in sync", f"{len(record.in_sync_replicas)} in sync", "too few", "few")
+        trouble = ("too few replicas in sync", "too few in sync", "too few", "few")
     return Partition(record, log, needs, trouble, is_led)
 
 
@@ -85,7 +85,7 @@ def draw_replica(canvas: Canvas, x: int, y: int, partition: Partition, name: str
     if move:
         x = canvas.text(x, y, move, colors.bright)
     elif name not in record.in_sync_replicas:
-        x = canvas.sign(x, y, "~", colors.vermilion, "a replica that is out of sync")
+        x = canvas.sign(x, y, "~", colors.vermilion, "a replica that does not count as in sync")
         return canvas.put(x, y, name, ink(colors.grey, canvas.ground, italic=True))
     else:
         x += 1

@@ -21,7 +21,7 @@ NOTE = 19
 
 STRAY = "a record that the newest leader does not have"
 REMOVED = "a record that was deleted or compacted away"
-UNSURE = "a record that may be above or below the high watermark: only a leader knows"
+STORED = "a stored record: only a leader knows whether it is below the high watermark"
 
 MOST_REPLICAS = 7
 
@@ -148,9 +148,7 @@ def _record(
         cell.sign(0, 0, glyphs.open_block, colors.gold, "a deleted record that this replica still has")
     elif _is_stray(partition, copies, batch, offset):
         cell.sign(0, 0, "✕", colors.vermilion, STRAY)
-    elif not is_safe and not partition.is_led:  # Followers learn of the watermark late.
-        cell.sign(0, 0, "?", color, UNSURE)
-    elif is_followed:
+    elif is_followed and partition.is_led:
         style = ink(colors.bright, mix(cell.ground, colors.bright, 0.25), bold=True)
         cell.put(0, 0, glyphs.block if is_safe else glyphs.open_block, style)
     elif batch.control:
@@ -158,10 +156,18 @@ def _record(
     elif is_safe and batch.is_transactional and (verdict := copies[name].verdict(batch)) != "COMMIT":
         sign, whose = ("x", "an aborted") if verdict else ("?", "an undecided")
         cell.sign(0, 0, sign, colors.gold, f"a record of {whose} transaction: hidden from read_committed consumers")
+    elif not partition.is_led:  # Followers learn of the watermark late.
+        cell.sign(0, 0, "░", color, STORED)
     elif is_safe:
         cell.sign(0, 0, glyphs.block, color, "a record below the high watermark: consumers may read it")
     else:
-        cell.sign(0, 0, glyphs.open_block, colors.gold, "a record above the high watermark: nobody may read it yet")
+        cell.sign(
+            0,
+            0,
+            glyphs.open_block,
+            colors.gold,
+            "a record above the high watermark: the leader gives it to no consumer",
+        )
 
 
 def _is_stray(partition: Partition, copies: dict[str, Copy], batch: RecordBatch, offset: int) -> bool:
@@ -190,7 +196,7 @@ def _standing(row: Canvas, partition: Partition, copies: dict[str, Copy], name: 
     elif name == record.leader:
         words, color = (f"leader, epoch {record.leader_epoch}", "leader"), colors.dim
     elif name in record.in_sync_replicas:
-        words, color = (f"in sync{lacks}", "in sync"), colors.dim
+        words, color = (f"counts as in sync{lacks}", lacks[2:]) if lacks else ("in sync",), colors.dim
     else:
         what = "arriving" if name in record.adding else "out of sync"
         what = "eligible to lead" if name in record.eligible_leader_replicas else what

@@ -6,10 +6,11 @@ from collections import deque
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from algorithms.broker import rules
 from algorithms.broker.commands import Produced, ProducedEach, ProduceRecord, ProduceRecords, Transact, Transacted
 from algorithms.broker.replica import Replica
 from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
-from algorithms.machine import Answer, Asked, Invoke, Record
+from algorithms.machine import Answer, Asked, Invoke, Note, Record
 from nodes.observation import Turn
 from nodes.world import World
 from playground.checks.harm import Harm
@@ -49,12 +50,13 @@ class _Receipts:
 
 
 class LostRecords:
-    """Give `observe` the turns of the service, and call `look` now and then."""
+    """Give `observe` the turns of the service, and call `look` now and then, and at once if it `has_news`."""
 
     def __init__(self, world: World, service: str, harm: Harm) -> None:
         self._world, self._service, self._harm = world, service, harm
         self._asked: dict[tuple[str, int], Record] = {}
         self._partitions: dict[TopicPartition, _Receipts] = {}
+        self.has_news = False
 
     def observe(self, turn: Turn) -> None:
         if type(turn.event) is Asked:
@@ -62,6 +64,8 @@ class LostRecords:
         for effect in turn.effects:
             if type(effect) is Invoke:
                 self._begin(turn.node, effect.request_id, effect.command)
+            elif type(effect) is Note and effect.rule == rules.LEAD.id:
+                self.has_news = True
             elif type(effect) is Answer and (command := self._asked.pop((turn.node, effect.request_id), None)):
                 for record, place in acknowledged_by(command, effect.result):
                     self._acknowledge(record, place)
@@ -74,11 +78,11 @@ class LostRecords:
         if place.offset >= 0:
             receipts = self._partitions.get(place.partition) or _Receipts()
             receipts.new.append(_Receipt(place.offset, record.value, place.topic_id))
-            self._partitions[place.partition] = receipts
+            self._partitions[place.partition], self.has_news = receipts, True
 
     def look(self) -> None:
         """Ask each leader for the new records, and a new leader for the earlier ones too."""
-        states = brokers(self._world, self._service)
+        states, self.has_news = brokers(self._world, self._service), False
         image = max((state.image for state in states.values()), key=lambda each: each.offset, default=None)
         for partition, receipts in self._partitions.items():
             record = image.partitions.get(partition) if image is not None else None

@@ -53,7 +53,7 @@ class BrokerWatcher:
         self._real.observe(observation)
         if type(observation) is Turn:
             self._lost.observe(observation)
-        if self._world.now >= self._searched_at + LOOK_FOR_LOSSES:
+        if self._lost.has_news or self._world.now >= self._searched_at + LOOK_FOR_LOSSES:
             self._searched_at = self._world.now
             self._lost.look()
         if self._world.now >= self._looked_at + LOOK:

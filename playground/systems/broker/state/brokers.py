@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from algorithms.broker.machine import BrokerMachine
-from algorithms.broker.messages import FetchRequest, Request
-from playground.status.servers import CUT_OFF, Servers, hindrance
+from playground.status.servers import CUT_OFF, Servers
 
 NO_SPACE = "out of disk space"
 
@@ -31,13 +30,15 @@ class Brokers(Servers):
             return trouble
         return "shut down" if self.is_shut_down(name) else NO_SPACE if self.is_out_of_space(name) else trouble
 
-    def may_yet_hear(self, listener: str, names: Sequence[str]) -> bool:
-        """Whether a request of theirs is under way that may renew a session, so that a countdown would start again."""
-        if hindrance(self.world.node(listener)) == "slow":  # Their requests and its own timers wait in its inbox.
-            return True
-        ways = {(name, listener, self.service) for name in names}
-        coming = (it.message for _, it in self.world.in_flight() if (it.source, it.target, it.service) in ways)
-        return any(isinstance(each, Request) and not isinstance(each, FetchRequest) for each in coming)
+    def wait(self, role: str, name: str, awaited: str, deadline: int, timeout: int) -> tuple[str, int]:
+        """The reading of a session's timer at this broker, and the true time of its `deadline`; 0 if that is past."""
+        clock, now = self.world.node(name).clock, self.world.now
+        left = deadline - clock.read(now)
+        who = f"By its clock, {name}" if clock.wrong else f"{role} {name}"
+        part = f"{max(0, timeout - left) // 1_000:,} of" if left >= 0 else "over"
+        whose = "its broker" if awaited == name else awaited
+        sentence = f"{who} has waited {part} {timeout // 1_000:,} ms for {whose}'s heartbeat."
+        return sentence, now + clock.duration(left) if left > 0 else 0
 
     def by_clock(self, name: str, whose: str = "its") -> str:
         """Words for a timeout that this broker has measured. A clock that jumps or drifts ends it too early."""

@@ -12,7 +12,7 @@ from algorithms.broker.topics import TopicPartition
 from algorithms.machine import counted
 from playground.status.state import Past
 from playground.status.values import Health, Status
-from playground.status.words import lasting, listed
+from playground.status.words import listed
 from playground.systems.broker.language.consumers import subscribed_topics
 from playground.systems.broker.lookup import client_of
 from playground.systems.broker.state.brokers import Brokers
@@ -22,8 +22,6 @@ LAG, CAUGHT_UP = 1_500_000, 500_000
 written that long ago (us). With one limit, the health would flicker."""
 FEW = 5
 """So many unread records are no backlog. An open transaction alone holds back a few."""
-TOGETHER = 50_000
-"""Sessions that end within this time share a countdown (us)."""
 CANNOT_REBALANCE = "The group {} cannot rebalance: its log lacks in-sync replicas."
 
 
@@ -86,10 +84,7 @@ class GroupState:
         for client in (client_of(servers.world, name, servers.service) for name in self.members):
             if client is not None:
                 known += [(each.partition, each.position) for each in client.consumer.consumed_view()]
-        for key, position in known:
-            if key in found:
-                found[key] = max(found[key], position)
-        return found
+        return found | {key: max(found[key], position) for key, position in known if key in found and position >= 0}
 
     @cached_property
     def lag(self) -> int:
@@ -108,22 +103,16 @@ class GroupState:
 
     def rebalance(self) -> Status | None:
         """What keeps the group from reading; None if nothing does."""
-        servers, world = self._servers, self._servers.world
+        servers = self._servers
         if self.cannot_rebalance:
             return Status(Health.DEGRADED, "rebalance is stuck", CANNOT_REBALANCE.format(self.name))
         # The session of a member that waits for the rebalance does not run out.
         latest = {each.client: each for each in self.group.members.values()}
         expiring = [each for each in latest.values() if each.client in self.absent and not each.is_waiting]
         if absent := sorted(each.client for each in expiring):
-            clock = world.node(self.coordinator).clock
-            ends = min(each.deadline for each in expiring)
-            due = world.now + clock.duration(left) if (left := ends - clock.read(world.now)) > 0 else 0
-            if check := world.timer(self.coordinator, servers.service, "group check"):
-                due = max(due, check.due)  # A timer that is set does not run out sooner when the clock jumps.
-            when = f"in {lasting(due - world.now)}" if due > world.now else "soon"
-            first = sorted(each.client for each in expiring if each.deadline - ends <= TOGETHER)
-            when = "later" if servers.may_yet_hear(self.coordinator, first) else when
-            sentence = f"{servers.absence(first)}; the group notices that {when}."
+            first = min(expiring, key=lambda each: each.deadline)
+            session = first.client, first.deadline, first.session_timeout
+            sentence, due = servers.wait("Coordinator", self.coordinator, *session)
             return Status(Health.DEGRADED, servers.short_absence(absent), sentence, "rebalance", due=due)
         if self.group.state in REBALANCING:
             sentence = _phase(self.group, self.called)
@@ -159,7 +148,7 @@ class GroupState:
                 leader, asked = leaders.get(key, ""), client.session.leader(key)
                 redirects = self._coordinator.image.is_active(asked) and servers.talk(asked, leader)
                 if leader and asked not in ("", leader) and not redirects:
-                    return f"{name} still takes {asked} for the leader of {names([key])}, and gets no new records."
+                    return f"{name} still takes {asked} for the leader of {names([key])}."
                 if leader and not servers.talk(name, leader):
                     return f"{servers.gap(name, leader)}, the leader of {names([key])}."
         return ""
@@ -176,7 +165,7 @@ class GroupState:
 
 def _phase(group: Group, called: Callable[[ConsumerMember | Member], str]) -> str:
     if group.state == ASSIGNING:
-        return f"The group {group.name} gets a new target at the next heartbeat."
+        return f"The group {group.name} needs a heartbeat to get a new target."
     if group.consumer is not None:
         members, epoch = group.consumer.members, group.consumer.assignment_epoch
         if revoking := sorted({called(each): None for each in members if each.revoking}):

@@ -19,7 +19,7 @@ from algorithms.broker.topics import INTERNAL, OFFSETS_TOPIC, TopicPartition
 from algorithms.machine import counted
 from playground.status.state import Leader, Member, Past, ServiceState
 from playground.status.values import Health, Status
-from playground.status.words import lasting, listed, they
+from playground.status.words import listed, they
 from playground.systems.broker.lookup import brokers, client_of, controllers, has_restarted, saved_batches, saved_start
 from playground.systems.broker.state.brokers import Brokers
 from playground.systems.broker.state.groups import GroupState
@@ -125,7 +125,7 @@ class BrokerState(ServiceState):
 
     @cached_property
     def ends(self) -> dict[TopicPartition, tuple[int, int]]:
-        """Each partition's first offset, and the highest high watermark of its replicas."""
+        """Each partition's first offset, and the highest high watermark that lies within the leader's log."""
         last = self.timeline.progress_before(0)  # Records stay unread although the brokers that knew of them are down.
         found = {}
         for each in self.partitions:
@@ -133,7 +133,8 @@ class BrokerState(ServiceState):
             up = {name: state.replicas[key] for name, state in self.states.items() if key in state.replicas}
             up = {name: it for name, it in up.items() if not self.image.is_deleted(key.topic, it.topic_id)}
             start = max(self.start_of(key, name) for name in ([each.leader] if is_led else up or each.replicas[:1]))
-            found[key] = start, max([0 if is_led else last.get(key, 0), *(it.high_watermark for it in up.values())])
+            end = max([0 if is_led else last.get(key, 0), *(it.high_watermark for it in up.values())])
+            found[key] = start, min(end, self.end_of(key, each.leader)) if is_led else end
         return found
 
     @property
@@ -224,7 +225,7 @@ class BrokerState(ServiceState):
         return [each for each in found if not self.servers.runs(each.leader) or each.leader in self.restarting]
 
     def awaited(self, record: PartitionRecord) -> list[str]:
-        """The in-sync replicas that the partition's leader cannot talk to. Nothing commits until they are dropped."""
+        """The in-sync replicas that the partition's leader cannot talk to. A new record needs them to commit."""
         return [name for name in record.in_sync_replicas if not self.servers.talk(record.leader, name)]
 
     def blocked(self) -> list[PartitionRecord]:
@@ -299,12 +300,6 @@ class BrokerState(ServiceState):
         """The `names` of these partitions."""
         return self.names(each.partition for each in records)
 
-    def as_brokers(self, names: Sequence[str], most: int) -> str:
-        """`n2 and its own broker`. The controller shares its machine with a broker, and treats that like any other."""
-        return listed(
-            [name for name in names if name != self.leader] + ["its own broker"] * (self.leader in names), most
-        )
-
     # ------------------------------------------------------------ health
 
     @property
@@ -360,28 +355,15 @@ class BrokerState(ServiceState):
             silent = [name for name in self.unfenced if not (self.servers.runs(name) and hears(self.leader, name))]
             if not silent:
                 return Status(health, headline, f"The controller {self.servers.gap(self.leader, *self.unfenced)}.")
-            due = min(map(self._fence_due, silent))
-            silent = [name for name in silent if self._fence_due(name) == due]
-            who = self.as_brokers(silent, 3)
-            sentence = f"The controller declares {who} dead within {lasting(due - self.world.now)}."
-            # Without a time, it may be new, or have decided already and wait for a majority to store that.
-            if not due or self.servers.may_yet_hear(self.leader, silent):
-                sentence = f"The controller has yet to record {who} as dead."
+            own, timeout = self.states[self.leader], self.settings.broker_session_timeout
+            heard, name = min((own.active.contact.get(name, own.now), name) for name in silent)
+            sentence, due = self.servers.wait("Controller", self.leader, name, heard + timeout, timeout)
             return Status(health, headline, sentence, "fail-over", due=due)
         eligible = [name for name in self.states if self.reaches_majority(name)]
         if not eligible:
             return Status(health, headline, f"No controller has a majority of the voters ({listed(self.voters)}).")
         due, _ = self.servers.first_timer("metadata election", eligible)
-        return Status(health, headline, "The brokers must first elect a new controller.", "fail-over", due=due)
-
-    def _fence_due(self, name: str) -> int:
-        """The controller's first tick after this broker's session has ended; 0 if it has ended already."""
-        clock, now = self.world.node(self.leader).clock, self.world.now
-        heard = self.states[self.leader].active.contact.get(name, clock.read(now))
-        ends = now + clock.duration(heard + self.settings.broker_session_timeout - clock.read(now))
-        tick = self.world.timer(self.leader, self.service, "controller")
-        period = max(1, clock.duration(self.settings.broker_heartbeat_interval // 2))
-        return tick.due + max(0, (ends - tick.due) // period + 1) * period if tick is not None and ends >= now else 0
+        return Status(health, headline, "The brokers have no working controller.", "fail-over", due=due)
 
     def _unavailable(self) -> Status | None:
         if lost := self.leaderless():
@@ -395,7 +377,7 @@ class BrokerState(ServiceState):
         if blocked := self.blocked():
             leader, awaited = blocked[0].leader, self.awaited(blocked[0])
             alike = [each for each in blocked if (each.leader, self.awaited(each)) == (leader, awaited)]
-            sentence = f"{self.servers.gap(leader, *awaited)}, so commits in {self.listed(alike)} wait."
+            sentence = f"{self.servers.gap(leader, *awaited)}, which holds up {self.listed(alike)}."
             return Status(self._health, self._stuck_headline, sentence, "repair")
         if short := self.too_few():
             sentence = f"A safe write to {self.listed(short)} needs more in-sync replicas."
@@ -488,4 +470,4 @@ class BrokerState(ServiceState):
         if not self.partitions:
             return "The brokers are up, and there is no topic."
         what = f"the {len(self.partitions)} partitions" if self.partitions[1:] else self.listed(self.partitions)
-        return f"All replicas of {what} are in sync."
+        return f"All replicas of {what} count as in sync."

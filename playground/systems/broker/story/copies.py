@@ -7,13 +7,12 @@ from collections.abc import Sequence
 from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.records import KeyValue, RecordBatch
 from algorithms.broker.replica import Replica
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
 from algorithms.machine import Append, Started
 from nodes.observation import Turn
 from playground.session.plugin.following import Trail, shown
 from playground.status.words import listed, they
 from playground.systems.broker.lookup import saved_batches
-from playground.systems.broker.state.brokers import Brokers
 
 ALL = -1
 NOT_KEPT = "its disk had not kept it"
@@ -32,7 +31,8 @@ class Copies:
     ) -> None:
         self._trail, self._record, self._acks = trail, record, acks
         self.partition, self.in_transaction = partition, in_transaction
-        self._brokers = Brokers(trail.world, trail.service, ())
+        self._topic_id, self.is_deleted = NO_TOPIC_ID, False
+        """Whether it was removed on purpose, which is no loss."""
         self._unwritten: dict[str, None] = {}
         """The brokers whose disks have not taken the record."""
         self._disks: dict[str, object] = {}
@@ -70,8 +70,12 @@ class Copies:
     def take(self, turn: Turn) -> None:
         """Look at the broker that has taken this turn."""
         node, replica = turn.node, self.replica(turn.node)
+        if self._trail.machine(node).state.image.is_deleted(self.partition.topic, self._topic_id):
+            self._delete(node, "with its topic")
         if replica is None:
             return
+        if node == self.leader and node in self.offsets and replica.log.start_offset > self.offsets[node][-1]:
+            self._delete(node, f"as the log now starts at offset {replica.log.start_offset}")
         if replica.leading is not None and replica.leader_epoch > self._epoch:
             self._epoch, self.newest = replica.leader_epoch, node
             self._takes_over(node, replica.leading.in_sync_replicas)
@@ -97,6 +101,11 @@ class Copies:
             self._disks[node] = mark
             if not self.is_in(saved_batches(self._trail.world, self._trail.service, node, self.partition)):
                 self._drop(node, "its replica is deleted" if self._trail.machine(node) else NOT_KEPT)
+
+    def _delete(self, node: str, how: str) -> None:
+        if not self.is_deleted:
+            self._trail.tell(f"The record is deleted, {how}.", node)
+        self.is_deleted = True
 
     def _drop(self, node: str, why: str) -> None:
         del self.offsets[node]
@@ -130,6 +139,9 @@ class Copies:
         if len(now) > len(before):
             self._gained(node, replica, now)
         elif before and not now and before[0] >= replica.log.start_offset:
+            if before[0] < replica.log.end_offset and not any(before[0] in it.offsets() for it in replica.log.batches):
+                self._delete(node, "by compaction")
+                return
             is_retried = replica.leader != node and replica.leader in self.offsets
             why = "it must fetch the leader's copy" if is_retried else "the leader's log does not have it"
             self._drop(node, NOT_KEPT if has_started else why)
@@ -144,27 +156,25 @@ class Copies:
             text += " Idempotence would have prevented that." * (replica.log.batches[-1].producer_id < 0)
             self._trail.tell(text, node, tone="bad")
         else:
+            if self.is_deleted:  # A retry has reached a new topic of the same name.
+                self._epoch, self.newest, self.is_committed = replica.leader_epoch, node, False
+            self._topic_id, self.is_deleted = replica.topic_id, False
             self.leader, self.offset, self.in_sync = node, offsets[0], replica.leading.in_sync_replicas
             self._trail.tell(f"{node} appends the record at offset {self.offset}. {self._promise(node)}", node)
 
     def _still_awaited(self, follower: str) -> str:
-        """A leader that is gone waits for nothing, and is told nothing."""
-        if self.is_committed or follower not in self.in_sync or not self._is_led_to(follower):
+        if self.is_committed or follower not in self.in_sync:
             return ""
         if lacking := [each for each in self.in_sync if each not in self.offsets]:
-            return f" The {'leader' if self._acks == ALL else 'high watermark'} still waits for {listed(lacking)}."
-        return " Its next fetch tells the leader so."
-
-    def _is_led_to(self, follower: str) -> bool:
-        replica = self.replica(self.leader) if self.leader else None
-        return replica is not None and replica.leading is not None and self._brokers.talk(self.leader, follower)
+            return f" {they(lacking, 'lacks', 'lack')} it."
+        return " Followers confirm by fetching again."
 
     def _promise(self, node: str) -> str:
         followers = [each for each in self.in_sync if each != node]
         if not followers:
             return "No other replica is in sync."
         if self._acks == ALL:
-            return f"With acks=all, it answers only when in-sync {they(followers, 'has', 'have')} it too."
+            return f"With acks=all, it waits for the in-sync followers: {listed(followers)}."
         return (
             "With acks=1, it answers at once, without waiting for a follower." if self._acks else "Nobody else has it."
         )
@@ -176,8 +186,7 @@ class Copies:
         self.in_sync = in_sync
         if replica.high_watermark > self.offsets[node][0]:
             self.is_committed = True
-            have = "Every in-sync replica has it" if len(in_sync) > 1 else f"Only {node} is in sync"
-            safe = "now it is safe, and readable" if self.is_safe else "consumers may read it"
-            safe = "its transaction decides whether it counts" if self.in_transaction else safe
+            have = "Every in-sync replica has confirmed" if len(in_sync) > 1 else f"Only {node} is in sync"
+            safe = "its transaction decides whether it counts" if self.in_transaction else "it is committed"
             text = f"{have}, so the high watermark moves past the record: {safe}."
             self._trail.tell(text, *in_sync, tone="good" if self.is_safe else "waiting")

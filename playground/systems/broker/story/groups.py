@@ -96,10 +96,9 @@ class GroupNarrator:
     def _tell_absent(self, state: BrokerState, group: Group, known: GroupAccount) -> None:
         absent = state.groups[group.name].absent if known.coordinator not in state.gone else []
         if new := [name for name in absent if name not in known.absent]:
-            idle = [name for name in new if not state.servers.reached(name, state.servers.names)]
-            theirs = [key for each in group.members.values() if each.client in idle for key in each.assignment]
-            effect = f", so nobody in {group.name} reads {state.names(theirs)}" if theirs else ""
-            text = f"{state.servers.absence(new)}{effect}. The group does not know yet."
+            theirs = [key for each in group.members.values() if each.client in new for key in each.assignment]
+            share = f", with {state.names(theirs)}" if theirs and group.state == STABLE else ""
+            text = f"{state.servers.absence(new)}, but still in the group {group.name}{share}."
             self._say(text, new, Health.DEGRADED)
         known.absent = absent
 
@@ -149,8 +148,7 @@ class GroupNarrator:
             known.owners = [each.member_id for each in group.members.values() if each.assignment]
         elif group.state in (PREPARING, COMPLETING) and (owners := _given_up(state, group, known.owners)):
             known.owners = []
-            effect = f"{'read' if owners[1:] else 'reads'} nothing until the rebalance ends"
-            text = f"{they(owners, 'has', 'have')} given up all partitions, and {effect}."
+            text = f"{they(owners, 'has', 'have')} given up all partitions, as an eager rebalance demands."
             self._say(text, (*by, *owners), Health.DEGRADED, is_outcome=True)
         is_new = group.state == STABLE and group.generation > known.generation
         if is_new and state.groups[group.name].is_telling:
@@ -182,7 +180,7 @@ def _assignment(state: BrokerState, group: Group) -> str:
         each.partition for topic in topics for each in state.image.of_topic(topic) if each.partition not in assigned
     ]
     if revoked and group.protocol == COOPERATIVE:
-        return f"The members of {group.name} give up only {state.names(revoked)}, and go on reading the rest."
+        return f"The members of {group.name} give up only {state.names(revoked)}, and keep the rest."
     return f"The group {group.name} is stable: {_shares(state, group)}."
 
 

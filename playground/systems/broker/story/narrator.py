@@ -90,10 +90,8 @@ class BrokerNarrator(Narrator):
         new = [name for name in state.unfenced if name not in self._gone]
         stuck = [each for each in state.blocked() if any(name in each.in_sync_replicas for name in new)] if new else []
         if stuck and any(map(state.reaches_majority, state.states)):
-            is_curable = all(len({*each.in_sync_replicas} - {*state.gone}) >= state.needed(each) for each in stuck)
-            until = f"until {'the' if state.leader else 'a new'} controller acts" if is_curable else "for now"
-            text = f"{state.servers.absence(new)}, so nothing commits in {state.listed(stuck)} {until}."
-            self.say(text, new, Health.DEGRADED)
+            text = f"{state.servers.absence(new)}, but still listed as in sync in {state.listed(stuck)}."
+            self.say(f"{text} A commit needs all that are listed.", new, Health.DEGRADED)
         self._gone = state.gone
 
     def _tell_controller(self, state: BrokerState) -> None:
@@ -103,9 +101,7 @@ class BrokerNarrator(Narrator):
             self.last_outcome = self.world.now  # Clients that still wait are about to be served.
         is_frozen = not state.leader and not any(map(state.reaches_majority, state.states))
         if is_frozen and not self._is_frozen:
-            self.say(
-                "No controller can get a majority, so no leader is replaced and no replica is dropped.", (), Health.DOWN
-            )
+            self.say("No controller can get a majority, which it needs to replace leaders.", (), Health.DOWN)
         self._epoch, self._is_frozen = max(self._epoch, epoch), is_frozen
         self._fencing = self._fencing and bool(state.leader and state.states[state.leader].active.deciding)
 
@@ -119,7 +115,8 @@ class BrokerNarrator(Narrator):
             ]
             if silent:
                 why = f"no heartbeat for over {lasting(patience)}{state.servers.by_clock(turn.node)}"
-                text = f"The controller {turn.node} declares {state.as_brokers(silent, 5)} dead (fenced): {why}."
+                names = [name for name in silent if name != turn.node] + ["its own broker"] * (turn.node in silent)
+                text = f"The controller {turn.node} declares {listed(names, 5)} dead (fenced): {why}."
                 self.say(text, (turn.node, *silent), Health.DEGRADED)
             self._fencing = True
         if cites(turn, rules.ELECT_UNCLEAN) and turn.node == state.leader:
@@ -179,7 +176,7 @@ class BrokerNarrator(Narrator):
             self._lagging = lagging
         elif self._lagging and state.partitions and not state.blocked():
             which = "All replicas but the new ones" if state.moving() else "All replicas"
-            self.say(f"{which} are in sync again.", (*by, *dict(self._lagging)), is_outcome=True)
+            self.say(f"{which} count as in sync again.", (*by, *dict(self._lagging)), is_outcome=True)
             self._lagging = []
 
     def _tell_reassignment(self, state: BrokerState, by: tuple[str, ...]) -> None:

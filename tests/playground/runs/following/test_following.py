@@ -166,7 +166,7 @@ def test_a_record_that_only_its_leader_has_acknowledged_is_told_as_lost():
     leader = follow(session, "produce orders x 1").followed().replicas[0]
     session.do(f"isolate {leader}")
     follower = follow(session, "produce orders x 2 --acks 1", "was told ok, and the write is lost")
-    assert_told(follower, "answers at once", "may be lost", "does not have the record", "is lost")
+    assert_told(follower, "answers at once", "would lose it", "does not have the record", "is lost")
     assert [each.tone for each in follower.steps if "app1 gets" in each.text or "is lost" in each.text] == ["bad"] * 2
 
 
@@ -260,13 +260,13 @@ def test_a_packet_is_not_marked_before_the_step_that_sends_it_is_shown():
 @pytest.mark.parametrize(("flush", "words"), [(0, "no broker waited for its disk"), (1, "3 synced to disk")])
 def test_an_acknowledgement_says_whether_the_record_is_on_disk(flush, words):
     follower = follow(started("broker", flush_messages=flush), "produce orders x 5")
-    assert_told(follower, "still waits for", "tells the leader", "high watermark", words)
+    assert_told(follower, "lacks it", "confirm by fetching", "high watermark", words)
 
 
-@pytest.mark.parametrize(("acks", "waiting"), [("all", "leader"), ("1", "high watermark")])
-def test_only_a_leader_that_has_not_answered_is_said_to_wait(acks, waiting):
+@pytest.mark.parametrize("acks", ["all", "1"])
+def test_only_a_leader_that_has_not_answered_is_said_to_wait(acks):
     follower = follow(started("broker"), f"produce orders x 5 --acks {acks}")
-    assert_told(follower, f"The {waiting} still waits for")
+    assert any("waits for" in each.text for each in follower.steps) == (acks == "all")
 
 
 def test_the_try_that_reaches_a_new_leader_is_told():

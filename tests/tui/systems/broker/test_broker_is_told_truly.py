@@ -10,7 +10,7 @@ import pytest
 from helpers.screen import hunting
 from helpers.screen.boards import Watched
 from helpers.screen.hunting import MS, Hunt, spec_of
-from helpers.screen.pictures import played, text_of
+from helpers.screen.pictures import played, step_until, text_of
 from msgspec.structs import replace
 
 from tui.input.actions import add_machine
@@ -40,29 +40,29 @@ def slow(*values):
 @pytest.mark.parametrize(
     ("actions", "words"),
     [
-        (("disk n4 full", 200), "4 of 6 cannot commit: The controller declares n4 dead within"),
+        (("disk n4 full", 200), "4 of 6 cannot commit: Controller n1 has waited"),
         (("disk n1 n2 n3 full", 900), "No controller has a majority"),
         (("shut down n4", 900), "Enough replicas are in sync, but n4 is shut down."),
         (("kill c1 c2", 100, "kill app1 app2", 1_500), "The group billing has no consumer, and is"),
-        (("kill n4", 300, "kill n5", 50), "The controller declares n4 dead within"),
-        (("drift n1 +300000ppm", "kill n4", 50), "The controller declares n4 dead within 501 ms."),
-        (("drift n2 +300000ppm", "kill c1", 50), "the group notices that in 8"),
-        (("kill c1", 100, "skew n2 +5s --monotonic"), "the group notices that in 6"),
-        (("slow n4 -> n1 400ms", 600, "kill n4", 50), "The controller has yet to record n4 as dead."),
-        (("slow-node n1 5ms", "kill n4", 20), "The controller has yet to record n4 as dead."),
-        (("slow n4 -> n1 400ms", 600, "kill n4", 450), "The controller declares n4 dead within"),
-        (("slow c1 -> n2 500ms", 400, "kill c1", 10), "the group notices that later."),
-        (("slow c1 -> n2 500ms", 400, "kill c1", 550), "the group notices that in "),
-        (("disk n1 full", 200), "The controller declares its own broker dead within"),
+        (("kill n4", 300, "kill n5", 50), "of 700 ms for n4's heartbeat."),
+        (("drift n1 +300000ppm", "kill n4", 50), "By its clock, n1 has waited"),
+        (("drift n2 +300000ppm", "kill c1", 50), "By its clock, n2 has waited"),
+        (("kill c1", 100, "skew n2 +5s --monotonic"), "By its clock, n2 has waited over"),
+        (("slow n4 -> n1 400ms", 600, "kill n4", 50), "of 700 ms for n4's heartbeat."),
+        (("slow-node n1 5ms", "kill n4", 20), "of 700 ms for n4's heartbeat."),
+        (("slow n4 -> n1 400ms", 600, "kill n4", 450), "of 700 ms for n4's heartbeat."),
+        (("slow c1 -> n2 500ms", 400, "kill c1", 10), "ms for c1's heartbeat."),
+        (("slow c1 -> n2 500ms", 400, "kill c1", 550), "ms for c1's heartbeat."),
+        (("disk n1 full", 200), "for its broker's heartbeat."),
         (("kill n4", 900, "isolate app1", 300), "a producer waits: app1 cannot reach n"),
         (("cut n2 -> c1", 50), "c1 cannot hear n2, the coordinator of billing."),
         (("restart c2", 500), "The group billing waits for the old c2 to join again."),
-        (("slow n1 -> * 40ms", "kill n4", 750), "The controller has yet to record n4 as dead."),
+        (("slow n1 -> * 40ms", "kill n4", 750), "has waited over 700 ms for n4"),
         (("restart n1 n2 n3 n4 n5", 230), "The controller has not taken"),
         (("reassign orders/0 n1 n4 n5 --throttle 1kB/s", 20), "n4 copies p0: "),
         ((*RESTART_WHILE_JOINING, 1_200), "The group billing still counts on the old c1."),
         (("restart c1", 100, "kill c1", 300), "The group billing waits for c1 to join again."),
-        (("kill c1", 600, "kill c2", 50), "c1 and c2 down: c1 is down; the group notices that in 5"),
+        (("kill c1", 600, "kill c2", 50), "c1 and c2 down: Coordinator n2 has waited 6"),
         slow(("cut n3 -- n2", "reassign orders/2 n2 n3 n5", 1_900), "The reassignment waits, as n2 cannot reach n3."),
         slow((560, "cut n1 n2", 4_000), "c1 still takes n2 for the leader of p1"),
         slow(("kill n4 n5", 2_000), "2 of 6 below minimum: Safe writes and the rebalance need"),
@@ -76,10 +76,10 @@ def test_the_status_names_what_holds_the_service_back(actions, words):
 @pytest.mark.parametrize(
     ("actions", "words"),
     [
-        (("disk n4 full", 300), "n4 is out of disk space, so nothing commits in"),
+        (("disk n4 full", 300), "n4 is out of disk space, but still listed as in sync in"),
         (("topic delete orders", 200), "The topic orders is gone. The topic orders is created anew."),
         (("reassign orders/0 n2", 100), "The controller picks n2 to lead p0."),
-        (("kill n2 n3", 50), "so nothing commits in p0, p1, p2, p4 and p5 for now."),
+        (("kill n2 n3", 50), "but still listed as in sync in p0, p1, p2, p4 and p5."),
         (
             ("skew n1 +5s --monotonic", 50),
             "n1 declares n2, n3, n4, n5 and its own broker dead (fenced): no heartbeat for over 700 ms by its clock.",
@@ -97,7 +97,10 @@ def test_the_status_names_what_holds_the_service_back(actions, words):
         slow(("partition n1 n2 n3 | n3 n4 n5", 2_600), "c2 still takes n5 for the leader of p4"),
         slow(("cut n4 -> n5", "cut n2 -> n3", 1_700, "heal n5", 900), "n5 is no longer out of sync."),
         slow(("kill c1", 500, "kill c2", "add consumer", 1_500), "The coordinator has not heard c1 for too long"),
-        (("consume orders --group audit on c7", 200, "pause c1", 50), "so nobody in billing reads p0, p1 and p2."),
+        (
+            ("consume orders --group audit on c7", 200, "pause c1", 50),
+            "but still in the group billing, with p0, p1 and p2.",
+        ),
         (
             ("kill n3", 900, "reassign orders/0 n1 n3", 200, "reassign orders/0 cancel", 200),
             "The reassignment of p0 is cancelled.",
@@ -239,11 +242,11 @@ def test_what_a_paused_broker_has_of_a_deleted_topic_is_no_lag_in_the_new_one():
     assert ", lag 0" in tile_after(2_000, "pause n5", 1_500, "topic delete orders", 300, "kill app1 app2", 1_500)
 
 
-def test_without_a_leader_no_record_is_said_to_be_above_the_watermark():
+def test_without_a_leader_no_record_is_said_to_be_readable_or_not():
     with closing(Watched(spec_of("broker", ()))) as board:
         board.do(then=1_000 * MS)
         board.do("kill n1", "disk n1 wipe", then=50 * MS)
-        assert "? perhaps readable  ■ readable  ♛ leader" in board.text("broker", (120, 20))
+        assert "░ stored  ♛ leader" in board.text("broker", (120, 20))
 
 
 def test_producers_that_start_before_their_topic_are_said_to_lack_it():
@@ -267,7 +270,8 @@ def test_a_consumer_that_joins_does_not_bend_the_wires_of_the_others():
 
 
 @pytest.mark.parametrize(
-    ("name", "ms", "words"), [("broker-transaction", 1_600, "given up"), ("broker-recreated-topic", 3_000, "in sync")]
+    ("name", "ms", "words"),
+    [("broker-transaction", 1_600, "given up"), ("broker-recreated-topic", 3_000, "in sync again")],
 )
 def test_nobody_gives_up_what_it_never_had_and_no_deleted_replica_catches_up(name, ms, words):
     with played(name) as board:
@@ -281,7 +285,7 @@ def logs_at(board, ms):
     """The signs in each replica's log, and the whole picture."""
     board.run.run_to(ms * MS)
     text = text_of(board, "broker", (70, 18))
-    rows = re.findall(r"^.(n\d)((?:  [·■□✕?])+)", text, re.MULTILINE)
+    rows = re.findall(r"^.(n\d)((?:  [·■□✕░])+)", text, re.MULTILINE)
     return {name: signs.replace(" ", "") for name, signs in rows}, text
 
 
@@ -289,7 +293,7 @@ def test_deleted_records_are_not_readable_although_their_segment_is_still_on_the
     with played("broker-seek-and-delete-records") as board:
         logs, text = logs_at(board, 3_000)
         assert "down" in text
-        assert [*logs.values()] == ["··■"] * 3
+        assert [*logs.values()] == ["··░"] * 3
         assert "· removed" in text
 
 
@@ -306,7 +310,7 @@ def test_records_that_were_deleted_while_a_replica_was_down_are_not_readable_the
 def test_two_records_at_one_offset_are_not_said_to_be_on_all_replicas_nor_to_be_dropped():
     with played("broker-fast-double-failover") as board:
         logs, text = logs_at(board, 2_700)
-        assert logs == {"n5": "■?", "n4": "■✕"}
+        assert logs == {"n5": "░░", "n4": "░✕"}
         assert "✕ newest leader lacks it" in text
 
 
@@ -329,3 +333,37 @@ def test_consumers_without_partitions_do_not_stand_beside_the_wires_of_another()
         board.do("kill c2", then=300 * MS)
         board.do("add consumer", then=300 * MS)
         assert re.findall(r"joins? +(c\d)", board.text("broker", (40, 20))) == ["c1", "c3"]
+
+
+@pytest.mark.parametrize("deletion", ["topic delete orders", "delete records orders/3 3"])
+def test_a_record_that_is_deleted_on_purpose_is_not_lost(deletion):
+    follower = after("pause c2 app2", TO_P3, 20, deletion, 300).follower
+    assert (follower.is_over, follower.is_lost) == (True, False)
+    assert any(each.text.startswith("The record is deleted") for each in follower.steps)
+
+
+def test_a_record_is_not_lost_while_a_copy_is_on_its_way():
+    hunt = after(f"{TO_P3} --acks 1", "slow n4 -> n5 n1 60ms", 20, "kill n4", "disk n4 wipe", 1_500)
+    assert not hunt.follower.is_lost
+    assert any("processes it" in each.text for each in hunt.follower.steps)
+
+
+def test_a_loss_is_counted_at_the_instant_at_which_the_new_leader_takes_over():
+    with closing(Watched(spec_of("broker", ()))) as board:
+        board.do("cut n4 -- n5 n1", "produce orders k v --acks 1 --partition 3", then=600 * MS)
+        step_until(
+            board, lambda: (it := board.run.session.state("broker")).states["n5"].leading(it.partitions[3].partition)
+        )
+        assert board.run.monitor.services["broker"].harm.lost == 1
+
+
+def test_a_consumer_that_goes_back_lags_although_it_has_committed_more():
+    state = after("kill app1 app2", 1_000, "cut c1 -- n1", "seek orders/0 0 on c1", 1).session.state("broker")
+    assert state.groups["billing"].lag == state.end_of(state.partitions[0].partition, "n1") > 0
+
+
+def test_acknowledgements_are_not_counted_once_a_producer_has_forgotten_its_own():
+    with played("broker-deleted-key") as board:
+        assert " acknowledged, " in logs_at(board, 5_000)[1]
+        board.do("restart c1", "produce orders k v on c1")
+        assert " acknowledged, " not in logs_at(board, 5_100)[1]

@@ -67,8 +67,8 @@ def test_a_record_that_a_consumer_has_read_is_not_drawn_as_unreadable_when_its_l
         board.do(then=1_000 * MS)
         board.do("kill n1", then=400 * MS)
         text = board.text("broker", (120, 24))
-        row = next(line for line in text.splitlines() if "in sync" in line and "■" in line)
-        assert f"c1 next: {row.count('■') + row.count('?')}" in text
+        row = next(line for line in text.splitlines() if "in sync" in line and "░" in line)
+        assert f"c1 next: {row.count('░')}" in text
 
 
 def test_a_leader_that_is_cut_off_is_down_only_for_producers_that_wait_for_all():

@@ -47,7 +47,7 @@ def test_the_earlier_life_of_a_restarted_member_is_shown_until_its_session_ends(
         session.run_until(session.world.now + 1_000_000)
         text = text_of(board, "broker")
         assert re.search(r"p3 .* old c2 → c2", text), text
-        assert re.search(r"old c2 +epoch 2 +has p2 p3 +target p2 +will lose p3", text), text
+        assert re.search(r"old c2 +epoch 2 +has p2 p3 +target p2 +must yield p3", text), text
 
 
 @pytest.mark.slow
