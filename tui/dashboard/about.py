@@ -12,9 +12,9 @@ from playground.runs.captions.answers import answer_words
 from playground.runs.captions.progress import captions_so_far
 from playground.runs.scenario import Scenario
 from playground.session.language import verb_of
+from playground.session.language.steps import WaitUntil
 from playground.session.plugin.followed import Tone
 from playground.session.session import Session
-from playground.status.outages import patience_on
 from playground.status.values import Health, Line
 from playground.status.words import lasting, they
 from tui.dashboard.followed import SIGNS
@@ -148,6 +148,8 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
             has_acted = is_done and caption.acts
             answer, tone = _answer(run.session, requests, times, number - 1) if has_acted else NO_ANSWER
             text = f"{caption.text.removesuffix('.')}: {answer.removesuffix('.')}." if answer else caption.text
+            if isinstance(step := scenario.lines[caption.place].step, WaitUntil):
+                text = f"{text.removesuffix('.')}, for at most {lasting(step.within)}."
             text, tone = (f"Skipped: {text}", "waiting") if caption.is_skipped else (text, tone)
             entries.append(_Entry(number if caption.acts else 0, text, is_done, is_next, tone))
         if caption.acts and is_done and not caption.is_skipped:
@@ -195,36 +197,32 @@ def _answer(session: Session, requests: Sequence[int | None], times: Sequence[in
 
 
 def _overtaker(session: Session, requests: Sequence[int | None], times: Sequence[int], step: int, end: int) -> int:
-    """The number of the last step that the answer at `end` may have waited for; 0 if there is none.
+    """The number of the last step that came before the answer at `end` was under way; 0 if there is none.
 
-    An answer that was under way has waited for nothing, and a quick one for no fault. Requests at the start, or at one
-    instant, belong together. A read that has overtaken the answer counts, as does the end of its client's pause.
+    Requests of one instant belong together. A read counts until the answer has arrived, or else it would look stale.
     """
-    latency = session.spec.network.latency
-    is_slow = end - times[step] >= patience_on(latency)
-    meanwhile = [each for each in range(step + 1, len(times)) if times[each] < end]
-    earlier = (each for each in meanwhile if times[each] < end - LAST_HOPS * typical(latency))
-    found = (each for each in earlier if (is_slow if requests[each] is None else 0 < times[step] < times[each]))
-    asks = {each: session.answers.requests.get(requests[each] or 0) for each in meanwhile}
-    reads = (each for each, ask in asks.items() if ask and verb_of(ask.request) == "get")
-    resume = f"resume {session.answers.requests[requests[step] or 0].client}"
-    resumed = {each.at for each in session.interventions if each.text == resume}
-    return max((*found, *reads, *(each for each in meanwhile if times[each] in resumed)), default=-1) + 1
+    last, under_way = 0, max(times[step], end - LAST_HOPS * typical(session.spec.network.latency))
+    for each in (each for each in range(step + 1, len(times)) if times[each] < end):
+        ask = session.answers.requests.get(requests[each] or 0)
+        is_before = times[each] <= under_way and not (ask and times[each] == times[step])
+        if is_before or (ask and verb_of(ask.request) == "get"):
+            last = each + 1
+    return last
 
 
 def _background(scenario: Scenario) -> list[str]:
-    """What goes on beside the steps."""
+    """What is meant to go on beside the steps. The user may kill a client, or change the load."""
     spec, found = scenario.spec, []
     works = [work for each in spec.services if (work := spec.work(each.name)) is not None]
     if rates := {each.rate if each.kind == "open" else 0 for each in works}:
         busy = [name for name in spec.clients if any(name in (each.clients or spec.clients) for each in works)]
-        who = "Each client sends" if len(busy) == len(spec.clients) > 1 else they(busy, "sends", "each send")
+        who = "each client sends" if len(busy) == len(spec.clients) > 1 else they(busy, "sends", "each send")
         how_many = f"{max(rates):g} requests a second" if len(rates) == 1 and all(rates) else "requests"
         is_alike = len(works) == len(spec.services) > 1 and len({each.clients for each in works}) == 1
         start, ends = min(each.start for each in works), [each.until for each in works]
         until = f", until {lasting(max(ends))} at the latest" if all(ends) else ""  # The steps may end before.
         when = (f" from {lasting(start)} on" if start else "") + until
-        found.append(f"{who} {how_many}{' to each service' if is_alike else ''}{when}.")
+        found.append(f"The plan: {who} {how_many}{' to each service' if is_alike else ''}{when}.")
     if scenario.chaos is not None:
         found.append(f"Random faults strike for {lasting(scenario.chaos.duration)}.")
     return found

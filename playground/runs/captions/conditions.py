@@ -49,6 +49,8 @@ FACTS = {
     "committed": ("{0} has committed an offset of {1}", "{0} has no offset of {1}"),
     "znode": ("{0} exists", "{0} does not exist"),
     "healthy": ("{0} is in rotation", "{0} is out of rotation"),
+    "believers": ("a client believes that it holds {0}", "no client believes that it holds {0}"),
+    "broken": ("the check {0} fails", "the check {0} does not fail"),
     "value": ("{0} has a value", "{0} has no value"),
 }
 """Questions without a comparison: what holds, and its negation. The numbers are the arguments, without a service."""
@@ -76,6 +78,8 @@ NOUNS = {
     "committed": "the offset that {0} has committed in {1}",
     "member-state": "the state of {1} in the group {0}",
     "partition-owner": "the consumer of {1}",
+    "latency": "the {0} latency",
+    "imbalance": "the busiest worker's load in percent of the mean",
     "max": "the larger of {all}",
     "min": "the smaller of {all}",
 }
@@ -95,11 +99,12 @@ COUNTS = {
     "lag": "the group {0} has {number} record[s] left to commit",
     "flaps": "{0} has been suspected wrongly {number} time[s]",
     "suspicions": "{0} is suspected by {number} server[s]",
-    "notified": "{0} has got {number} watch event[s]",
+    "notified": "{number} watch event[s] arrive[/s]{on_first}",
     "expired": "the keeper has expired {number} session[s]",
     "sessions": "the keeper has {number} session[s]",
     "count isr": "{0} has {number} replica[s] in sync",
     "count assigned": "{0} is assigned to {number} broker[s]",
+    "count acceptors": "{0} is accepted by {number} acceptor[s]",
     "count believers": "{number} client[s] claim[/s] to hold {0}",
 }
 """Questions that are compared with a number. `count X` is `count(X(...))`."""
@@ -164,6 +169,8 @@ def _comparison(comparison: ValueComparison, naming: Naming) -> str:
     left, operator, right = comparison.left, comparison.operator, comparison.right
     if isinstance(left, Call) and isinstance(right, Constant) and (count := _count(left, operator, right, naming)):
         return count
+    if isinstance(left, Call) and (_is_role(left) or left.function in PLACES) and operator == "!=":
+        return f"a machine other than {_noun(right, naming)} is {_noun(left, naming)}"  # A vacancy does not count.
     if isinstance(left, Call) and isinstance(right, Word) and operator == "==":
         if left.function == "answer" and right.text in ANSWERS:
             return f"the request {ANSWERS[right.text]}"
@@ -207,9 +214,10 @@ def _noun(term: Term, naming: Naming) -> str:
 
 def _by_help(call: Call, naming: Naming) -> str:
     """`the leader epoch of the partition (orders/0)`."""
-    question = next((each for each in language().questions if each.name == call.function), None)
+    arguments, service = _parts(call, naming)
+    namesakes = (each for each in language().questions if each.name == call.function)
+    question = min(namesakes, key=lambda each: bool(each.only and {*arguments} - {*each.only}), default=None)
     if question is None:
         return write_term(call)
-    arguments, service = _parts(call, naming)
     about = f" ({', '.join(arguments)})" if arguments else ""
     return f"{re.split('[;,:]', question.help)[0]}{about}{naming.of_service(service, 'in')}"

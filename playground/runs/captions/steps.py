@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from playground.runs.captions.commands import command_clause, sentence
 from playground.runs.captions.conditions import condition_clause
 from playground.runs.captions.naming import Naming
-from playground.session.language import Command, concerned, write_step
+from playground.session.language import Command, concerned, values, write_step
 from playground.session.language.names import IT
 from playground.session.language.steps import (
     After,
@@ -40,6 +40,7 @@ class Caption(NamedTuple):
     is_skipped: bool = False
 
 
+TRIGGER = "set a trigger: "
 ASIDE = "\x01"
 """Stands for the opening parenthesis after a node's name, until the sentence is whole."""
 
@@ -60,6 +61,8 @@ def captions(
     found: list[Caption] = []
     for place, step in enumerate(steps):
         number = 1 + sum(each.acts for each in found)
+        for each in names.values():
+            each.has_aged |= isinstance(step, At | After | Wait | WaitUntil | ExpectFor)
         naming.meanings = {name: listed(group) for name, group in nodes.items() if name != IT}
         naming.meanings |= {name: each.words(nodes.get(name, ()), number) for name, each in names.items()}
         if isinstance(step, Let):
@@ -88,12 +91,13 @@ class _Name(Struct):
     is_role: bool
     given_before: int
     used_in: int = 0
+    has_aged: bool = False  # Time has passed, so the node may have lost its role.
     is_struck: bool = False
     """Whether it was killed or stopped. Until then, the leader that is called `old` may still lead."""
 
     def words(self, nodes: Sequence[str], number: int) -> str:
         """What the step with this number calls it. The selector may denote another node by then."""
-        about = self.selector if number == self.given_before else ""
+        about = self.selector if number == self.given_before and not (nodes and self.has_aged) else ""
         if self.is_role and (self.name == "new" or (self.name == "old" and self.is_struck)):
             about = f"the {self.name} {self.selector.partition(' ')[2]}"
         if nodes:
@@ -150,10 +154,10 @@ def _clause(step: Step, naming: Naming) -> str:
         case After(delay, actions):
             return f"after {lasting(delay)}, {_actions(actions, naming)}"
         case Every(period, duration, actions):
-            return f"every {lasting(period)} for {lasting(duration)}, {_actions(actions, naming)}"
+            return f"start a loop: every {lasting(period)} for {lasting(duration)}, {_actions(actions, naming)}"
         case Changes(who, actions, always):
             naming.it = "the new one"
-            return f"{'whenever' if always else 'when'} {naming.who(who)} changes, {_actions(actions, naming)}"
+            return f"{TRIGGER}{'whenever' if always else 'when'} {naming.who(who)} changes, {_actions(actions, naming)}"
         case Wait(duration) | ExpectFor(_, duration):
             return f"wait {lasting(duration)}"
         case WaitUntil(condition):
@@ -166,7 +170,8 @@ def _actions(actions: StepActions, naming: Naming) -> str:
     clauses = []
     for action in actions:
         delay = f" {lasting(action.delay)} later" if action.delay else ""
-        clauses.append(f"{command_clause(action.command, naming)}{delay}")
+        trigger = TRIGGER if isinstance(action.command, values.OnPoint) else ""
+        clauses.append(f"{trigger}{command_clause(action.command, naming)}{delay}")
         if isinstance(action.command, OnNodes):
             naming.it = ""
     return ", then ".join(clauses)

@@ -273,8 +273,10 @@ def test_past_its_end_a_scenario_says_where_its_result_is():
 
 
 def test_the_steps_say_when_the_load_ends_and_give_no_rate_for_a_closed_loop():
-    assert _background(load("raft-leader-crash")) == ["c1 sends 20 requests a second, until 4 s at the latest."]
-    assert _background(load("ring-hot-key")) == ["Each client sends requests, until 6 s at the latest."]
+    assert _background(load("raft-leader-crash")) == [
+        "The plan: c1 sends 20 requests a second, until 4 s at the latest."
+    ]
+    assert _background(load("ring-hot-key")) == ["The plan: each client sends requests, until 6 s at the latest."]
 
 
 @pytest.mark.parametrize("typed", [(), ("restart n2",)])
@@ -317,6 +319,20 @@ def test_no_step_gets_the_outcome_of_a_fault_of_the_users():
 
 def test_a_paused_client_is_answered_after_the_step_that_resumes_it():
     assert steps_of("keeper-expired-lock-holder")[6].endswith("ok (after step 8).")
+
+
+def test_a_quick_answer_names_the_fault_that_came_before_it():
+    assert steps_of("paxos-forgotten-promise")[5].endswith("blue is chosen (after step 9).")
+
+
+def test_a_wait_shows_its_limit_and_a_tick_claims_only_that_a_loop_or_a_trigger_is_set():
+    steps = "every 1s for 5s get x\nwhen n2 syncs hard_state kill it\nwait until not up(n1) within 3s"
+    scenario = read_scenario(f'title = "t"\nsteps = """{steps}"""', "t", "t")
+    with closing(Watched(run=staged(scenario, 1, Pace(1.0)))) as board:
+        board.do(then=1_000)
+        text = board.text(layout.ABOUT, (120, 20))
+        for each in ("✓ 1  Start a loop: every 1 s", "✓ 2  Set a trigger: as soon as", "n1 is down, for at most 3 s."):
+            assert each in text
 
 
 def test_the_request_of_a_client_that_is_down_is_not_sent():

@@ -149,3 +149,23 @@ def test_a_role_after_a_list_belongs_to_its_last_node_only():
 
 def test_an_acl_is_either_read_or_set():
     assert [caption(parse(f"acl /a{each}")).split()[2] for each in ("", ' --acl "world:anyone:r"')] == ["reads", "sets"]
+
+
+@pytest.mark.parametrize(
+    ("condition", "words"),
+    [
+        ("lost(orders) == 0", "the number of acknowledged records that the leaders do not have (orders) is 0"),
+        ("lost(cut) == 0", "the number of packets lost so far (cut) is 0"),
+        ("leader(raft) != n1", "a machine other than n1 is the leader"),
+        ("count(acceptors(red)) == 2", "red is accepted by 2 acceptors"),
+        ("not broken(linearizable)", "the check linearizable does not fail"),
+    ],
+)
+def test_a_condition_is_told_as_what_it_tests(condition, words):
+    assert captions([parse_step(f"wait until {condition} within 1s")], ["raft"])[0].text == f"Wait until {words}."
+
+
+@pytest.mark.parametrize(("step", "end"), [("kill a", "ill n3, the leader."), ("after 1s kill a", "ill n3.")])
+def test_a_node_is_given_its_role_only_at_the_instant_of_its_choice(step, end):
+    lines = read_scenario(f'title = "t"\nsteps = """let a = leader(raft)\n{step}"""', "t", "t").lines
+    assert captions([each.step for each in lines], ["raft"], {"a": ["n3"]})[0].text.endswith(end)
