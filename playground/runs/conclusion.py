@@ -55,9 +55,8 @@ UNITS = dict.fromkeys(("put", "cas", "append", "write", "create", "set", "txn"),
     ("send", "produce"), "record"
 )
 """By the name of an operation in a history: what it stores."""
-UNSERVED = "unserved"
 UNEXPECTED = "not as the scenario expects"
-LATE = " The final checks found this: off screen, they end all faults and send more requests."
+LATE = " The result includes the final checks: off screen, they end all faults and send more requests."
 LONGER = 3
 """A scenario's time to recover is measured for its own faults. After a user's, a service gets so many times that."""
 
@@ -129,7 +128,7 @@ class Ending(NamedTuple):
 
     def without_point(self) -> Ending:
         """For a run in which the user has acted: the scenario's words need not be true, nor its time to recover."""
-        expect = replace(self.scenario.expect, settle=LONGER * self.scenario.expect.settle)
+        expect = replace(self.scenario.expect, settle=LONGER * self.scenario.expect.settle, because="")
         return self._replace(shown=(), scenario=replace(self.scenario, expect=expect))
 
 
@@ -193,18 +192,20 @@ def conclude(ending: Ending) -> Conclusion:
     if general := [each.name for each in checks if each.holds is False and not each.service]:
         harm[""] = f"{listed(general)} fails"
     unmet = () if STEPS in (*expect.fails, *expect.may_fail) else ending.unmet
-    because = _sentence(expect.because.strip(), world.names) if expect.because and not unmet else ""
+    is_as_written = not unmet and not scenario.is_edited
+    because = _sentence(expect.because.strip(), world.names) if expect.because and is_as_written else ""
     notes = (*_check_notes(checks, because), *(Cell(each, "bad") for each in unmet[:1]))  # Later steps build on it.
     titles = {name: each.title for name, each in figures.items() if len(figures) > 1}
     headline = _headline(harm, checks, unmet, ending.remarks, titles)
     headline, said = _summed_up(headline, list(figures.values()), checks, ending)
     rows = tuple(_rows(list(figures.values()), patience))
-    notes += tuple(_service_notes(list(figures.values()), said))
+    if allowed := [each.title for each in figures.values() if each.stale and not each.broken]:
+        notes += (Cell(f"No check forbids the stale reads: {they(allowed, 'does', 'do')} not promise fresh ones."),)
     if verbs and rows and rows[0].label == gist.ANSWERED:
         notes += (Cell(f"Not counted as requests: {listed(verbs, 4)}."),)
     told = (*said.told, gist.POINT)  # A scenario's own sentence may be false if the run has gone otherwise.
     shown = (each for each in ending.shown if gist.SHOWN_AS_FIGURES.get(each.question, each.question) not in told)
-    remarks = (*ending.remarks, *(Cell(_sentence(each.line, world.names)) for each in shown))
+    remarks = (*ending.remarks, *(Cell(_sentence(each.line, world.names)) for each in shown if is_as_written))
     # A long list of remarks must not push the checks off the screen.
     notes = (*remarks, *notes) if len(remarks) <= FIRST_REMARKS else (*notes, *remarks)
     sentence = Cell(_sentence(said.text, (*world.names, *figures)) + (LATE if late else ""), headline.tone)
@@ -231,17 +232,9 @@ def _summed_up(
             "the run did not go as the scenario expects" if headline.text == UNEXPECTED else headline.text
         )
     if refused := [each for each in figures if each.error and not each.answered]:
-        text = "; ".join(f"{each.title} served no request: {each.error}" for each in refused)
-        return Cell(f"{listed([each.title for each in refused])} served no request", "waiting"), Gist(text, (UNSERVED,))
+        text = "; ".join(f"{each.title} served no request (one error: {each.error})" for each in refused)
+        return Cell(f"{listed([each.title for each in refused])} served no request", "waiting"), Gist(text)
     return headline, gist.of_success(figures, sum(each.tone == "good" for each in ending.remarks), ending.shown)
-
-
-def _service_notes(figures: Sequence[Figures], said: Gist) -> Iterator[Cell]:
-    for each in figures:
-        if each.error and not each.answered and UNSERVED not in said.told:
-            yield Cell(f"No request was served by {each.title}: {each.error}.", "waiting")
-    if allowed := [each.title for each in figures if each.stale and not each.broken]:
-        yield Cell(f"No check forbids the stale reads: {they(allowed, 'does', 'do')} not promise fresh ones.")
 
 
 def _sentence(clause: str, names: Sequence[str]) -> str:
@@ -292,9 +285,6 @@ def _replay(run: Run, recording: Recording) -> dict[str, float]:
     session = run.session
 
     def holdings(service: str) -> Holdings | None:
-        """Nothing is known of a server that is down, so a share would be one of too little."""
-        if any(session.world.machine(name, service) is None for name in session.state(service).servers):
-            return None
         return session.system(service).inspection.holdings(session.world, service, before.get(service))
 
     for each in recording.interventions:
@@ -439,11 +429,9 @@ def _check_notes(checks: Sequence[CheckResult], because: str) -> Iterator[Cell]:
     failed = [each for each in checks if each.holds is False]
     if unexpected := _names([each for each in failed if not each.is_expected_failure]):
         yield Cell(f"Checks that fail: {_glossed(unexpected)}.", "bad")
-    if expected := [
-        each for each in _names([each for each in failed if each.is_expected_failure]) if each != INVARIANTS
-    ]:
+    if expected := [each for each in _names(failed) if each not in (*unexpected, INVARIANTS)]:
         yield Cell(f"Checks that fail as expected: {_glossed(expected)}.", "bad")
-    if failed and because and expected:
+    if because and expected:
         yield Cell(because)
     if held := _names([each for each in checks if each.expected == "fail" and each.holds]):
         yield Cell(f"Expected to fail, but held: {listed(held, 6)}.", "waiting")

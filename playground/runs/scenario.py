@@ -80,6 +80,8 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
     typed: str = ""
     swarm_draw: SwarmDraw | None = field(default=None, name="climate")
     """What `under` has drawn."""
+    is_edited: bool = False
+    """Whether it has other settings than those for which its labels and reasons were written."""
 
     @classmethod
     def of_spec(cls, spec: Spec, name: str = "", title: str = "", settle: int = SETTLE) -> Scenario:

@@ -42,6 +42,7 @@ def edited(scenario: Scenario, settings: Sequence[str], where: str = "--set") ->
         # The sentence that states its point was written for its own settings.
         lines=tuple(each for each in scenario.lines if not (isinstance(each.step, Show) and GAP in each.step.label)),
         chaos=chaos,
+        is_edited=True,
         expect=replace(scenario.expect, settle=settle),
         title=f"{scenario.title} (with {told})",
         story=scenario.story and f"This run has {told}. Without that:\n\n{scenario.story}",

@@ -13,7 +13,7 @@ from playground.session.language import parse, write
 from playground.session.language.names import IT
 from playground.session.language.steps import After, At, Expect, ExpectFor, Let, Now, WaitUntil
 from playground.session.session import Session
-from playground.status.words import lasting, listed
+from playground.status.words import listed
 
 
 def captions_so_far(
@@ -44,17 +44,16 @@ def captions_so_far(
 
 
 def unmet_caption(claim: Claim, lines: tuple[Line, ...], script: Script) -> str:
-    """The sentence for a step that did not come true."""
+    """The sentence for a step that did not come true. It has a time, since it may have come true by the end."""
     naming = Naming([each.name for each in script.session.spec.services])
     naming.meanings = {name: listed(nodes) for name, nodes in named(dict(script.names)).items()}
     place = next((place for place, each in enumerate(lines) if claim.line and each.number == claim.line), None)
+    when = f"At {claim.at / 1e6:.2f} s"
     match None if place is None else lines[place].step:
-        case WaitUntil(condition, within):
-            return f"The scenario expected within {lasting(within)} that {condition_clause(condition, naming)}."
-        case Expect(condition) | ExpectFor(condition):
-            return f"The scenario expected that {condition_clause(condition, naming)}."
+        case WaitUntil(condition) | Expect(condition) | ExpectFor(condition):
+            return f"{when}, the scenario expected that {condition_clause(condition, naming)}."
         case Let(_, who):
-            return f"The scenario could not find {naming.who(who)}."
+            return f"{when}, the scenario could not find {naming.who(who)}."
         case _:
             told = (each.text for each in captions_so_far(lines, script, script.session, {}) if each.place == place)
             return f"This step did not go as expected: {next(told, claim.text)}"

@@ -111,7 +111,7 @@ def test_a_run_without_harm_is_green():
 def test_a_step_that_does_not_come_true_is_told():
     conclusion = concluded(read_scenario('title = "t"\nsteps = "expect value(x) == 1"', "t", "t"))
     assert conclusion.headline == ("not as the scenario expects", "waiting")
-    assert ("The scenario expected that x is 1.", "bad") in conclusion.notes
+    assert ("At 0.00 s, the scenario expected that x is 1.", "bad") in conclusion.notes
 
 
 def test_a_long_list_of_remarks_stays_together_below_the_checks():
@@ -156,8 +156,8 @@ def of_steps(steps, rest=""):
 @pytest.mark.parametrize(
     ("steps", "note"),
     [
-        ("let a = n2\nwait until not up(a) within 10ms", "The scenario expected within 10 ms that n2 is down."),
-        ("let a = leader(raft)", "The scenario could not find the leader."),
+        ("let a = n2\nwait until not up(a) within 10ms", "At 0.01 s, the scenario expected that n2 is down."),
+        ("let a = leader(raft)", "At 0.00 s, the scenario could not find the leader."),
         ("put x 1 refused\nwait 600ms", "This step did not go as expected: A client writes x = 1."),
         ("put x 1\nwait 1ms", "The scenario ends with 1 step still unanswered."),
     ],
@@ -265,14 +265,30 @@ def test_the_longest_time_without_a_leader_may_be_the_present_one():
 
 def test_a_run_that_goes_otherwise_tells_only_where_it_first_did():
     conclusion = of_steps('let old = leader(raft)\nexpect up(old)\nshow up(n1) "with a leader"')
-    assert [each.text for each in conclusion.notes[1:]] == ["The scenario could not find the leader."]
+    assert [each.text for each in conclusion.notes[1:]] == ["At 0.00 s, the scenario could not find the leader."]
 
 
-@pytest.mark.parametrize("last", ["", "kill n2"])
-def test_no_share_of_moved_bytes_is_given_while_a_server_cannot_be_counted(last):
+def test_the_share_of_moved_bytes_includes_a_server_that_is_down():
     cluster = '[cluster]\nservices = ["ring"]\nnodes = 3\n[cluster.ring]\npreloaded_keys = 10'
-    conclusion = of_steps(f"wait 100ms\nadd node n4\nwait until member(n4) within 5s\n{last}", cluster)
-    assert ("share of bytes moved" in dict(conclusion.rows)) == (not last)
+    steps = "wait 100ms\nadd node n4\nwait until member(n4) within 5s\nwait 100ms\n"
+    shares = [row(of_steps(steps + last, cluster), "share of bytes moved") for last in ("", "kill n2", "kill n4")]
+    assert shares == [shares[0]] * 3
+
+
+def test_other_settings_get_neither_the_labels_nor_the_reason_that_were_written_for_the_scenarios_own():
+    def told(conclusion):
+        notes = " ".join(each.text for each in conclusion.notes)
+        return "fail as expected" in notes, "Chosen value before" in notes, "had forgotten" in notes
+
+    assert told(of("paxos-acceptor-amnesia")) == (True, True, True)
+    assert told(concluded(edited(load("paxos-acceptor-amnesia"), ["clients=3"]))) == (True, False, False)
+
+
+def test_a_failure_after_the_user_has_acted_is_not_given_the_scenarios_reason():
+    scenario = load("paxos-acceptor-amnesia")
+    script = Script(Session(scenario.spec, scenario.seed), scenario.lines, scenario.where)
+    script.play()
+    assert "had forgotten" not in str(conclude(Ending.of(scenario, script).without_point()).notes)
 
 
 def test_a_run_in_which_the_user_has_acted_gets_more_time_to_recover():
@@ -289,4 +305,4 @@ def test_harm_that_the_screen_has_not_shown_comes_with_its_origin(lost):
     script = Script(Session(scenario.spec, scenario.seed), scenario.lines, scenario.where)
     script.play()
     ending = Ending.of(scenario, script, {"primary_backup": Harm(lost, 1)})
-    assert ("The final checks found this" in conclude(ending).sentence.text) == (not lost)
+    assert ("includes the final checks" in conclude(ending).sentence.text) == (not lost)
