@@ -9,8 +9,10 @@ from typing import NamedTuple
 from nodes import faults
 from nodes.agenda import is_of_kind
 from playground.debug.causes.graph import DOWN, PAUSED, Flight, Graph, Point
+from playground.session.events.faults import fault_line
+from playground.session.events.happening import Sort
 
-ENDS = (faults.Kill, faults.PowerLoss, faults.Restart, faults.StopService)
+ENDS = (faults.Kill, faults.PowerLoss, faults.Restart)
 HEALS = (faults.Heal, faults.Calm, faults.HealLink, faults.Release)
 
 
@@ -76,13 +78,13 @@ def _silence(graph: Graph, point: Point, peer: str, last: Point, kind: str = "")
     found = list(fates(graph, [each for each in coming if kind in ("", each.kind)], point.at))
     for since, until, state in graph.bands(peer, point.service):
         if state in (DOWN, PAUSED) and since <= point.at and until > last.at:
-            fault = stopped_by(graph, peer, since, state)
+            fault = stopped_by(graph, peer, since, state, point.service)
             text = f"{peer} sent {f'no further {kind}' if kind else 'nothing more'}: it was {state}"
             is_stopped = fault is not None and any(type(each) is faults.StopService for each in fault.faults)
             how = f"where {point.service} is stopped" if is_stopped else f"which is {state}"
             said = f"{point.node} hears nothing more from {peer}, {how}."
             if fault is None:  # It is older than the graph, so the line's time is not when the silence began.
-                said = f"{point.node} still hears nothing from {peer}, {how}."
+                said = f"{point.node} still hears nothing from {peer}, where {point.service} is {state}."
             found.append(Absence(text, fault or last, fault, said=said))
             break
     going = [each for each in missing if (each.sender.node, each.target) == (point.node, peer)]
@@ -117,7 +119,7 @@ def lost_by(graph: Graph, flight: Flight) -> Point | None:
     """The fault that lost the message; None if it is older than the graph."""
     kinds = faults.LOSING.get(flight.loss)
     if kinds is None:
-        return stopped_by(graph, flight.target, flight.lost_at, DOWN)
+        return stopped_by(graph, flight.target, flight.lost_at, DOWN, flight.sender.service)
     return _last(graph, flight.lost_at, lambda fault: _hits(fault, kinds, flight))
 
 
@@ -125,17 +127,20 @@ def delayed_by(graph: Graph, flight: Flight, now: int) -> Point | None:
     """The fault that has held up the message until `now`, on its link or at its target; None if there is none."""
     for since, until, state in graph.bands(flight.target, flight.sender.service):
         if state == PAUSED and since <= now and until > flight.at:
-            return stopped_by(graph, flight.target, since, PAUSED)
+            return stopped_by(graph, flight.target, since, PAUSED, flight.sender.service)
     found = _last(graph, now, lambda fault: _hits(fault, faults.DELAYING, flight))
     healed = _last(graph, flight.at, lambda fault: _hits(fault, HEALS, flight))
+    if found and fault_line(found.faults[0])[0] is Sort.HEALED:  # Such as `slow ... off`.
+        return None
     return None if found and healed and healed.number > found.number else found
 
 
-def stopped_by(graph: Graph, node: str, at: int, state: str) -> Point | None:
-    """The fault because of which the node was `DOWN` or `PAUSED` at this instant."""
+def stopped_by(graph: Graph, node: str, at: int, state: str, service: str) -> Point | None:
+    """The fault because of which the node's service was `DOWN` or `PAUSED` at this instant."""
     if state == PAUSED:
         return _last(graph, at, lambda fault: fault == faults.Pause(node))
-    ended = _last(graph, at, lambda fault: isinstance(fault, ENDS) and fault.node == node)
+    ends = *(kind(node) for kind in ENDS), faults.StopService(node, service)
+    ended = _last(graph, at, lambda fault: fault in ends)
     crashes = (each for each in graph.faults if not each.faults and each.node == node and each.at <= at)
     return max(filter(None, (ended, *crashes)), key=lambda each: each.number, default=None)
 

@@ -152,7 +152,7 @@ def _after_receiving(graph: Graph, receipt: Point, answer: Point) -> Iterator[Ab
         yield Absence(f"{server} had received it in {receipt.received}, and answered without it", receipt, said=said)
     else:
         yield Absence(f"{server} had received it in {receipt.received}", receipt, said=f"{server} gets the write.")
-        fault = stopped_by(graph, server, boot.at - 1, DOWN)
+        fault = stopped_by(graph, server, boot.at - 1, DOWN, boot.service)
         yield Absence(f"{server} has restarted since then", boot, fault, said=f"{server} starts again from its disk.")
 
 

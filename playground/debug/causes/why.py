@@ -245,8 +245,10 @@ def of_event(graph: Graph, at: int, nodes: tuple[str, ...], service: str = "") -
     ]
     exact = [each for each in points if each.at == at] or points
     point = next((each for each in exact if each.turn is None or each.actions), next(iter(exact), None))
+    if point is None and graph.start is not None:
+        return of_event(Graph.of(graph.recording), at, nodes, service)
     if point is None:
-        return Explanation(graph, f"{', '.join(nodes) or 'the cluster'} has done nothing yet", [])
+        return Explanation(graph, f"No turn of {', '.join(nodes) or 'the cluster'} was found", [])
     return Explanation(graph, str(point), chain(graph, point))
 
 

@@ -8,10 +8,12 @@ import pytest
 from algorithms.replicated import rules
 from algorithms.ring.commands import Found
 from playground.cli.handlers.causes import as_json, explain
+from playground.debug.causes.absence import delayed_by, lost_by
 from playground.debug.causes.graph import Graph
 from playground.debug.causes.sentences import outcome_words
 from playground.debug.causes.summary import MOST_LINES
 from playground.debug.causes.why import of_line, why
+from playground.debug.travel.keyframes import Keyframe
 from playground.runs.scenario import load, read_scenario
 from playground.session.default_cluster import showcase
 from playground.session.events.happening import Happening, Sort
@@ -154,3 +156,28 @@ def test_a_peer_is_found_by_the_name_that_the_inspector_shows():
     run, leader, _ = struck("pause")
     peer = next(name for name in run.spec.nodes if name != leader)
     assert "changed from 0 to 1" in why(run, f"{leader}.raft.peers.{peer}.match_index").heading
+
+
+def played(spec, *commands):
+    session = Session(spec, 1)
+    for each in commands:
+        session.do(each)
+        session.run_until(session.world.now + 300_000)
+    return session
+
+
+def test_a_node_that_died_before_the_graph_begins_is_explained():
+    session = played(Spec(), "kill n1")
+    graph = Graph.of(session.recording(), Keyframe(session))
+    assert [each.said for each in why(session.recording(), "n1", graph=graph).story] == ["Killed n1."]
+
+
+def test_the_stop_of_another_service_loses_no_message():
+    graph = Graph.of(played(showcase(), "stop raft on n1", "stop ring on n1").recording())
+    lost = [each for each in graph.flights.values() if each.loss and each.sender.service == "raft"]
+    assert {lost_by(graph, each).command for each in lost} == {"stop raft on n1"}
+
+
+def test_the_end_of_a_delay_delays_nothing():
+    graph = Graph.of(played(Spec(), "slow * -- * 1ms", "slow * -- * off").recording())
+    assert {delayed_by(graph, each, each.at) for each in graph.flights.values() if each.at > 300_000} == {None}
