@@ -12,6 +12,7 @@ from nodes.observation import Booted, Crashed, Injected, Lost, Turn
 from playground.session.events.happening import Sort
 from playground.session.spec import Spec, service_of
 from tui.capture.log import MAX_LINES, SHOWN, ScreenLog
+from tui.dashboard.events import rows_of
 
 BEAT = AppendEntries(3, "n1", 0, 0, (), 0, 1)
 
@@ -155,3 +156,15 @@ def test_routine_is_shown_only_when_the_key_or_the_filter_asks_for_it() -> None:
     assert [each.node for each in log.happenings(routine=True).lines] == ["n1", "n2"]
     assert [each.node for each in log.happenings("commits").lines] == ["n1"]
     assert log.happenings("n1").lines == ()
+
+
+def test_merging_keeps_the_times_and_the_order_of_faults() -> None:
+    done = (1, Restart("n2")), (1, Kill("n1")), (1, Restart("n1")), (2, Restart("n3")), (2, Restart("n4"))
+    log = log_of(*(Injected(*each) for each in done))
+    assert [(line.at, line.node) for line in log.lines] == [(1, "n2"), (1, "n1"), (1, "n1"), (2, "n3 n4")]
+
+
+def test_the_count_of_similar_events_follows_the_whole_sentence() -> None:
+    asked = turn(4, "c1", Note("word " * 9 + "end"), event=Received("n1", ClientResponse(1, "ok")))
+    _, last = rows_of(list(log_of(asked, asked).lines), 50, 30, 0, False)
+    assert last.text.endswith("end (+1 similar)")

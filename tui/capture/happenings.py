@@ -14,11 +14,11 @@ SORTS = {
     Sort.MOVE: "data or work moves to another node",
     Sort.SUSPICION: "a node suspects that another has failed",
     Sort.CLIENT: "a client's request",
-    Sort.DOWN: "a node goes down",
-    Sort.UP: "a node comes up",
-    Sort.TROUBLE: "a fault begins",
-    Sort.HEALED: "a fault ends",
-    Sort.LOST: "a message is lost",
+    Sort.DOWN: "a node or a service goes down",
+    Sort.UP: "a node or a service starts",
+    Sort.TROUBLE: "a fault is set",
+    Sort.HEALED: "a repair",
+    Sort.LOST: "a message is lost; further losses on that link may be left out",
     Sort.WRONG: "something has gone wrong",
 }
 

@@ -91,11 +91,11 @@ def whole(line: Happening) -> str:
 def _parts(line: Happening, width: int, picked: bool, tag: str, is_tall: bool) -> list[str]:
     """The text in rows. Important and selected events are shown in full, others only if two rows can be spared."""
     text = whole(line) if picked else in_all(sentence(line))
-    is_spared = is_tall and width - INDENT < cell_len(tag + text + repeats(line)) < 2 * (width - INDENT)
+    room, more = width - INDENT - len(tag), repeats(line)
+    is_spared = is_tall and room < cell_len(text + more) < room + width - INDENT
     if line.sort not in LOUD and not picked and not is_spared:
-        return [text]
-    room = width - INDENT - len(tag) - len(repeats(line))
-    text = " ".join(text.split())
+        return [clip(text, room - len(more)) + more]
+    text = " ".join((text + more).split())
     first = "".join(wrap(text, max(12, room))[:1])
     return [first, *wrap(text[len(first) :], width - INDENT)]
 
@@ -110,7 +110,7 @@ def draw_events(canvas: Canvas, picture: Picture) -> None:
     for y, row in enumerate(visible(place, (canvas.width, canvas.height), has_tags), 1):
         _draw_row(canvas.part(1, y, canvas.width - 3, 1), picture, row, _tag(row.line, has_tags))
     if shown.filter and not shown.lines:
-        canvas.part(2, 1, canvas.width - 4, 1).fitted(0, 0, "No event has these words yet.")
+        canvas.part(2, 1, canvas.width - 4, 1).fitted(0, 0, "No recent event matches.")
     if view.keys and view.focus == "events":
         draw_hint(canvas, canvas.height - 1, *_hints(place, view.keys))
     color_names(
@@ -146,7 +146,7 @@ def _draw_row(row: Canvas, picture: Picture, shown: Shown, tag: str) -> None:
     if line.sort in SORTS:
         row.explain(look.glyphs.sorts[line.sort], look.sort(line.sort), f"event: {SORTS[line.sort]}")
     x = row.text(x + 1, 0, look.glyphs.sorts[line.sort], look.sort(line.sort), bold=True)
-    x, more = row.text(x + 1, 0, tag), repeats(line)
-    x = row.text(row.text(x, 0, clip(shown.text, row.width - x - len(more)), color), 0, more)
+    x = row.text(x + 1, 0, tag)
+    x = row.text(x, 0, clip(shown.text, row.width - x), color)
     if line.source and not is_picked and len(line.source) + 2 <= row.width - x:
         row.right(0, line.source)

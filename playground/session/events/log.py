@@ -187,12 +187,14 @@ def join(lines: MutableSequence[Happening], line: Happening) -> bool:
         if joined is not None:
             lines[-back] = joined
             return True
+        if not lines[-back].service:  # Ahead of a fault or a command, the line would reverse cause and effect.
+            break
     return False
 
 
 def _joined(earlier: Happening, line: Happening) -> Happening | None:
     """`earlier` with `line` merged into it; None if they do not belong together."""
-    if not line.node or earlier.service != line.service:
+    if not line.node or earlier.service != line.service or (not line.service and earlier.at != line.at):
         return None
     age, nodes = line.at - earlier.at, earlier.node.split()
     if age < TOGETHER_TIME and _says_the_same(earlier, line) and line.node not in nodes:
