@@ -10,7 +10,7 @@ from operator import attrgetter
 
 from playground.runs.story.actions import action_lines
 from playground.runs.story.monitor import ADDED
-from playground.session.language import parse, write
+from playground.session.language import parse
 from playground.session.language.faults import faults_of
 from playground.session.language.sockets import is_socket_line
 from playground.session.recording import Intervention
@@ -77,9 +77,8 @@ def actor_of(run: LiveRun, line: Line) -> str:
     if len(others) < len(places) and not any(line.text in _sentences(run, each) for each in others):
         return "you"
     if (scenario := run.branches.scenario) is not None and scenario.chaos is not None:
-        steps = {write(action.command) for each in scenario.lines for action in getattr(each.step, "actions", ())}
         causes = [each for each in others if line.text in _sentences(run, each)] or others
-        return "step" if any((each.typed or each.text) in steps for each in causes) else "chaos"
+        return "step" if any((each.typed or each.text) in run.branches.steps for each in causes) else "chaos"
     if scenario is not None or run.actor == "step":
         return "step"
     return run.actor if run.actor and any(not each.is_request for each in others) else "you"

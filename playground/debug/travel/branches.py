@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
+from functools import cached_property
 from itertools import count
 
 from playground.debug.travel.chronicle import Chronicle
@@ -13,6 +14,7 @@ from playground.io.browser import hint
 from playground.io.errors import BadInput
 from playground.runs.scenario import Scenario
 from playground.runs.script import Script
+from playground.session.language import write
 from playground.session.language.names import no_such
 from playground.session.recording import Intervention, Recording
 from playground.session.session import Session
@@ -76,6 +78,12 @@ class Branches:
         """By name: a branch and an instant (us)."""
         self.diverges_at: int | None = None
         """The instant from which a run that was opened from a file may differ from the saved one."""
+
+    @cached_property
+    def steps(self) -> set[str]:
+        """The commands of the scenario, which must be set first."""
+        lines = self.scenario.lines if self.scenario else ()
+        return {write(action.command) for each in lines for action in getattr(each.step, "actions", ())}
 
     @property
     def names(self) -> list[str]:
