@@ -112,4 +112,4 @@ def test_a_paused_machine_shows_overdue_timers_and_a_flipped_bit() -> None:
         run.run_to(1_500_000)
         rows = rows_of(machine_tree(run.session.world, run.log, "n1", "raft", None), {("timers",): True})
         words = " ".join(row.words for row in rows)
-        assert ("runs out in" in words, "has run out" in words, "disk corrupt" in words) == (False, True, True)
+        assert (" left of " in words, "has run out" in words, "disk corrupt" in words) == (False, True, True)

@@ -168,7 +168,7 @@ def machine_tree(world: World, log: ScreenLog, name: str, service: str, before: 
         Entry("timers", list(_timers(node, service, world.now))),
         Entry("messages", own),
         state if view is not None else Entry("state", words="none: the service is not running"),
-        Entry("others' messages", others),
+        Entry("other messages", others),
         _last_turn(log, name, service, world.now),
         Entry("inbox", list(node.inbox)),
         _disk(node, service),
@@ -250,7 +250,7 @@ def _timers(node: Node, service: str, now: int) -> Iterator[Entry]:
     for (owner, name), timer in sorted(node.timers.items(), key=lambda each: each[1].due):
         if owner == service:
             which = f"{service}: {write_key(name)} on {node.name}"
-            left = f"runs out in {duration(timer.due - now)}, of {duration(timer.due - timer.set_at)}"
+            left = f"{duration(timer.due - now)} left of {duration(timer.due - timer.set_at)}"
             words = left if timer.due > now else "has run out, not handled yet"
             yield Entry(name, words=words, commands={"now": f"fire {which}", "later": f"postpone {which} by 100ms"})
 

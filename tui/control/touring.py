@@ -90,6 +90,8 @@ class Touring:
             self.end()
         else:
             text = tour.text(run, self._selection.node)
+            if run.paused and run.following is None and (not tour.action or (tour.action == "kill" and not subject)):
+                text += f" Time is paused: {self._keys['pause']} resumes it."
             self.line.show(f"Tour {tour.progress}: {tour.explanations(text)}", text)
 
     def _went_elsewhere(self, run: LiveRun) -> None:

@@ -93,7 +93,7 @@ class Situation(NamedTuple):
         return not any(each.episode or each.health is Health.DOWN for each in statuses)
 
 
-STUCK = "Raft has no majority that can work together, so it elects nobody and commits nothing."
+STUCK = "Raft has no majority that can work together. It needs one to elect a leader and to commit."
 WATCH = "Watch what each system does about it."
 """For a cluster with more faults than the step's own: the tour cannot foresee what comes of them."""
 
@@ -108,17 +108,14 @@ def _after_kill(now: Situation) -> str:
         return WATCH
     if now.old_leader in now.nodes:
         if leader:
-            return f"{leader} has won, and leads Raft now. Watch what the ring and the broker do without {names}."
-        return "Watch the timers run out in Raft's tile. The first machine to lose patience asks for votes."
+            return f"{leader} leads Raft now. Watch what the ring and the broker do without {names}."
+        return "Watch the timers run out in Raft's tile. A machine whose timer runs out asks for votes."
     if now.servers:
-        fact = f"Raft still has its leader {leader}, so that causes no election. " if leader == now.old_leader else ""
+        fact = f"{leader} still leads Raft. " if leader and leader == now.old_leader else ""
         return f"{fact}Watch what the ring and the broker do without {listed(now.servers)}."
-    readers = {each.name for each in consumers(session)}
-    if readers.isdisjoint(now.nodes):
-        return f"No server has failed, so nothing has to be repaired. Only the requests of {names} stop."
-    if readers.issuperset(now.nodes) and any(session.world.node(name).up for name in readers):
-        return f"Only the broker misses {names}. Watch its group of consumers wait, and then rebalance."
-    return WATCH
+    if any(each.name in now.nodes for each in consumers(session)):
+        return f"Watch whether the broker's group of consumers rebalances without {names}."
+    return f"You have killed no server. The requests of {names} have stopped."
 
 
 def _before_restart(now: Situation) -> str:
@@ -152,12 +149,11 @@ def _after_cut(now: Situation) -> str:
     if topology.is_whole or now.state.servers.are_hindered(now.state.servers.names):
         return WATCH
     if old and now.state.leader == old:
-        return f"Raft's leader {old} still reaches a majority, so nobody is elected. Watch the ring and the broker."
+        return f"Raft's leader {old} still reaches a majority. Watch the ring and the broker."
     if side is None or now.state.has_quorum(side.servers) or not now.state.servers.runs(old):
         return WATCH
-    elects = f"has elected {now.state.leader}" if now.state.leader else "elects a new leader"
-    client = ", so no client on its side can write to Raft" if side.clients else ""
-    return f"The majority {elects}. The old leader cannot commit{client}."
+    fact = f"{now.state.leader} leads Raft now." if now.state.leader else "Watch for an election."
+    return f"{old} is cut off from a majority, which a leader needs to commit. {fact}"
 
 
 def _before_heal(now: Situation) -> str:
@@ -165,20 +161,12 @@ def _before_heal(now: Situation) -> str:
         return "This is the past, before the network was cut. Let time run on."
     if not now.state.has_quorum(now.state.servers.names):
         return "Press {key} to heal the network. Raft also needs more machines that run."
-    if not now.state.leader:
-        return "Raft commits nothing now. Press {key} to heal the network."
-    fact = "In Raft, only the majority can make progress. " if now.topology.is_split else ""
+    fact = "In Raft, a side needs a majority to commit. " if now.topology.is_split else ""
     return f"{fact}Press {{key}} to heal the network."
 
 
 def _after_heal(now: Situation) -> str:
     return "Watch the machines rejoin. Where a Raft log differs, the leader's entries win." if now.is_sound() else WATCH
-
-
-def _after_growth(now: Situation) -> str:
-    if not now.is_sound():
-        return WATCH
-    return "Watch the new machine get its share of the ring's keys, and read what Raft and the broker do with it."
 
 
 def _before_library(now: Situation) -> str:
@@ -203,7 +191,7 @@ STEPS = (
     Step("partition", "Press {key} to make a network partition."),
     Step("cut", _before_cut, _after_cut),
     Step("heal", _before_heal, _after_heal),
-    Step("grow", "Press {key} to add a machine.", _after_growth),
+    Step("grow", "Press {key} to add a machine.", "Watch what the ring, Raft and the broker do with the new machine."),
     Step(
         "add_consumer",
         "Press {key} to add a consumer and cause a rebalance.",
@@ -315,7 +303,7 @@ class Tour:
         if self.action == "kill" and not subject:
             if self._situation(run).is_stuck:
                 return f"{STUCK} {self._keys['heal']} heals the network, and {key} restarts a machine."
-            return "Raft has no leader that works at the moment. Wait for the election."
+            return "Raft has no leader that works at the moment. Watch for an election."
         if subject and subject != selected:
             key = f"the arrows until {subject} is selected, then {key}"
         if self._since is not None and step.action in FAULTS and self._situation(run).is_stuck:

@@ -83,8 +83,6 @@ def other_ends(world: World, source: str, hidden: tuple[str, ...] = ()) -> tuple
 def _trouble(world: World, source: str, target: str) -> str:
     """What is blocked between two nodes, in words."""
     there, back = world.network.blocked(source, target), world.network.blocked(target, source)
-    if there and back:
-        return "   nothing passes"
-    if there or back:
-        return f"   only {target} -> {source} passes" if there else f"   only {source} -> {target} passes"
-    return ""
+    if there != back:
+        return f"   {source} -> {target} is cut" if there else f"   {target} -> {source} is cut"
+    return "   nothing passes" if there else ""

@@ -48,7 +48,7 @@ TWELVE: tuple[Key, ...] = (
     Key("kill", "x", "x", "Kill", "Kill that machine, or restart it."),
     Key("partition", "p", "p", "Partition", "Cut the network into sides.", True),
     Key("heal", "H", "H", "Heal", "Heal every link of the network."),
-    Key("grow", "n", "n", "Add node", "Add a machine. Data moves to it."),
+    Key("grow", "n", "n", "Add node", "Add a machine to the cluster."),
     Key("add_consumer", "m", "m", "Add consumer", "Add a reader to the broker's group."),
     Key("pause", "space", "space", "Pause", "Pause time, or resume."),
     Key("jump_back", "less_than_sign", "<", "Back", "Go back in time to the last fault or repair."),

@@ -184,4 +184,4 @@ def _only_there(
         way = f" The key {key} adds a machine to every system that can give it a share." if key else ""
         return f"{new}This changes only {title}. No data of {listed(others, ALL)} moves to {node}.{way}"
     way = offer(situation, "stop the whole machine", f"kill {node}") if verb in ("remove node", "shut down") else ""
-    return f"This changes only {title}; {listed(others, ALL)} {'go' if others[1:] else 'goes'} on as before.{way}"
+    return f"This changes only {title}; {listed(others, ALL)} {'get' if others[1:] else 'gets'} no such request.{way}"

@@ -303,7 +303,8 @@ def _check(name: str, player: LessonPlayer) -> Iterator[Passage]:
         yield Passage("plain", player.say(f"check-{result.verdict}", name))
         return
     first = result.violations[0]
-    yield from in_english(Passage("bad", first.in_words, player.say("check-fail", name)), player)
+    text = replace(first, at=None).in_words + ("" if first.at is None else f" (found at {first.at / 1e6:.3f} s)")
+    yield from in_english(Passage("bad", text, player.say("check-fail", name)), player)
     if operations := [each for each in first.evidence if isinstance(each, Operation)]:
         yield Passage("drawing", _bars(operations))
 

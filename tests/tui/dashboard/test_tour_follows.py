@@ -40,7 +40,7 @@ def board():
 
 
 def test_only_the_loss_of_the_leader_brings_an_election(board):
-    assert "causes no election" in board.user(f"kill {board.followers[0]}")
+    assert "still leads Raft" in board.user(f"kill {board.followers[0]}")
     assert "timers run out" in board.user(f"kill {board.leader}")
     assert "no majority" in board.user(f"kill {board.followers[1]}")
 
@@ -70,7 +70,7 @@ def test_a_term_is_explained_before_its_first_use_and_only_then(board):
 
 @pytest.mark.slow
 def test_a_consumer_concerns_only_the_broker(board):
-    assert board.user("kill c2").startswith("Only the broker misses c2.")
+    assert board.user("kill c2").endswith("group of consumers rebalances without c2.")
     assert board.wait(3 * SECOND) == "c2 is still down. Press KEY to restart it."
 
 
@@ -88,7 +88,7 @@ def test_the_proposed_partition_leaves_a_majority_that_runs(board):
     across = board.tour.across = leader_minority(board.session, leader)
     assert {board.leader, leader} <= across
     assert "stands with the minority" in board.wait(0)
-    assert "elects a new leader" in board.user(partition_command(board.session, across))
+    assert "Watch for an election" in board.user(partition_command(board.session, across))
     board.wait(SECOND)
     assert board.session.state("raft").leader not in ("", leader)
 
@@ -124,7 +124,7 @@ def test_a_bridge_counts_its_links(board):
 
 def test_the_tour_waits_for_the_systems_that_a_zoom_hides(board):
     board.run.watched = ("raft",)
-    assert "has won" in board.user(f"kill {board.leader}", then=500 * MS)
+    assert "leads Raft now" in board.user(f"kill {board.leader}", then=500 * MS)
 
 
 @pytest.mark.parametrize("fault", ["isolate n1", "stop ring on n2", "disk n4 full", "lose n1 -- n2 50%"])
