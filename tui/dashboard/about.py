@@ -153,8 +153,7 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
             text, tone = (f"Skipped: {text}", "waiting") if caption.is_skipped else (text, tone)
             entries.append(_Entry(number if caption.acts else 0, text, is_done, is_next, tone))
         if caption.acts and is_done and not caption.is_skipped:
-            until = times[number] if number < len(times) else run.now + 1
-            until = min([until, *(at for at in typed if at >= times[number - 1])])
+            until = min([run.now + 1, *times[number : number + 1], *typed])
             caused = [each for at, each in outcomes if times[number - 1] <= at < until]
             for service in run.monitor.services:
                 own = [each for each in caused if each.service == service]

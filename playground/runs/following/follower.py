@@ -278,7 +278,7 @@ class Follower:
             reason = in_all(self._tracer.refusal(outcome.reason))
             answer, text = "unknown", f"{client} gives up{after}, and cannot know the outcome: {reason}."
             if (is_down := not trail.world.node(client).up) or reason == f"{client} went down":
-                text = f"{client} {'is down' if is_down else 'has restarted'}, and will never know the outcome."
+                text = f"{client} {'is down' if is_down else 'has restarted'}, and does not know the outcome."
         else:
             answer, meaning = self._tracer.success(outcome)
             answer = answer or self._plain_answer(outcome)

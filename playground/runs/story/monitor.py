@@ -347,7 +347,7 @@ class ServiceMonitor:
         name the clients, since others may be served by requests that do not count, such as a consumer's polls."""
         leads = f"{state.leader} leads" if state.leader and not state.has_shards else ""
         if self._world.now - self.narrator.last_outcome < min(stalled, LONG * self.requests.outages.patience):
-            sentence = f"{leads} now, but the clients have yet to get through." if leads else status.sentence
+            sentence = f"{leads} now, but the clients are still unserved." if leads else status.sentence
             return replace(status, headline=RECOVERING, sentence=sentence)
         # Requests wait neither for a follower's repair nor for hints, so those are not the cause.
         is_aside = status.episode == "hand-off" or (leads and status.episode == "repair")

@@ -58,7 +58,7 @@ COMMON = {
     "<n> leads, but <ns> cannot hear it": lambda f, name, clients: (
         f.leads(name) and not any(f.hears(each, name) for each in clients)
     ),
-    "<n> leads now, but the clients have yet to get through": lambda f, name: f.leads(name),
+    "<n> leads now, but the clients are still unserved": lambda f, name: f.leads(name),
     "A request of <n> has waited <t> for its answer": lambda f, name, time: (
         name in f.stuck and f.world.now - f.waiting[name] >= 0.94 * time
     ),

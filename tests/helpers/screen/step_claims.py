@@ -121,10 +121,10 @@ STEPS = {
         type(w.outcome) is Failed and not w.copies
     ),
     "<n> gives up( after <t>)?, and cannot know the outcome: <*>": lambda w, *_: type(w.outcome) is Unknown,
-    "<n> is down, and will never know the outcome": lambda w, name: (
+    "<n> is down, and does not know the outcome": lambda w, name: (
         type(w.outcome) is Unknown and not w.f.world.node(name).up
     ),
-    "<n> has restarted, and will never know the outcome": lambda w, name: (
+    "<n> has restarted, and does not know the outcome": lambda w, name: (
         type(w.outcome) is Unknown and w.f.world.node(name).life > 1
     ),
     "<n> (was told ok, and the write|takes the write for sent, and it) is lost: <*>": lambda w, _, why: (

@@ -92,7 +92,7 @@ def test_a_write_that_only_a_deposed_leader_has_is_dropped():
     run_to(session, follower, "does not have the write")
     session.do("heal")
     run_to(session, follower)
-    assert_told(follower, "app1 is down, and will never know the outcome", "wins the election", f"{leader} drops entry")
+    assert_told(follower, "app1 is down, and does not know the outcome", "wins the election", f"{leader} drops entry")
     assert (follower.followed().answer, follower.followed().holders, follower.is_over) == ("unknown", (), True)
 
 
@@ -389,7 +389,7 @@ def test_a_client_that_restarts_does_not_give_up():
     follower = follow(session, "put x 5", "not safe yet")
     session.do("restart app1")
     run_to(session, follower)
-    assert_told(follower, "app1 has restarted, and will never know")
+    assert_told(follower, "app1 has restarted, and does not know")
 
 
 def test_a_single_voter_needs_no_confirmation_of_a_read():
