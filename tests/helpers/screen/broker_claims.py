@@ -4,7 +4,7 @@ import re
 
 from algorithms.broker.groups.group import COMPLETING, PREPARING, REBALANCING
 from algorithms.machine import Note
-from helpers.screen.patterns import NAME, anything
+from helpers.screen.patterns import NAME
 
 CHANGES = (
     "add consumer", "remove consumer", "pause c1", "restart c2", "consume orders --group audit on c7",
@@ -223,12 +223,11 @@ BROKER = {
         f.works(f.turn.node) and any(type(each) is Note and each.rule == "broker.kip-106" for each in f.turn.effects)
     ),
     "The brokers elect <n> as their controller": lambda f, name: f.works(name),
-    "<ns> {is} <why>( from <ns>)?, but still listed as in sync in <*>": lambda f, names, why, whence, ps: (
+    "<ns> {is} <why>( from <ns>)?, but still listed as in sync, which holds up <*>": lambda f, names, why, whence, ps: (
         f.is_absent(names, why, whence)
         and stuck(f, ps)
         and each_of(f, ps, lambda it: {*names} & {*it.in_sync_replicas})
     ),
-    "A commit needs all that are listed": anything,
     "<n> {misses} <ns>, which holds up <*>": lambda f, name, names, ps: (
         not f.reach(name, names) and each_of(f, ps, lambda it: it.leader == name and {*names} <= {*it.in_sync_replicas})
     ),

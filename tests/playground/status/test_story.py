@@ -64,7 +64,7 @@ def test_a_killed_leader_and_its_return_are_told_phase_by_phase():
         rf"n\d gets no answer from {old}, and suspects it.",
         f"{old} has stayed silent, and is declared dead.",
     )
-    assert told["broker"][0].startswith(f"{old} is down, but still listed as in sync in ")
+    assert told["broker"][0].startswith(f"{old} is down, but still listed as in sync, which holds up ")
     assert told["broker"][-1].startswith("The controller picks ")
     told = after(session, monitor, f"restart {old}")
     assert_told(told["raft"], f"{old} follows {session.leader('raft')} and has caught up.")

@@ -250,9 +250,9 @@ class BrokerState(ServiceState):
 
     def needed(self, record: PartitionRecord) -> int:
         """The in-sync replicas without which the partition refuses writes with acks=all."""
-        broker = self.states.get(record.leader) or next(iter(self.states.values()), None)
-        least = broker.min_in_sync(record.partition.topic) if broker else self.settings.min_insync_replicas
-        return min(len(record.replicas), least)
+        image = self.states[record.leader].image if self.acts_as_leader(record) else self.image
+        own = topic.config.min_insync_replicas if (topic := image.topics.get(record.partition.topic)) else None
+        return min(len(record.replicas), int(own or self.settings.min_insync_replicas))
 
     @property
     def has_stuck_shards(self) -> bool:

@@ -15,7 +15,7 @@ from playground.status.words import listed, they
 from playground.systems.broker.lookup import saved_batches
 
 ALL = -1
-NOT_KEPT = "its disk had not kept it"
+NOT_KEPT = "it is not on its disk"
 
 
 def named(partition: TopicPartition) -> str:

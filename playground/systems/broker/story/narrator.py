@@ -88,10 +88,10 @@ class BrokerNarrator(Narrator):
 
     def _tell_losses(self, state: BrokerState) -> None:
         new = [name for name in state.unfenced if name not in self._gone]
-        stuck = [each for each in state.blocked() if any(name in each.in_sync_replicas for name in new)] if new else []
+        stuck = [each for each in state.blocked() if {*new} & {each.leader, *state.awaited(each)}] if new else []
         if stuck and any(map(state.reaches_majority, state.states)):
-            text = f"{state.servers.absence(new)}, but still listed as in sync in {state.listed(stuck)}."
-            self.say(f"{text} A commit needs all that are listed.", new, Health.DEGRADED)
+            text = f"{state.servers.absence(new)}, but still listed as in sync, which holds up {state.listed(stuck)}."
+            self.say(text, new, Health.DEGRADED)
         self._gone = state.gone
 
     def _tell_controller(self, state: BrokerState) -> None:

@@ -76,10 +76,10 @@ def test_the_status_names_what_holds_the_service_back(actions, words):
 @pytest.mark.parametrize(
     ("actions", "words"),
     [
-        (("disk n4 full", 300), "n4 is out of disk space, but still listed as in sync in"),
+        (("disk n4 full", 300), "n4 is out of disk space, but still listed as in sync, which holds up"),
         (("topic delete orders", 200), "The topic orders is gone. The topic orders is created anew."),
         (("reassign orders/0 n2", 100), "The controller picks n2 to lead p0."),
-        (("kill n2 n3", 50), "but still listed as in sync in p0, p1, p2, p4 and p5."),
+        (("kill n2 n3", 50), "but still listed as in sync, which holds up p0, p1, p2, p4 and p5."),
         (
             ("skew n1 +5s --monotonic", 50),
             "n1 declares n2, n3, n4, n5 and its own broker dead (fenced): no heartbeat for over 700 ms by its clock.",
@@ -115,7 +115,7 @@ def test_the_story_gives_the_true_cause_and_effect(actions, words):
     ("actions", "words"),
     [
         (("disk n4 full", TO_P3, 50, "calm", 50), "n4 gets the record, but its disk .* n4 appends the record"),
-        ((TO_P3, 20, "kill n5", "disk n5 wipe", 20), "n5 drops the record: its disk had not kept it."),
+        ((TO_P3, 20, "kill n5", "disk n5 wipe", 20), "n5 drops the record: it is not on its disk."),
         slow(("kill c2", TO_P3, 2_500), "not read it. No running consumer reads orders/3 .*Consumer c1 of the group"),
         (
             ("duplicate app1 -> * 100%", "follow produce orders {} v --acks 1 --partition 0", 300),
@@ -367,3 +367,18 @@ def test_acknowledgements_are_not_counted_once_a_producer_has_forgotten_its_own(
         assert " acknowledged, " in logs_at(board, 5_000)[1]
         board.do("restart c1", "produce orders k v on c1")
         assert " acknowledged, " not in logs_at(board, 5_100)[1]
+
+
+@pytest.mark.parametrize("fault", ["kill", "restart"])
+def test_a_topic_keeps_its_minimum_while_no_broker_has_the_metadata_in_memory(fault):
+    state = after("topic alter orders --min-isr 3", 100, f"{fault} n1 n2 n3 n4 n5").session.state("broker")
+    assert state.needed(state.partitions[0]) == 3
+
+
+def test_a_record_that_compaction_removes_is_not_lost():
+    hunt = Hunt("broker", log_retention_check_interval=100 * MS)
+    hunt.do("topic alter orders --cleanup compact --segment-bytes 200", "pause c1 c2", then=100 * MS)
+    hunt.follow("produce orders {} v")
+    for number in range(8):
+        hunt.do(f"produce orders {hunt.write.token} w{number}", then=100 * MS)
+    assert (hunt.follower.steps[-1].text, hunt.follower.is_lost) == ("The record is deleted, by compaction.", False)
