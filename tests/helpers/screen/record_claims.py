@@ -75,7 +75,6 @@ STEPS = {
     "<n> gets the record, but its disk does not take it": lambda w, name: w.lacks(name),
     "It counts only if its transaction commits": is_transactional,
     "Follower <n> gets the record that it has fetched from <n>, and appends it": has,
-    "<ns> lacks? it": lambda w, names: w.lacks(*names),
     "Followers confirm by fetching again": anything,
     "The record is deleted, with its topic": lambda w: any(
         "topic delete" in it.text for it in w.f.session.interventions

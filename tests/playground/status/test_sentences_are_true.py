@@ -328,8 +328,8 @@ PLANTED = {
     "only some partitions are stuck": (
         BrokerState, "blocked", lambda state: state.partitions[2:5], lambda: split("broker"), "cannot commit",
     ),
-    "a follower lacks what it has": (
-        broker.Copies, "_still_awaited", lambda _, n: f" {n} lacks it.", leader_killed_with_answers_under_way, "lacks",
+    "a copy is left out": (
+        broker.Copies, "_how_confirmed", lambda *_: " It is on n1.", leader_killed_with_answers_under_way, "It is on",
     ),
     "an early tick": (PrimaryTracer, "assurance", lambda _: "good", lost_in_a_fail_over, "a tick is deserved"),
     "a lost write stays ok": (PrimaryTracer, "loss", lambda _: "", lost_in_a_fail_over, "a lost write is corrected"),

@@ -150,7 +150,7 @@ class Copies:
         if replica.leading is None:
             if len(offsets) == 1:
                 text = f"Follower {node} gets the record that it has fetched from {replica.leader}, and appends it."
-                self._trail.tell(text + self._still_awaited(node), node, replica.leader)
+                self._trail.tell(text + self._how_confirmed(node), node, replica.leader)
         elif len(offsets) > 1:
             text = f"{node} gets the record again, and appends a duplicate at offset {offsets[-1]}."
             text += " Idempotence would have prevented that." * (replica.log.batches[-1].producer_id < 0)
@@ -162,12 +162,9 @@ class Copies:
             self.leader, self.offset, self.in_sync = node, offsets[0], replica.leading.in_sync_replicas
             self._trail.tell(f"{node} appends the record at offset {self.offset}. {self._promise(node)}", node)
 
-    def _still_awaited(self, follower: str) -> str:
-        if self.is_committed or follower not in self.in_sync:
-            return ""
-        if lacking := [each for each in self.in_sync if each not in self.offsets]:
-            return f" {they(lacking, 'lacks', 'lack')} it."
-        return " Followers confirm by fetching again."
+    def _how_confirmed(self, follower: str) -> str:
+        is_last = follower in self.in_sync and all(each in self.offsets for each in self.in_sync)
+        return " Followers confirm by fetching again." if is_last and not self.is_committed else ""
 
     def _promise(self, node: str) -> str:
         followers = [each for each in self.in_sync if each != node]

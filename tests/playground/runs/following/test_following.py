@@ -260,7 +260,7 @@ def test_a_packet_is_not_marked_before_the_step_that_sends_it_is_shown():
 @pytest.mark.parametrize(("flush", "words"), [(0, "no broker waited for its disk"), (1, "3 synced to disk")])
 def test_an_acknowledgement_says_whether_the_record_is_on_disk(flush, words):
     follower = follow(started("broker", flush_messages=flush), "produce orders x 5")
-    assert_told(follower, "lacks it", "confirm by fetching", "high watermark", words)
+    assert_told(follower, "in-sync followers", "confirm by fetching", "high watermark", words)
 
 
 @pytest.mark.parametrize("acks", ["all", "1"])
