@@ -366,7 +366,7 @@ def test_acknowledgements_are_not_counted_once_a_producer_has_forgotten_its_own(
     with played("broker-deleted-key") as board:
         assert " acknowledged, " in logs_at(board, 3_000)[1]
         board.do("restart c1", "produce profiles k v on c2")
-        assert " acknowledged, " not in logs_at(board, 3_900)[1]
+        assert " acknowledged, " not in logs_at(board, 4_500)[1]
 
 
 @pytest.mark.parametrize("fault", ["kill", "restart"])
