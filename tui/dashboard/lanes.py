@@ -22,7 +22,7 @@ TO_COME = 0.5
 """After going back, the future has this share of its colour."""
 
 LINES = {
-    Health.OK: ("─", "healthy"),
+    Health.OK: ("─", "healthy when sampled, about every 0.1 s"),
     Health.DEGRADED: ("╍", "degraded, for at least a moment"),
     Health.DOWN: ("▄", "down, for at least a moment"),
 }

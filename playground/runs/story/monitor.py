@@ -43,7 +43,7 @@ START = 3_000_000
 """A service that has not become healthy by then has failed to start (us)."""
 
 CALM_LOOK, CLOSE_LOOK = 100_000, 20_000
-"""The time between two routine looks at a service (us), and that during an episode."""
+"""The time between two routine looks at a service (us), and that during an episode or soon after a fault."""
 
 
 class Monitor:
@@ -257,7 +257,8 @@ class ServiceMonitor:
         self._disturbed_at = None
         # A turn is observed before its timers are set, so the look after a cue comes soon.
         is_soon = turn is not None or self.narrator.is_expecting
-        self._next_look = now + (1 if is_soon else CLOSE_LOOK if status.episode else CALM_LOOK)
+        is_unsettled = status.episode or (self._last_fault and now - self._last_fault < SILENCE)
+        self._next_look = now + (1 if is_soon else CLOSE_LOOK if is_unsettled else CALM_LOOK)
 
     def _tell_outage(self, status: Status) -> None:
         """A long outage has lines of its own, unless the state names its cause.

@@ -415,3 +415,13 @@ def test_nobody_is_unserved_while_nobody_asks(board):
     board.do("kill app1 app2", then=1_200 * MS)
     board.do("kill all")
     assert clients_word(board, "raft") == "idle"
+
+
+def test_the_timeline_has_a_late_effect_of_a_fault_about_when_the_tile_has():
+    with closing(Watched()) as board:
+        board.do("disk n1 n2 n4 full")
+        while board.run.monitor.status("broker").headline == "healthy":
+            board.do(then=MS)
+        seen = board.run.now
+        board.do(then=200 * MS)
+        assert any(abs(at - seen) < 30 * MS and it.value != "ok" for at, it in board.run.monitor.lane("broker"))
