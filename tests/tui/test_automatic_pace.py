@@ -111,7 +111,7 @@ def test_all_three_react_to_a_killed_leader_within_twenty_seconds(dashboard, see
     old = run.do("kill leader(raft)").nodes[0].name
     seen = frames(run, 20)
     assert run.session.leader("raft") not in (None, old)
-    assert "cannot commit" not in seen[-1].statuses["broker"].headline
+    assert "held up" not in seen[-1].statuses["broker"].headline
     assert "is declared dead" in texts(run)
     assert shown_for(seen, lambda each: each.statuses["raft"].headline == "no leader") >= 0.8
     assert shown_for(seen, lambda each: each.statuses["raft"].headline.startswith("election")) >= 2

@@ -105,7 +105,7 @@ class Comparison(Sheet):
         found = self._parting
         if found is None:
             return ["The runs are identical."]
-        heading = (f"up to {self._sides[0].recording.until / 1e6:.3f} s", "A", "B", "B - A")
+        heading = (f"all services, up to {self._sides[0].recording.until / 1e6:.3f} s", "A", "B", "B - A")
         rows = [heading] * min(columns, len(self._rows)) + self._rows
         cells = [f"{clip(name, 31):<31}{a:>8}{b:>8}{change:>8}" for name, a, b, change in rows]
         width = max(1, min(columns, len(self._rows)))

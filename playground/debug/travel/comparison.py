@@ -183,6 +183,7 @@ def recording_and_figures(run: Recording | Scenario) -> tuple[Recording, Figures
 
 def figure_label(name: str) -> str:
     """A figure's name for people, in which a check's id is marked as one."""
+    name = name.replace("that succeeded", "answered")  # A compare-and-set that does not match counts too.
     return f"check `{name.removesuffix(' fails')}` fails" if name.endswith(" fails") else name
 
 

@@ -72,5 +72,5 @@ class BalancerNarrator(Narrator):
             self.say(backlog, (name,), Health.DEGRADED)
             self._is_overloaded = True
         elif self._is_overloaded and state.is_drained(name):
-            self.say("The backlog is gone.", (name,), is_outcome=True)
+            self.say("No running worker has a backlog now.", (name,), is_outcome=True)
             self._is_overloaded = False

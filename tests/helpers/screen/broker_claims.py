@@ -201,7 +201,7 @@ def is_awaited(f, group, text):
 
 
 BROKER = {
-    "<#> of <#> cannot commit": counts_stuck(lambda f, _: not in_sync(f)),
+    "<#> of <#> held up": counts_stuck(lambda f, _: not in_sync(f)),
     "<#> of <#> leaderless": counts_stuck(lambda f, each: not f.is_led(each)),
     "<#> of <#> below minimum": counts_stuck(is_short),
     "<#> under-replicated": lambda f, count: (

@@ -96,7 +96,9 @@ BALANCER = {
     "overloaded": lambda f: sum(queues(f)) >= 5 * len(queues(f)) > 0,
     "Requests pile up at <ns>": lambda f, names: all(len(f.machine(name).queue) >= 5 for name in names),
     "<n>'s pool is now <ns>": lambda f, name, names: {*names} <= {*f.machine(name).pool},
-    "The backlog is gone": lambda f: all(len(getattr(f.machine(name), "queue", ())) <= 1 for name in f.up),
+    "No running worker has a backlog now": lambda f: all(
+        len(getattr(f.machine(name), "queue", ())) <= 1 for name in f.up
+    ),
     "<#> of <#> workers": lambda f, count, _: (
         count == sum(not out(f, router(f), [it]) for it in f.machine(router(f)).pool)
     ),

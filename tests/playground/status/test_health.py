@@ -162,7 +162,7 @@ def test_the_report_counts_the_time_in_which_a_lost_broker_is_still_named_the_le
     watched = Watched("broker")
     watched.strike(FAULTS[fault].format(key="n5", others="n1 n2 n3 n4"))
     watched.session.run_until(watched.session.world.now + 500 * MS)
-    assert watched.status.headline == "3 of 5 cannot commit"  # It leads one partition, and follows in two.
+    assert watched.status.headline == "3 of 5 held up"  # It leads one partition, and follows in two.
     world = watched.session.world
     assert sum(each.time_vacant(world.now) for each in watched.session.timelines["broker"].shards.values()) == 500 * MS
 
@@ -203,7 +203,7 @@ def test_an_outage_does_not_end_because_some_partitions_get_a_cause_for_it():
     watched.strike(FAULTS["clients alone"])
     list(watched.watch(600 * MS))
     watched.session.do("kill n5")
-    assert (watched.status.health, watched.status.headline) == (Health.DOWN, "3 of 5 cannot commit")
+    assert (watched.status.health, watched.status.headline) == (Health.DOWN, "3 of 5 held up")
 
 
 @pytest.mark.parametrize("kind", ["ring", "broker"])

@@ -138,7 +138,7 @@ def test_sides_that_a_single_link_joins_have_not_handed_over_their_hints():
 def test_brokers_without_a_majority_say_why_nothing_commits():
     hunt = split("broker")
     status = hunt.monitor.status("broker")
-    assert (hunt.wrong, status.headline) == ([], "6 of 6 cannot commit")
+    assert (hunt.wrong, status.headline) == ([], "6 of 6 held up")
     assert status.sentence == "No controller has a majority of the voters (n1, n2, n3, n4 and n5)."
 
 
@@ -204,9 +204,9 @@ def test_a_node_that_has_restarted_suspects_by_itself():
     hunt = Hunt("ring")
     hunt.do("kill n2 n3 n4 n5", then=2_500 * MS)
     hunt.do("restart n1")
-    while "suspects" not in (sentence := hunt.monitor.status("ring").sentence):
+    while "has suspected" not in (sentence := hunt.monitor.status("ring").sentence):
         hunt.run(50 * MS)
-    assert (hunt.wrong, sentence.startswith("n1 suspects ")) == ([], True)
+    assert (hunt.wrong, sentence.startswith("n1 has suspected ")) == ([], True)
 
 
 def test_a_stale_read_is_told_before_the_next_command():
@@ -326,7 +326,7 @@ PLANTED = {
     "one side declares the others dead": (Servers, "sides", _one_side, lambda: split("ring"), "declared dead"),
     "one side keeps the hints": (Servers, "sides", _one_side, lambda: split("ring"), "The others keep"),
     "only some partitions are stuck": (
-        BrokerState, "blocked", lambda state: state.partitions[2:5], lambda: split("broker"), "cannot commit",
+        BrokerState, "blocked", lambda state: state.partitions[2:5], lambda: split("broker"), "held up",
     ),
     "a copy is left out": (
         broker.Copies, "_how_confirmed", lambda *_: " It is on n1.", leader_killed_with_answers_under_way, "It is on",

@@ -181,9 +181,9 @@ def test_a_backlog_is_not_gone_while_a_worker_that_has_left_the_pool_has_it():
     hunt.do(*["get a"] * 60, then=10 * MS)
     hunt.do("pause n5", "members n2 n3 n4", then=1_000 * MS)
     assert len(hunt.world.machine("n5", "balancer").queue) > 3
-    assert "The backlog is gone." not in story_of(hunt)
+    assert "No running worker has a backlog now." not in story_of(hunt)
     hunt.do("resume n5", then=1_000 * MS)
-    assert "The backlog is gone." in story_of(hunt)
+    assert "No running worker has a backlog now." in story_of(hunt)
 
 
 @pytest.mark.parametrize("command", ["kill n5", 'unseen: propose "red" at n2 on c2'])

@@ -161,13 +161,7 @@ def _record(
     elif is_safe:
         cell.sign(0, 0, glyphs.block, color, "a record below the high watermark: consumers may read it")
     else:
-        cell.sign(
-            0,
-            0,
-            glyphs.open_block,
-            colors.gold,
-            "a record above the high watermark: the leader gives it to no consumer",
-        )
+        cell.sign(0, 0, glyphs.open_block, colors.gold, "a record above the high watermark: not for consumers yet")
 
 
 def _is_stray(partition: Partition, copies: dict[str, Copy], batch: RecordBatch, offset: int) -> bool:
@@ -196,7 +190,7 @@ def _standing(row: Canvas, partition: Partition, copies: dict[str, Copy], name: 
     elif name == record.leader:
         words, color = (f"leader, epoch {record.leader_epoch}", "leader"), colors.dim
     elif name in record.in_sync_replicas:
-        words, color = (f"counts as in sync{lacks}", lacks[2:]) if lacks else ("in sync",), colors.dim
+        words, color = (f"counts as in sync{lacks}", lacks[2:]) if lacks else ("in sync", "in sync"), colors.dim
     else:
         what = "arriving" if name in record.adding else "out of sync"
         what = "eligible to lead" if name in record.eligible_leader_replicas else what

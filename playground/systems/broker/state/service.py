@@ -333,7 +333,7 @@ class BrokerState(ServiceState):
     @property
     def _stuck_headline(self) -> str:
         """It counts all partitions that are stuck, and names their trouble if they share it."""
-        why = "cannot commit" if self.blocked() else "below minimum"
+        why = "held up" if self.blocked() else "below minimum"
         if self.leader and not self.unfenced and len(self.leaderless()) == len(self._stuck):
             why = "leaderless"
         return f"{len(self._stuck)} of {len(self.partitions)} {why}"

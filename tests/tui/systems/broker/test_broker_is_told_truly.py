@@ -40,7 +40,7 @@ def slow(*values):
 @pytest.mark.parametrize(
     ("actions", "words"),
     [
-        (("disk n4 full", 200), "4 of 6 cannot commit: Controller n1 has waited"),
+        (("disk n4 full", 200), "4 of 6 held up: Controller n1 has waited"),
         (("disk n1 n2 n3 full", 900), "No controller has a majority"),
         (("shut down n4", 900), "Enough replicas are in sync, but n4 is shut down."),
         (("kill c1 c2", 100, "kill app1 app2", 1_500), "The group billing has no consumer, and is"),
