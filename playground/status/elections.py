@@ -290,11 +290,12 @@ class ElectionState(ServiceState):
         """Why nobody is eligible, as a sentence without its full stop."""
         if not any(map(self.servers.runs, self.members)):
             return "No server is running"
-        missing = self.servers.missing(self.voters)
         quorums = next((own.to_work for own in self.everyone.values() if own.to_win == self.quorums), self.quorums)
-        counts = [(sum(name not in missing for name in group), len(group), needed) for group, needed in quorums]
+        counts = [(len(group) - len(self.servers.missing(group)), len(group), needed) for group, needed in quorums]
         count, total, needed = min(counts, key=lambda each: each[0] - each[2], default=(0, 0, 1))
         which = "" if len(counts) < 2 else "new " if counts[0] == (count, total, needed) else "old "
+        if count >= needed:  # Servers disagree on the members, or the old ones are cut off from the new.
+            return f"No voter reaches enough of the {self.voters_noun} that its log names"
         if not count:
             return f"No {which}{self.voters_noun.removesuffix('s')} is running"
         return f"Only {count} of {total} {which}{self.voters_noun} can work together, and {are_needed(needed)}"

@@ -41,7 +41,7 @@ def draw_story(canvas: Canvas, picture: Picture) -> None:
         lines = _window(picture, latest, len(lines) - 1)  # Fewer whole sentences say more than their beginnings.
     y, gaps = 0, _after_gaps(latest, lines)
     if gaps and is_boxed:
-        how = [f"press {view.keys['next_pane']} to read all"] if view.keys and view.focus == "tiles" else []
+        how = [f"{view.keys['next_pane']}: pick a panel to scroll"] if view.keys else []
         draw_hint(canvas, 0, f"{GAP} lines left out", *how, after=17)
     for line in lines:
         texts = wrapped(line.text, room, min(MOST_ROWS, inner.height - y))

@@ -9,6 +9,7 @@ from rich.cells import cell_len
 
 from playground.session.plugin.followed import Tone
 from playground.status.state import ServiceState
+from playground.status.timeline import Timeline
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
 from tui.drawing.paper import clip
@@ -74,9 +75,10 @@ class Member(NamedTuple):
 def leaders(canvas: Canvas, state: ServiceState, word: str = "leader") -> dict[str, Member]:
     """The servers that believe that they lead. One is wrong if another was elected later."""
     crown, found = canvas.look.glyphs.roles[Role.LEADER], {}
+    latest = Timeline.of(state.world, state.service).elected[-1:]  # It may be down by now.
     for each in state.leaders:
         member = Member(each.node, word, crown, f"a {word}", loud=True)
-        if each.term < state.leaders[0].term:
+        if each.term < state.leaders[0].term or (not each.works and any(it.term > each.term for it in latest)):
             member = member._replace(caption=f"old {word}", ill=True)
         elif not each.works and state.servers.runs(each.node):
             member = member._replace(remark="no quorum", tone="bad")

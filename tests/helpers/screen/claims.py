@@ -134,7 +134,9 @@ ELECTIONS = {
     "No (old |new )?(voter|acceptor) is running": lambda f: any(
         not any(map(f.runs, half)) for name in f.up for half in (f.voters, *f.halves(name))
     ),
-    "no {majority}": lambda f: not any(map(f.has_majority, f.running)),
+    "no {majority}|No voter reaches enough of the {voters} that its log names": lambda f: (
+        not any(map(f.has_majority, f.running))
+    ),
     "no leader|Nobody leads|leader is (cut off|paused)": lambda f: f.is_leaderless,
     "election, {term} <#>": lambda f, term: f.is_leaderless and (f.service != "raft" or term in map(f.term, f.running)),
     "election, pre-vote": lambda f: f.is_leaderless and any(is_asking(f, name) for name in f.running),

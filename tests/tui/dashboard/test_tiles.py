@@ -425,3 +425,14 @@ def test_the_timeline_has_a_late_effect_of_a_fault_about_when_the_tile_has():
         seen = board.run.now
         board.do(then=200 * MS)
         assert any(abs(at - seen) < 30 * MS and it.value != "ok" for at, it in board.run.monitor.lane("broker"))
+
+
+def test_a_replaced_leader_stays_old_when_its_successor_dies(board):
+    board.do("pause leader(raft)", then=600 * MS)
+    board.do("kill leader(raft)")
+    assert "old leader" in "".join(board.text("raft", (120, 30)).splitlines()[:-2])
+
+
+def test_no_count_explains_a_shortage_among_servers_that_disagree_on_the_members(board):
+    board.do("partition n1 n2", "raft: members n1 n2 --force", then=1_500 * MS)
+    assert "No voter reaches enough of the voters that its log names." in board.text("raft", (120, 30))
