@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+from contextlib import closing
+
 import pytest
+from helpers.screen.boards import Watched
 
 from algorithms.kv import Get
 from algorithms.machine import Answer, Failed, Invoke, Ok, Record, TimerFired
@@ -14,6 +17,10 @@ from playground.runs.statistics import latencies, percentile
 from playground.session.default_cluster import working
 from playground.session.plugin.registry import system_of
 from playground.session.session import Session
+from playground.session.timelines import state_of
+from playground.status.outages import PATIENCE
+from playground.status.requests import Requests
+from playground.status.state import ServiceState
 from tui.capture.log import ScreenLog
 from tui.capture.operations import MAX_INTERVALS, Operations
 
@@ -30,16 +37,41 @@ def test_counts_and_percentiles_agree_with_the_history_in_every_system() -> None
         session.run_until(at)
         session.do(line)
     for recorder in recorders:
-        found, ends = log.operations[recorder.service].performance(at), [each.outcome for each in recorder.operations]
-        running, *certain, unknown = found.counts
+        found, kind = log.operations[recorder.service].performance(at), state_of(session.system(recorder.service))
+        asked = tuple(each for each in recorder.operations if each.f != "poll")
+        ends = [
+            "refused"
+            if each.outcome == "fail" and kind.is_served("fail", str(dict(each.details).get("error")))
+            else each.outcome
+            for each in asked
+        ]
+        running, *certain, unknown, _ = found.counts
         assert [*certain, running + unknown] == [ends.count(each) for each in ("ok", "refused", "fail", "info")]
-        exact = [percentile(latencies(recorder.operations), each) for each in (50, 99)]
+        exact = [percentile(latencies(asked), each) for each in (50, 99)]
         assert [found.whole.p50, found.whole.p99] == pytest.approx(exact, rel=0.05)
-    assert 1_800_000 < log.operations["raft"].performance(at).whole.unavailable < 3_000_000
+
+
+def test_memory_is_bounded_and_a_proper_no_is_not_a_failure() -> None:
+    operations = Operations(system_of("redis_server"))
+    for at, result in ((0, FAILED), (3_600_000_000, Failed("WRONGTYPE"))):
+        operations.observe(Turn(at, "c1", "redis", TimerFired("work"), (Invoke(1, Get("x")), Answer(1, result))))
+    found = operations.performance(at)
+    assert found.counts == (0, 0, 1, 1, 0, 0)
+    assert len(found.stretches) <= MAX_INTERVALS
+
+
+def test_the_request_of_a_paused_client_stays_open() -> None:
+    log = ScreenLog.of(working())
+    log(Turn(0, "c1", "raft", TimerFired("work"), (Invoke(1, Get("x")),)))
+    log(Injected(1_000, Pause("c1")))
+    paused = log.operations["raft"].performance(2_000_000)
+    log(Turn(2_000_000, "c1", "raft", TimerFired("work"), (Answer(1, OK),)))
+    resumed = log.operations["raft"].performance(2_000_000)
+    assert [each.counts[:2] for each in (paused, resumed)] == [(1, 0), (0, 1)]
 
 
 @pytest.mark.parametrize(
-    ("requests", "unavailable"),
+    ("requests", "outage"),
     [
         pytest.param([(0, 10, OK), (900, 910, OK)], 0, id="nobody asks in between"),
         pytest.param([(100, 400, OK)], 300, id="the only request waits"),
@@ -48,32 +80,20 @@ def test_counts_and_percentiles_agree_with_the_history_in_every_system() -> None
         pytest.param([(0, 500, FAILED), (3_600_000, 3_600_010, OK)], 500, id="an hour of silence after a failure"),
     ],
 )
-def test_a_service_is_unavailable_while_clients_ask_in_vain(
-    requests: list[tuple[int, int, Record]], unavailable: int
-) -> None:
-    operations = Operations(system_of("raft"))
+def test_an_outage_lasts_while_clients_ask_in_vain(requests: list[tuple[int, int, Record]], outage: int) -> None:
+    seen = Requests(system_of("raft").reading, ServiceState, PATIENCE)
     effects = {began: Invoke(began, Get("x")) for began, _, _ in requests}
     effects |= {ended: Answer(began, result) for began, ended, result in requests}
     for at in sorted(effects):
-        operations.observe(Turn(at * 1_000, "c1", "raft", TimerFired("work"), (effects[at],)))
-    found = operations.performance(max(effects) * 1_000)
-    assert found.whole.unavailable == sum(each.unavailable for each in found.stretches) == unavailable * 1_000
-    assert len(found.stretches) <= MAX_INTERVALS
+        seen.observe(Turn(at * 1_000, "c1", "raft", TimerFired("work"), (effects[at],)))
+    assert seen.outages.longest(max(effects) * 1_000) == outage * 1_000
 
 
-def test_a_request_that_takes_its_usual_time_on_a_slow_network_is_no_outage() -> None:
-    spec = read_scenario('title = "t"\n[cluster.network]\nlatency = "40ms"', "t", "t.toml").spec
-    operations = ScreenLog.of(spec).operations["raft"]
-    for at, effect in ((0, Invoke(1, Get("x"))), (160_000, Answer(1, OK))):
-        operations.observe(Turn(at, "c1", "raft", TimerFired("work"), (effect,)))
-    assert operations.performance(at).whole.unavailable == 0
-
-
-def test_the_time_for_which_a_client_is_paused_is_no_outage() -> None:
-    log = ScreenLog.of(working())
-    log(Turn(0, "c1", "raft", TimerFired("work"), (Invoke(1, Get("x")),)))
-    log(Injected(1_000, Pause("c1")))
-    paused = log.operations["raft"].performance(2_000_000)
-    log(Turn(2_000_000, "c1", "raft", TimerFired("work"), (Answer(1, OK),)))
-    resumed = log.operations["raft"].performance(2_000_000)
-    assert [(each.whole.unavailable, *each.counts[:2]) for each in (paused, resumed)] == [(0, 1, 0), (0, 0, 1)]
+def test_a_service_that_nobody_asks_is_as_unavailable_as_on_the_timeline() -> None:
+    spec = read_scenario('title = "t"\n[cluster]\nservices = ["redis_server"]', "t", "t.toml").spec
+    with closing(Watched(spec)) as board:
+        board.do('redis_server: call "PING"', then=1_000_000)
+        assert "%" not in board.text("charts", (120, 20))
+        board.do("kill n1", then=board.run.now)
+        assert " 50% " in board.text("charts", (120, 20))
+        assert board.run.log.operations["redis_server"].performance(board.run.now).counts == (0, 0, 0, 0, 0, 1)

@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from itertools import islice
 
 from algorithms.machine import Record
-from nodes.faults import Kill, Pause, PowerLoss, Restart, StartService, StopService
+from nodes.faults import Kill, PowerLoss, Restart, StartService, StopService
 from nodes.observation import Crashed, Injected, Lost, Observation, Turn
 from nodes.world import World
 from playground.runs.story.actions import is_void
@@ -20,7 +20,6 @@ from playground.session.events.log import EventLog, join
 from playground.session.events.selection import Selection
 from playground.session.events.sentences import is_routine
 from playground.session.spec import ServiceSpec, Spec
-from playground.status.outages import PATIENCE, patience_on
 from tui.capture.happenings import Happenings
 from tui.capture.operations import Operations
 from tui.systems.registry import display_of
@@ -38,9 +37,7 @@ class ScreenLog(EventLog):
     Add it to a world before time 0, with `world.add_observer`. `services` and `clients` are the cluster's.
     """
 
-    def __init__(
-        self, services: Iterable[ServiceSpec], clients: tuple[str, ...] = (), patience: int = PATIENCE
-    ) -> None:
+    def __init__(self, services: Iterable[ServiceSpec], clients: tuple[str, ...] = ()) -> None:
         services = tuple(services)
         super().__init__(services, MAX_LINES)
         self.displays = {each.name: display_of(each.kind) for each in services}
@@ -54,7 +51,7 @@ class ScreenLog(EventLog):
         """The service of the fault that is being logged, if it hits only one."""
         self.last_turns: dict[tuple[str, str], Turn] = {}
         """By node and service."""
-        self.operations = {name: Operations(system, patience) for name, system in self.systems.items()}
+        self.operations = {name: Operations(system) for name, system in self.systems.items()}
         self._clients = clients
         self.world: World | None = None
         """Set it, so that a fault which changes nothing gets no line and no mark."""
@@ -64,8 +61,8 @@ class ScreenLog(EventLog):
 
     @classmethod
     def of(cls, spec: Spec) -> ScreenLog:
-        """The log of a whole cluster. Its outages are those of the tiles and the report."""
-        return cls(spec.services, spec.clients, patience_on(spec.network.latency))
+        """The log of a whole cluster."""
+        return cls(spec.services, spec.clients)
 
     def __call__(self, seen: Observation) -> None:
         if seen.at != self._latest:
@@ -84,9 +81,9 @@ class ScreenLog(EventLog):
         super()._rare(seen)
         self._aim = ""
         match seen:
-            case Injected(at, Kill(node) | PowerLoss(node) | Restart(node) | Pause(node)) | Crashed(at, node):
+            case Injected(at, Kill(node) | PowerLoss(node) | Restart(node)) | Crashed(at, node):
                 for operations in self.operations.values():
-                    operations.abandon(node, at, is_gone=type(fault) is not Pause)
+                    operations.abandon(node, at)
             case Injected(at, StopService(node, service)):
                 self.operations[service].abandon(node, at)
 

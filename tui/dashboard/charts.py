@@ -10,9 +10,11 @@ from itertools import pairwise
 from math import ceil
 from typing import NamedTuple
 
+from playground.debug.travel.chronicle import Chronicle
 from playground.io.amounts import duration
+from playground.status.values import Health
 from tui.capture.operations import OUTCOMES, Performance, Stretch
-from tui.dashboard.lanes import FAULTS
+from tui.dashboard.lanes import FAULTS, healths
 from tui.dashboard.picture import Picture, badge, draw_box, draw_scrolled
 from tui.drawing.canvas import Canvas
 from tui.drawing.names import color_names
@@ -41,13 +43,12 @@ RATE = Chart(
     lambda rate: f"{rate:.1f}/s" if rate < 10 else f"{rate:.0f}/s",
     lambda rates: sum(rates) / len(rates),
 )
-UNAVAILABLE = Chart("unavailable", "time in which clients asked in vain", lambda each: each.unavailable, duration)
 CHARTS = (
     RATE,
     Chart("p50", "the median time of the ok and refused requests", lambda each: each.p50, duration),
     Chart("p99", "the time within which 99 of 100 ok and refused requests end", lambda each: each.p99, duration),
-    UNAVAILABLE,
 )
+UNAVAILABLE = "unavailable", "the share of the time in which the timeline has the service as down"
 
 
 def draw_charts(canvas: Canvas, picture: Picture) -> None:
@@ -81,41 +82,59 @@ def _healths(canvas: Canvas, picture: Picture, label: int) -> None:
 
 def _charts(canvas: Canvas, picture: Picture, performances: Mapping[str, Performance], label: int, tall: int) -> None:
     now, colors = picture.run.now, canvas.colors
-    cells = max(1, (canvas.width - label) // len(CHARTS) - FIGURE)
+    cells = max(1, (canvas.width - label) // (len(CHARTS) + 1) - FIGURE)
     canvas.text(2, 1, "faults")
     for place, service in enumerate(performances):
         _name(canvas, 1 + (place + 1) * tall, picture, service)
-    for column, chart in enumerate(CHARTS):
+    for column, chart in enumerate((*CHARTS, UNAVAILABLE)):
         x = label + column * (cells + FIGURE)
-        canvas.sign(x, 0, chart.title, colors.text, chart.meaning)
+        canvas.sign(x, 0, chart[0], colors.text, chart[1])
         canvas.text(canvas.text(x, 1, "─" * cells, colors.line), 1, " overall")
         for at, sort, _ in picture.run.log.faults:
             if sort in FAULTS and at > 0:
                 canvas.text(x + at * cells // (now + 1), 1, FAULTS[sort][0], colors.bright, bold=True)
-        for place, performance in enumerate(performances.values()):
-            _chart(canvas.part(x, 2 + place * tall, cells + FIGURE, tall), chart, performance, now, cells)
+        for place, (service, performance) in enumerate(performances.items()):
+            part = canvas.part(x, 2 + place * tall, cells + FIGURE, tall)
+            if isinstance(chart, Chart):
+                _chart(part, chart, performance, now, cells)
+            else:
+                _unavailable(part, picture, service, cells)
+
+
+def _unavailable(canvas: Canvas, picture: Picture, service: str, cells: int) -> None:
+    run = picture.run
+    seen = Chronicle(run.now, {service: run.monitor.lane(service)}, run.log.faults, {})
+    down = [(begin, end) for begin, end, health in healths(seen, service) if health is Health.DOWN]
+    edges = pairwise((run.now + 1) * cell / cells for cell in range(cells + 1))
+    shares = [sum(max(0, min(end, to) - max(begin, at)) for begin, end in down) / (to - at) for at, to in edges]
+    whole = sum(shares) / cells
+    _bars(canvas, shares, canvas.colors.vermilion, f"{whole:.0%}" if whole >= 0.01 else "<1%" if whole else "-")
 
 
 def _chart(canvas: Canvas, chart: Chart, performance: Performance, now: int, cells: int) -> None:
-    colors, sparks, whole = canvas.colors, canvas.look.glyphs.sparks, chart.value(performance.whole)
+    color, whole = canvas.colors.mint if chart is RATE else canvas.colors.sky, chart.value(performance.whole)
     values = [chart.value(each) for each in performance.stretches]
     # An interval belongs to the cell in which it ends, so that no effect is drawn before its cause.
     edges = [*(now * cell // cells // performance.width for cell in range(cells)), len(values)]
     heights = [chart.join(values[begin : max(end, begin + 1)] or [0]) for begin, end in pairwise(edges)]
-    top = performance.width if chart is UNAVAILABLE else max(heights) or 1
-    color = colors.vermilion if chart is UNAVAILABLE else colors.mint if chart is RATE else colors.sky
+    _bars(canvas, [each / (max(heights) or 1) for each in heights], color, chart.words(whole) if whole else "-")
+
+
+def _bars(canvas: Canvas, heights: Sequence[float], color: str, figure: str) -> None:
+    sparks = canvas.look.glyphs.sparks
     steps = len(sparks) - 1
-    levels = [ceil(height / top * (steps * canvas.height - 2)) for height in heights]  # Charts must not touch.
+    levels = [ceil(height * (steps * canvas.height - 2)) for height in heights]  # Charts must not touch.
     for row in range(canvas.height):
         bars = "".join(sparks[max(0, min(steps, level - row * steps))] for level in levels)
         canvas.text(0, canvas.height - 1 - row, bars, color)
-    canvas.text(cells + 1, canvas.height - 1, chart.words(whole) if whole else "-", colors.text)
+    canvas.text(len(heights) + 1, canvas.height - 1, figure, canvas.colors.text)
 
 
 def _outcomes(canvas: Canvas, picture: Picture, performances: Mapping[str, Performance], label: int) -> None:
-    colors, width = canvas.colors, min(10, (canvas.width - label) // len(OUTCOMES))
+    colors, width = canvas.colors, min(11, (canvas.width - label) // len(OUTCOMES))
     canvas.text(label, 0, "".join(word.rjust(width) for word in OUTCOMES), colors.text, bold=True)
     canvas.text(0, 0, "requests", colors.text, bold=True)
+    canvas.explain("uncounted", colors.text, 'commands that these figures leave out, such as "call" or "topic create"')
     for y, (service, performance) in enumerate(performances.items(), 1):
         _name(canvas, y, picture, service)
         x = label

@@ -92,17 +92,20 @@ def _lane(lane: Canvas, picture: Picture, service: str, span: int) -> None:
     lane.target(0, 0, width, "instant", str(span))
 
 
-def _cells(seen: Chronicle, service: str, width: int, span: int) -> list[Health | None]:
-    """The worst health in each cell, so that a short outage does not vanish; None where nothing is known."""
-    cells: list[Health | None] = [None] * width
+def healths(seen: Chronicle, service: str) -> list[tuple[int, int, Health]]:
+    """The stretches of a lane: from when, until when, and the health."""
     changes = seen.lanes[service]
     # Until its first election no service works. That is no outage, unless a fault has come first.
     works = (at for at, health in changes if health is Health.OK)
     start = min(next(works, seen.until), next((at for at, _, _ in seen.faults if at > 0), seen.until))
-    for (changed, health), (end, _) in pairwise((*changes, (seen.until + 1, Health.OK))):
-        begin = max(start, changed)
-        if end <= begin or start == seen.until:
-            continue
+    pairs = pairwise((*changes, (seen.until + 1, Health.OK)) if start != seen.until else ())
+    return [(max(start, at), end, health) for (at, health), (end, _) in pairs if end > max(start, at)]
+
+
+def _cells(seen: Chronicle, service: str, width: int, span: int) -> list[Health | None]:
+    """The worst health in each cell, so that a short outage does not vanish; None where nothing is known."""
+    cells: list[Health | None] = [None] * width
+    for begin, end, health in healths(seen, service):
         for x in range(begin * width // span, min(width - 1, end * width // span) + 1):
             shown = cells[x]
             cells[x] = health if shown is None or health.is_worse_than(shown) else shown

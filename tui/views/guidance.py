@@ -39,9 +39,8 @@ ABOUTS = {
         About(
             layout.CHARTS,
             "all services",
-            "How each service fared under the same faults, over the whole run. A service is unavailable when clients "
-            "have asked for 100 ms without success. A refused request found another value than it expected, a failed "
-            "one was certainly not done, an unknown one perhaps.",
+            "How each service fared over the whole run, without consumers' polls. A refused request was answered with "
+            "a no, as when it expected another value. A failed one was certainly not done, an unknown one perhaps.",
         ),
         About(
             layout.EVENTS,
