@@ -331,10 +331,11 @@ def _figures(
         answered=len(ended) - len(unserved),
         failed=unserved.count("fail"),
         unknown=unserved.count("info") + len(asked) - len(ended) - len(waits),  # With those of killed clients.
-        overdue=sum(each >= timeline.patience or run.session.spec.work(service) is None for each in waits),
+        waiting=len(waits),
+        is_overdue=any(each >= timeline.patience or run.session.spec.work(service) is None for each in waits),
         stale=len(stale_reads(history)),
         longest_wait=max((longest_of(asked, world), *outages)),
-        usual=_usual([each for each in asked if each.f not in kind.blocking]),
+        usual=_usual(asked),
         moved=moved,
         error=visible(max(errors, key=errors.__getitem__, default="")),
         unit=next((UNITS[each.f] for each, _ in ended if each.f in UNITS), ""),
@@ -404,7 +405,8 @@ def _rows(figures: Sequence[Figures], patience: int) -> Iterator[Row]:
         yield Row(gist.ANSWERED, tuple(Cell(f"{each.answered:,}") for each in figures))
     yield from counts("requests that failed", [each.failed for each in figures], "waiting")
     yield from counts("outcome unknown", [each.unknown for each in figures], "waiting")
-    yield from counts("still waiting", [each.overdue for each in figures], "waiting")
+    if any(each.is_overdue for each in figures):
+        yield from counts("still waiting", [each.waiting for each in figures], "waiting")
     if any(each.lost or (each.is_cleared and each.unit) for each in figures):
         cells = (Cell(f"{each.lost:,}", "bad") if each.lost else _none(each) for each in figures)
         yield Row(gist.LOST, tuple(cells))
@@ -413,7 +415,7 @@ def _rows(figures: Sequence[Figures], patience: int) -> Iterator[Row]:
     if any(each.moved for each in figures):
         yield Row(gist.MOVED, tuple(Cell("-" if each.moved is None else f"{each.moved:.0%}") for each in figures))
     yield from times(gist.LONGEST, [each.longest_wait for each in figures])
-    yield from times("usual wait", [each.usual for each in figures])
+    yield from times("half answered within", [each.usual for each in figures])
 
 
 def _none(figures: Figures) -> Cell:

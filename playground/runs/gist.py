@@ -17,7 +17,7 @@ from playground.runs.result import LIVENESS
 from playground.status.words import lasting, listed
 
 LOST, STALE, TWICE, MOVED = "acknowledged, then lost", "stale reads", "duplicates", "share of bytes moved"
-ANSWERED, LONGEST = "requests answered", "longest wait"
+ANSWERED, LONGEST = "requests answered", "longest wait for a success"
 """The labels of the figures in the table below the sentence."""
 
 MOST_COMPARED = 3
@@ -60,8 +60,10 @@ class Figures(NamedTuple):
     unit: str
     """What its clients store, `write` or `record`; empty if they store nothing."""
     leaders: Leaders
-    overdue: int
-    """Requests that were open at the last step. A workload always has some, so there only slow ones count."""
+    waiting: int
+    """Requests that were open at the last step."""
+    is_overdue: bool
+    """Whether those are worth telling. A workload always has some, so there one must be slow."""
     lost: int = 0
     twice: int = 0
     broken: tuple[CheckResult, ...] = ()
@@ -181,7 +183,7 @@ def _clients(figures: Sequence[Figures]) -> Gist:
         return Gist(f"{only.title} answered {requests}", (ANSWERED,) if len(figures) == 1 else ())
     if any(each.failed or each.unknown for each in asked) and not any(each.leaders.names[1:] for each in asked):
         return _compared(asked, _answered, _percent, "the share of requests answered")
-    gist = _compared(asked, lambda each: each.longest_wait, _time, "the longest wait")
+    gist = _compared(asked, lambda each: each.longest_wait, _time, f"the {LONGEST}")
     return gist._replace(told=(LONGEST,) if len(figures) == len(asked) <= MOST_COMPARED else ())
 
 
@@ -209,4 +211,4 @@ def _percent(share: float) -> str:
 
 
 def _requests(figures: Figures) -> int:
-    return figures.answered + figures.failed + figures.unknown + figures.overdue
+    return figures.answered + figures.failed + figures.unknown + figures.waiting * figures.is_overdue

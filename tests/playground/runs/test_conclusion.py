@@ -9,6 +9,7 @@ from playground.checks.harm import Harm
 from playground.checks.histories.history import Operation
 from playground.checks.stale_reads import stale_reads
 from playground.runs.conclusion import Ending, conclude
+from playground.runs.gist import LONGEST
 from playground.runs.scenario import load, read_scenario
 from playground.runs.script import Script
 from playground.runs.what_if import edited
@@ -73,7 +74,7 @@ def test_the_sentence_names_the_leaders_of_this_very_run():
 
 @pytest.mark.slow
 def test_the_wait_of_one_client_counts_although_another_is_served():
-    raft, primary = row(of("two-designs-raft-and-primary-backup"), "longest wait")
+    raft, primary = row(of("two-designs-raft-and-primary-backup"), LONGEST)
     assert (raft[-2:], primary[-3:]) == (" s", " ms")
 
 
@@ -130,7 +131,7 @@ def test_a_service_that_serves_nothing_is_not_green_and_its_error_is_told():
 
 def test_a_request_that_is_still_open_at_the_end_counts_as_a_wait():
     steps = "wait 1s\nput x 1\nwait 100ms\npause n1 n2 n3 n4 n5\nput x 2 refused\nwait 400ms"
-    assert row(concluded(read_scenario(f'title = "t"\nsteps = """{steps}"""', "t", "t")), "longest wait") == ["400 ms"]
+    assert row(concluded(read_scenario(f'title = "t"\nsteps = """{steps}"""', "t", "t")), LONGEST) == ["400 ms"]
 
 
 def test_a_scenario_that_does_not_go_as_it_expects_does_not_begin_with_its_own_sentence():
@@ -146,7 +147,7 @@ def test_a_scenario_that_does_not_go_as_it_expects_does_not_begin_with_its_own_s
 def test_a_client_does_not_wait_while_it_is_down():
     steps = "wait 1s\nput x 1 on c1 refused\nkill c1\nwait 2s\nrestart c1\nput x 2 on c1\nwait 500ms"
     conclusion = concluded(read_scenario(f'title = "t"\nsteps = """{steps}"""', "t", "t"))
-    assert row(conclusion, "longest wait")[0].endswith(" ms")
+    assert row(conclusion, LONGEST)[0].endswith(" ms")
 
 
 def of_steps(steps, rest=""):
@@ -170,13 +171,13 @@ def test_a_step_that_is_left_open_is_told_in_english(steps, note):
     ("steps", "has_one"), [("wait 1s", True), ("wait 220ms", False), ("wait 600ms\nkill all\nwait 1s", False)]
 )
 def test_a_wait_is_usual_only_if_most_of_many_requests_had_it(steps, has_one):
-    assert ("usual wait" in dict(of_steps(steps, "[workload]\nrate = 25").rows)) == has_one
+    assert ("half answered within" in dict(of_steps(steps, "[workload]\nrate = 25").rows)) == has_one
 
 
 def test_a_failure_that_a_scenario_arranges_is_told_in_its_words_and_a_wait_for_a_lock_counts():
     conclusion = of("keeper-expired-lock-holder")
     assert (conclusion.sentence.text[:15], conclusion.sentence.tone) == ("The ledger took", "bad")
-    assert row(conclusion, "longest wait") == ["1.3 s"]
+    assert row(conclusion, LONGEST) == ["1.3 s"]
 
 
 def test_notes_list_two_chosen_values_and_keep_the_spelling_of_a_name():
@@ -241,7 +242,7 @@ def test_a_poll_counts_where_it_is_answered_at_once():
 def test_the_longest_wait_lasts_until_the_end_if_the_client_still_waits():
     scenario = load("maelstrom-lock")
     lines = read_scenario('title = "t"\nsteps = "kill n1\\nwait 8s"', "t", "t").lines
-    assert float(row(concluded(replace(scenario, lines=lines)), "longest wait")[0].removesuffix(" s")) > 7
+    assert float(row(concluded(replace(scenario, lines=lines)), LONGEST)[0].removesuffix(" s")) > 7
 
 
 def test_the_request_of_a_killed_client_is_not_among_all_that_were_answered():
