@@ -71,6 +71,8 @@ def captions(
         if isinstance(step, After) and place and _sends_a_request(steps[place - 1]):
             # The request's caption gets its answer, which this step does not wait for.
             clause = f"{lasting(step.delay)} after that request is sent,{clause.partition(',')[2]}"
+        elif isinstance(step, After) and found and not found[-1].acts:
+            clause = clause.partition(", ")[2]  # The delay counts from a wait, which the list of steps leaves out.
         actions = getattr(step, "actions", ())
         if clause:
             found.append(Caption(place, _finished(clause, actions[0].command if actions else None), bool(actions)))

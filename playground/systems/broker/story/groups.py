@@ -119,7 +119,7 @@ class GroupNarrator:
             self._say(f"The coordinator {why}, so the group {group.name} {then}.", (*by, *left), Health.DEGRADED)
         elif left and joined and group.state == STABLE:  # They have the same group.instance.id.
             text = f"{they(joined, 'takes', 'take')} the place of {listed(left)} in the group {group.name}."
-            self._say(text, (*by, *joined, *left), Health.DEGRADED)
+            self._say(text, (*by, *joined, *left), Health.DEGRADED, is_outcome=True)
         elif left:
             text = f"{they(left, 'leaves', 'leave')} the group {group.name}, which {then}."
             self._say(text, (*by, *left), Health.DEGRADED)

@@ -90,6 +90,11 @@ def test_a_step_that_is_done_names_what_its_selector_chose_and_not_before():
     assert captions_so_far(scenario.lines, script, early, {})[1].text.startswith("Cut the leader off")
 
 
+def test_a_delay_is_told_only_if_it_counts_from_the_numbered_step_before():
+    steps = [parse_step(line) for line in ("kill n1", "wait 2s", "after 5ms kill n2")]
+    assert captions(steps, ["raft"])[-1].text == "Kill n2."
+
+
 def test_a_delay_after_a_request_counts_from_its_sending():
     lines = ["get x", "after 5ms kill n1", "after 1s restart n1"]
     assert [each.text for each in captions([parse_step(line) for line in lines], ["raft"])][1:] == [
