@@ -87,6 +87,7 @@ def draw_diagram(canvas: Canvas, plot: Plot, lit: Lit) -> None:
     lost = [each for each in flights if each.loss]
     for each in lost:
         at, row = diagram.end_of(each)
+        row = round(row) if plot.is_tight else row  # Just short of the target is then the line of its neighbour.
         if plot.holds(x := int(plot.x(at)), y := int(plot.y(row))):
             canvas.put(x, y, look.glyphs.lost, look.on_panel(colors.vermilion, each in lit))
     _points(canvas, plot, lit, kinds)
