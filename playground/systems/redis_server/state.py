@@ -70,6 +70,10 @@ class RedisState(ServiceState):
             idle = f"No primary runs, and {why}." if orphans else "No server is running."
             headline = "primary is paused" if self.leaders else "no primary"
             return Status(Health.DOWN, headline, wait if heir else idle, "fail-over" if heir else "", due=due)
+        later = [each.node for each in self.timeline.elected if each.term > self.members[primary].term]
+        if not heir and later and not servers.runs(later[-1]):
+            sentence = f"{primary} acts as primary, but {later[-1]} was promoted in a newer epoch."
+            return Status(Health.DEGRADED, "outdated primary", sentence)
         if not heir and (full := servers.full_disks(servers.names)):
             return Status(Health.DEGRADED, "disk full", f"{primary} is the primary; {full}.")
         missing = [name for name in servers.names if not servers.talk(primary, name)]

@@ -19,6 +19,11 @@ def unheard(f, name):
     return [it for it in backups if backups[it].silent * settings.heartbeat_interval > settings.takeover_timeout]
 
 
+def promoted_after(f, name):
+    epoch = f.state(name).configuration.epoch
+    return [each.node for each in f.session.timelines[f.service].leaderships if each.term > epoch]
+
+
 PRIMARIES = {
     **DISKS,
     "split brain|two primaries": lambda f: len(f.primaries) > 1,
@@ -40,6 +45,10 @@ PRIMARIES = {
     "<ns> each act as primary(, on their own data)?": lambda f, names: {*names} <= {*f.primaries} and f.primaries[1:],
     "<n> has the newest epoch": lambda f, name: all(
         f.state(each).configuration.epoch <= f.state(name).configuration.epoch for each in f.primaries
+    ),
+    "outdated primary": lambda f: promoted_after(f, *f.primaries),
+    "<n> acts as primary, but <n> was promoted in a newer epoch": lambda f, name, heir: (
+        f.primaries == [name] and heir in promoted_after(f, name)
     ),
     "<n> is the primary": lambda f, name: f.primaries == [name],
     "<n> is the primary and copies its (state|writes) to the (backups?|replicas)": lambda f, name: (

@@ -234,3 +234,16 @@ def test_an_election_is_for_the_epoch_that_its_winner_then_leads():
         hunt.run(MS)
         headlines.add(hunt.session.state("keeper").status.headline)
     assert {each for each in headlines if "epoch" in each} == {"election, epoch 2"}
+
+
+def test_a_primary_whose_successor_is_down_is_still_replaced():
+    hunt = Hunt("redis_server", failover=True)
+    hunt.do("partition n1 | n2 n3 n4 n5", then=2_000 * MS)
+    hunt.do("kill n2 n3 n4 n5", then=100 * MS)
+    assert re.fullmatch(r"n1 acts as primary, but n\d was promoted in a newer epoch\.", sentence_of(hunt))
+
+
+def test_a_paused_worker_shows_no_queue():
+    with watched("balancer") as board:
+        board.do("pause n2", then=100 * MS)
+        assert re.search(r"n2 +paused +.$", board.text("balancer"), re.MULTILINE)

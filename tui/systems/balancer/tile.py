@@ -7,6 +7,7 @@ from statistics import median
 
 from msgspec import Struct
 
+from algorithms.balancer.balancer import RECENT
 from algorithms.balancer.settings import BalancerSettings
 from algorithms.balancer.view import BalancerView, WorkerView
 from playground.runs.statistics import percentile
@@ -22,6 +23,7 @@ from tui.tiles.replicas import DETAILED
 from tui.tiles.traffic import draw_lane
 
 SCORES = ("", "median ms", "p99 ms", "max/mean", "failed", "policy")
+SOURCE = "Times and failures at the balancer, since its start:"
 SCALE = 10
 """The jobs of a full bar, until a queue is longer."""
 
@@ -34,6 +36,7 @@ class Queue(Struct, frozen=True):
     jobs: int = 0
     served: int = 0
     slow: bool = False
+    is_paused: bool = False
 
 
 class PoolFrame(Struct, frozen=True):
@@ -82,7 +85,7 @@ def _queues(moment: Moment, spec: ServiceSpec) -> Iterator[Queue]:
         elif isinstance(view, WorkerView):
             opinions = [each.healthy for each in backends if each.name == node]
             role = Role.WORKER if any(opinions) or not balancers else Role.UNHEALTHY if opinions else Role.SPARE
-            yield Queue(node, role, view.queue, view.served, view.slow)
+            yield Queue(node, role, view.queue, view.served, view.slow, moment.world.node(node).paused)
 
 
 def _score(moment: Moment, spec: ServiceSpec) -> tuple[str, ...]:
@@ -119,10 +122,10 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
         canvas.fitted(3, room, f"and {len(pool.queues) - len(queues)} more")
     draw_lane(canvas.part(1, 1, 2, room), scene, {name: max(0, y - 1) for name, y in rows.items()}, is_upright=True)
     if is_detailed:
-        _scores(canvas.part(0, min(canvas.height - scores, pitch * len(queues) + 2) + 1, canvas.width, scores), pool)
+        _scores(canvas.part(0, min(canvas.height - scores, pitch * len(queues) + 2), canvas.width, scores), pool)
     else:
         _, p50, p99, *_ = next(score for score in pool.scores if score[0] == pool.service)
-        canvas.fitted(0, canvas.height - 1, "" if p50 == "-" else f"median {p50} ms, p99 {p99} ms", colors.text)
+        canvas.fitted(0, canvas.height - 1, "" if p50 == "-" else f"balancer: median {p50}, p99 {p99} ms", colors.text)
 
 
 def _balancers(canvas: Canvas, scene: Scene, pool: PoolFrame) -> None:
@@ -145,8 +148,9 @@ def _is_cut_off(scene: Scene, pool: PoolFrame, worker: str) -> bool:
 
 def _queue(row: Canvas, queue: Queue, most: int, is_cut_off: bool) -> None:
     colors, has_served = row.colors, row.width > 44
-    if queue.role is Role.DOWN:
-        row.text(0, 0, "stopped" if row.is_up(queue.node) else "down", colors.vermilion)
+    if queue.role is Role.DOWN or queue.is_paused:  # What is sent to a paused worker waits outside its queue.
+        word = "paused" if queue.is_paused else "stopped" if row.is_up(queue.node) else "down"
+        row.text(0, 0, word, colors.gold if queue.is_paused else colors.vermilion)
         return
     trouble = "cut off" if is_cut_off else "slow" if queue.slow else ""
     word = queue.role.value if queue.role is not Role.WORKER else trouble
@@ -164,7 +168,9 @@ def _queue(row: Canvas, queue: Queue, most: int, is_cut_off: bool) -> None:
 def _scores(canvas: Canvas, pool: PoolFrame) -> None:
     """A row for each service that has balancers."""
     names = min(12, max(len(score[0]) for score in pool.scores))
-    for y, (name, p50, p99, uneven, failed, policy) in enumerate((SCORES, *pool.scores)):
+    canvas.fitted(0, 0, SOURCE)
+    for y, (name, p50, p99, uneven, failed, policy) in enumerate((SCORES, *pool.scores), 1):
         text = f"{clip(name, names):<{names}}{p50:>10}{p99:>8}{uneven:>10}{failed:>7}  {policy}"
         canvas.fitted(0, y, text, canvas.colors.text if name else "", bold=name == pool.service)
+    canvas.explain("median, p99", canvas.colors.dim, f"of each balancer's latest answers, at most {RECENT}")
     canvas.explain("max/mean", canvas.colors.dim, "the jobs of the busiest worker, divided by the mean")
