@@ -180,6 +180,8 @@ def _clients(figures: Sequence[Figures]) -> Gist:
         requests = {1: "its only request", 2: "both requests"}.get(total, f"all {total:,} requests")
         if only.answered < total:
             requests = f"{only.answered:,} of {counted(total, 'request')}"
+        elif only.waiting:
+            requests = counted(total, "request")
         return Gist(f"{only.title} answered {requests}", (ANSWERED,) if len(figures) == 1 else ())
     if any(each.failed or each.unknown for each in asked) and not any(each.leaders.names[1:] for each in asked):
         return _compared(asked, _answered, _percent, "the share of requests answered")

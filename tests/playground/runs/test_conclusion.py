@@ -307,3 +307,9 @@ def test_harm_that_the_screen_has_not_shown_comes_with_its_origin(lost):
     script.play()
     ending = Ending.of(scenario, script, {"primary_backup": Harm(lost, 1)})
     assert ("includes the final checks" in conclude(ending).sentence.text) == (not lost)
+
+
+def test_a_request_that_has_just_begun_is_still_waiting():
+    rest = '[cluster]\nservices = ["balancer"]\n[workload]\nrate = 100'
+    assert "answered all" not in of_steps("wait 1s", rest).sentence.text
+    assert int(row(of_steps("wait 1s\npause n1\nwait 150ms", rest), "still waiting")[0]) >= 15

@@ -247,3 +247,9 @@ def test_a_paused_worker_shows_no_queue():
     with watched("balancer") as board:
         board.do("pause n2", then=100 * MS)
         assert re.search(r"n2 +paused +.$", board.text("balancer"), re.MULTILINE)
+
+
+def test_acceptors_that_suffice_for_phase_2_are_too_few_only_for_phase_1():
+    with played("paxos-flexible-quorums") as board:
+        board.run.run_to(130 * MS)
+        assert board.run.monitor.status("synod").sentence.endswith("and phase 1 needs 4.")
