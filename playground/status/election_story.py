@@ -131,7 +131,8 @@ class ElectionNarrator(Narrator):
             count = f"{len(present)} of {len(own.voters)} {state.voters_noun} are {enough}"
             self.say(f"{leader} goes on leading without {listed(missing)}: {count}.", (leader, *new), Health.DEGRADED)
         goals = {name: self._away[name] for name in present if name in self._away and name != leader}
-        back = {name: own.committed if goal is None else goal for name, goal in goals.items()}
+        end = max(own.committed, own.stored or 0)  # A leader that has restarted knows of no commit at first.
+        back = {name: end if goal is None else goal for name, goal in goals.items()}
         done = [name for name in back if everyone[name].leader == leader and everyone[name].committed >= back[name]]
         if back and all(name in done and name not in state.behind for name in back):
             text = f"{they(list(back), 'follows', 'follow')} {leader} and {'has' if len(back) == 1 else 'have'}"

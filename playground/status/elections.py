@@ -107,9 +107,9 @@ class ElectionState(ServiceState):
     @cached_property
     def quorums(self) -> Quorums:
         """What an election needs, according to the leader or the server that knows most, even if none is up."""
-        members = self.members
-        best = (self.leader,) if self.leader else sorted(members, key=lambda name: -members[name].progress)
-        return next(filter(None, (self._voter_of(name).to_win for name in best)), self.timeline.memory or ())
+        views = [self._voter_of(self.leader)] if self.leader else self.everyone.values()
+        best = sorted(views, key=lambda own: (-own.committed, -(own.stored or 0)))
+        return next((own.to_win for own in best if own.to_win), self.timeline.memory or ())
 
     @property
     def memory(self) -> Quorums:

@@ -207,6 +207,7 @@ class ServiceMonitor:
         if type(seen) is not Turn:
             self._disturb(seen)
             return
+        succeeded = self.requests.succeeded
         if seen.node in self._clients:
             self.requests.observe(seen)
         if self.losses.has_news:  # The header shows it at once. At the next look, a later command might get the blame.
@@ -217,7 +218,8 @@ class ServiceMonitor:
                 return
             if type(effect) is SetTimer and effect.name == self._timer and type(seen.event) is not TimerFired:
                 self.narrator.timer_set[seen.node] = seen.at
-        is_served_again = self._outage is not None and self.requests.succeeded > self._outage
+        is_down = self._outage is not None or self.latest.health is Health.DOWN
+        is_served_again = is_down and self.requests.succeeded > succeeded
         if seen.at >= self._next_look or is_served_again or self.timeline.leader != self._leader:
             self.look()
 

@@ -436,3 +436,22 @@ def test_a_replaced_leader_stays_old_when_its_successor_dies(board):
 def test_no_count_explains_a_shortage_among_servers_that_disagree_on_the_members(board):
     board.do("partition n1 n2", "raft: members n1 n2 --force", then=1_500 * MS)
     assert "No voter reaches enough of the voters that its log names." in board.text("raft", (120, 30))
+
+
+def test_an_outage_ends_on_the_timeline_when_it_ends_on_the_tile(board):
+    board.do("kill leader(raft)")
+    while board.run.monitor.status("raft").health.value == "down":
+        board.do(then=MS)
+    seen = board.run.now
+    board.do(then=200 * MS)
+    assert any(seen - MS <= at <= seen for at, _ in board.run.monitor.lane("raft"))
+
+
+def test_nobody_catches_up_with_a_restarted_leader_before_it_has_its_log(board):
+    board.do("kill n1", then=1_000 * MS)
+    board.do("kill n2 n3 n4 n5", "restart n1 n2 n3", "slow * -> n1 40ms")
+    ends = [board.run.session.state("raft").everyone[name].stored for name in ("n2", "n3")]
+    while not any(it.service == "raft" and "caught up" in it.text for it in board.run.monitor.story):
+        board.do(then=10 * MS)
+        assert board.run.now < 5_000 * MS
+    assert board.run.session.state("raft").everyone["n1"].stored >= min(ends)
