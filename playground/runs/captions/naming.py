@@ -57,8 +57,10 @@ class Naming:
         return (self.it or name) if name == IT else self.meanings.get(name, name)
 
     def group(self, group: Group) -> str:
-        """`n1, n2 and the leader`."""
-        return listed([self.who(each) for each in group], MOST_NAMES)
+        """`n1, n2 and the leader`. A node that also has a name from `let` is listed once."""
+        meant = {self.who(each).split()[0] for each in group if isinstance(each, Named) and each.name in self.meanings}
+        once = (each for each in group if not (isinstance(each, Named) and each.name in meant - self.meanings.keys()))
+        return listed([self.who(each) for each in once], MOST_NAMES)
 
     def role(self, role: str, service: str) -> str:
         """`the leader of raft`, `a follower`."""

@@ -24,8 +24,10 @@ def coming_step(script: Script) -> NextStep | None:
         match step := line.step:
             case Wait(duration) | ExpectFor(_, duration):
                 at += duration
-            case WaitUntil() | Every():
+            case WaitUntil():
                 is_certain = False
+            case Every():
+                return NextStep("Start a loop", at if is_certain else None)
             case Now() | At() | After():
                 if not done and isinstance(step, At | After):
                     at = max(at, script.start + step.at) if isinstance(step, At) else at + step.delay

@@ -174,3 +174,8 @@ def test_a_condition_is_told_as_what_it_tests(condition, words):
 def test_a_node_is_given_its_role_only_at_the_instant_of_its_choice(step, end):
     lines = read_scenario(f'title = "t"\nsteps = """let a = leader(raft)\n{step}"""', "t", "t").lines
     assert captions([each.step for each in lines], ["raft"], {"a": ["n3"]})[0].text.endswith(end)
+
+
+def test_a_node_with_two_names_is_listed_once():
+    steps = [parse_step(line) for line in ("let a = leader(raft)", "reassign orders/0 a n1 n2")]
+    assert captions(steps, ["broker"], {"a": ["n1"]})[0].text.count("n1") == 1
