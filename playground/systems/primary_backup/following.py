@@ -79,20 +79,19 @@ class PrimaryTracer(Tracer):
             self.trail.tell(text + lost, node, tone="bad")
 
     def _answers(self, node: str, response: ClientResponse) -> None:
-        """The primary goes by its acknowledgements. No answer leaves while its disk refuses a write."""
+        """The primary goes by its acknowledgements. Its answer leaves only after its own disk has synced."""
         if self.trail.world.node(node).disk.file(self.trail.service).blocked or self.trail.is_refused(node):
             return
         backups, holders = self.trail.machine(node).backups, filter(None, map(self.trail.machine, self.holders()))
         is_alone = self.is_write and all(each.is_primary for each in holders)  # A dead predecessor is no backup.
-        noun = self._noun
         if not self.is_write:
             text = f"{node} answers from its own state: {holds(self.key, response.value)}."
         elif is_alone:
-            text = f"{node} answers although no backup has the {noun}."
+            text = f"{node} decides to answer although no backup has the {self._noun}."
         elif silent := [name for name, each in backups.items() if each.version < self._holders.get(node, 0)]:
-            text = f"{node} answers without waiting for {listed(silent)}."
+            text = f"{node} decides to answer without waiting for {listed(silent)}."
         else:
-            text = f"{they(sorted(backups), 'has', 'have')} saved the {noun} too, so {node} answers."
+            text = f"{they(sorted(backups), 'has', 'have')} saved the {self._noun} too, so {node} decides to answer."
         self.trail.tell_once(("answers", node), text, node, tone="waiting" if is_alone else "plain")
         for rival in () if self.is_write else self._leading():
             value = self.trail.machine(rival).state_machine.store.apply(self._command)

@@ -163,11 +163,11 @@ STEPS = {
     "<n> hears no primary, and takes over|The replicas promote <n> to primary": lambda w, *names: w.f.leads(
         names[0] or names[1]
     ),
-    "<ns> {has} saved the write too, so <n> answers": lambda w, names, _: w.has(*names),
-    "<n> answers without waiting for <ns>": lambda w, name, names: (
+    "<ns> {has} saved the write too, so <n> decides to answer": lambda w, names, _: w.has(*names),
+    "<n> decides to answer without waiting for <ns>": lambda w, name, names: (
         w.has(name) and all(w.f.machine(name).backups[each].version < w.f.state(name).version for each in names)
     ),
-    "<n> answers although no backup has the write": lambda w, name: (
+    "<n> decides to answer although no backup has the write": lambda w, name: (
         w.has(name) and all(map(w.f.leads, filter(w.has, w.f.up)))
     ),
     "A write is lost if a server that lacks it takes over": lambda w: w.copies < len(w.f.voters),

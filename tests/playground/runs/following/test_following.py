@@ -238,7 +238,7 @@ def test_a_new_primary_does_not_take_its_dead_predecessor_for_a_backup():
     follower = follow(session, "put x 5", "saves its state")
     session.do("kill n1")
     run_to(session, follower, "gets its answer")
-    assert_told(follower, "n2 hears no primary", "n2 answers although no backup has the write")
+    assert_told(follower, "n2 hears no primary", "n2 decides to answer although no backup has the write")
 
 
 @pytest.mark.parametrize("kind", KINDS)
