@@ -18,7 +18,7 @@ from tui.systems.broker.readers import Group, Reader, clients_of
 from tui.systems.broker.replica_logs import REMOVED, STORED, STRAY
 
 KEY = {
-    "■": "readable", "□": "not readable", "x": "aborted", "?": "undecided", "C": "commit", "A": "abort",
+    "■": "below watermark", "□": "not readable", "x": "aborted", "?": "undecided", "C": "commit", "A": "abort",
     "♛": "leader", "~": "out of sync", "+": "arriving", "-": "leaving", "╌?": "no reader",
     "▮": "to read", "→": "changes hands",
 }  # fmt: skip
@@ -99,7 +99,11 @@ def _group(flow: Flow, group: Group, unread: int = 0, is_starved: bool = False) 
         known = group.state
         count = f"{'generation' if known.group.consumer is None else 'epoch'} {known.group.generation}"
         lag = "no input" if is_starved and not known.lag else f"lag {known.lag:,}"
-        for fact in (lag, count, f"coordinator {known.coordinator}"):
+        for fact in (
+            lag if known.positions or group.committed else "no offsets",
+            count,
+            f"coordinator {known.coordinator}",
+        ):
             if x + len(fact) + 2 > row.width:
                 break
             x = row.text(x, 0, f", {fact}")

@@ -159,7 +159,7 @@ def _record(
     elif not partition.is_led:  # Followers learn of the watermark late.
         cell.sign(0, 0, "░", color, STORED)
     elif is_safe:
-        cell.sign(0, 0, glyphs.block, color, "a record below the high watermark: consumers may read it")
+        cell.sign(0, 0, glyphs.block, color, "a record below the high watermark, the limit of what consumers may read")
     else:
         cell.sign(0, 0, glyphs.open_block, colors.gold, "a record above the high watermark: not for consumers yet")
 

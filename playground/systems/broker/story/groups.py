@@ -37,7 +37,7 @@ class GroupAccount:
         """By client: how often it is a member. One that has restarted is two, until its old session ends."""
         self.absent: list[str] = []
         self.owners: list[str] = []
-        """The ids of the members that had partitions in the stable group, until they are said to give them up."""
+        """The ids of the members that had partitions in the stable group, until they leave or give them up."""
         self.generation = 0
         """The last one that was stable."""
         self.target = 0
@@ -143,7 +143,7 @@ class GroupNarrator:
                 self._say(f"{each.client} has given up {state.names(gone)}{rest}.", (*by, each.client))
 
     def _tell_assignment(self, state: BrokerState, group: Group, known: GroupAccount) -> None:
-        by = (known.coordinator,)
+        by, known.owners = (known.coordinator,), [each for each in known.owners if each in group.members]
         if group.state == STABLE:
             known.owners = [each.member_id for each in group.members.values() if each.assignment]
         elif group.state in (PREPARING, COMPLETING) and (owners := _given_up(state, group, known.owners)):

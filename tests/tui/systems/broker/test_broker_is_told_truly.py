@@ -382,3 +382,11 @@ def test_a_record_that_compaction_removes_is_not_lost():
     for number in range(8):
         hunt.do(f"produce orders {hunt.write.token} w{number}", then=100 * MS)
     assert (hunt.follower.steps[-1].text, hunt.follower.is_lost) == ("The record is deleted, by compaction.", False)
+
+
+def test_a_consumer_that_returns_after_its_offsets_have_expired_has_no_lag_and_nothing_to_give_up():
+    with played("broker-offsets-expire") as board:
+        board.run.run_to(8_300 * MS)
+        assert "0 consumers, no offsets" in text_of(board, "broker")
+        board.run.run_to(9_000 * MS)
+        assert not any("given up" in each.text for each in board.run.monitor.story)
