@@ -61,7 +61,7 @@ class Beats(NamedTuple):
     def cost(self, with_rival: bool) -> str:
         """The copies that move, and perhaps those that hash mod n would move."""
         rival = f"; hash mod n would move {self.movement.by_modulo:,}" if with_rival else ""
-        return f"That is {self.movement.moved:,} of {self.movement.copies:,} copies{rival}." if self._moving else ""
+        return f"That is {self.movement.words()}{rival}." if self._moving else ""
 
     def rest(self, is_done: bool, is_brief: bool = False) -> str:
         """Why the other keys do not move. With zones, a walk may meet a node and pass it by."""

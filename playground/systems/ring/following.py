@@ -129,6 +129,8 @@ class RingTracer(Tracer):
         key, ring = shown(self.key), state.hash_ring
         self.position, self.replicas = ring.position(self.key), owners
         copies = f"{listed(owners, 5)}: {'its replica' if len(owners) == 1 else f'its N={len(owners)} replicas'}"
+        if len(owners) != len(state.preference_list(self.key)):
+            copies += f" for this request (the store has N={state.settings.n})"
         if state.settings.placement == "modulo":
             bucket = ring.range_of(self.position)
             hashed = f"{node} hashes {key} into bucket {bucket} of {len(ring.bounds)}."
@@ -219,9 +221,8 @@ class WriteTracer(RingTracer):
             return
         self._heard[reply[0]] = None
         if self._is_waiting() and self.trail.outcome is None:  # The coordinator of an earlier try may wake up later.
-            what = "the hint" if reply[0] in self._hints and reply[0] not in self._holders else self.label
-            text = f"{reply[0]} confirms that {what} is on its disk.{self._count()}"
-            self.trail.tell(text, reply[0], turn.node)
+            what = "hint" if reply[0] in self._hints and reply[0] not in self._holders else "write"
+            self.trail.tell(f"{reply[0]} confirms the {what}.{self._count()}", reply[0], turn.node)
 
     def _look_at_storage(self, turn: Turn) -> None:
         node, event = turn.node, turn.event
@@ -237,11 +238,14 @@ class WriteTracer(RingTracer):
         self._holders[node] = None
         if type(event) is Received:
             self._tell_conflict(node, versions)
-            self.trail.tell_write(turn, self._arrival(node, event.source, event.message), event.source)
+            text = self._arrival(node, event.source, event.message) if self._is_kept(versions) else ""
+            self.trail.tell_write(turn, text, event.source)
+
+    def _is_kept(self, versions: Versions) -> bool:
+        return isinstance(self._request, WriteRequest) and self._request.version in versions.siblings
 
     def _tell_conflict(self, node: str, versions: Versions) -> None:
-        assert isinstance(self._request, WriteRequest), "Only a write that was sent can be stored."
-        if self._request.version not in versions.siblings:
+        if not self._is_kept(versions):
             text = f"{node} has a version that wins over this write, and keeps that one."
             self.trail.tell_once("loses", text, node, tone="waiting")
         elif len(versions.siblings) > 1:
@@ -287,7 +291,7 @@ class WriteTracer(RingTracer):
         if isinstance(message, Store) and message.key == self.key and self._is_in(message.versions):
             return None if target in self._holders else self.label
         if isinstance(message, Stored) and (target, message.operation) == self._operation:
-            return "on disk"
+            return "confirmed"
         return super().carried(source, target, message)
 
     def success(self, outcome: Record) -> tuple[str, str]:
@@ -325,9 +329,8 @@ class WriteTracer(RingTracer):
         """It is read from the node, since it stays on the screen after the last step."""
         if self.trail.is_syncing(node):
             return Remark(node, "writing to disk" if self.trail.can_write(node) else "not on disk", "waiting")
-        if self._is_in(held := self._state(node).storage.get(self.key)) and isinstance(self._request, WriteRequest):
-            is_kept = self._request.version in held.siblings
-            return Remark(node, f"{self.label} on disk", "good") if is_kept else Remark(node, "overwritten")
+        if self._is_in(held := self._state(node).storage.get(self.key)):
+            return Remark(node, f"{self.label} on disk", "good") if self._is_kept(held) else Remark(node, "superseded")
         if targets := self._hinted(node):
             return Remark(node, f"{len(targets)} hints" if targets[1:] else f"hint for {targets[0]}", "waiting")
         if node in self.replicas and node in self._state(node).homes(self.key):

@@ -35,6 +35,11 @@ class Movement(Record, frozen=True):
     moves: tuple[tuple[str, str], ...] = ()
     """The copies that move: the key, and the node that receives it."""
 
+    def words(self) -> str:
+        """`161 of 720 copies`. With fewer nodes than N, the total changes too, and is left out."""
+        is_same = sum(each.before for each in self.shares) == self.copies > 1
+        return f"{self.moved:,} of {self.copies:,} copies" if is_same else copies_of(self.moved)
+
 
 class Change(NamedTuple):
     """A change of members, with what it moves of the keys that existed when it began."""

@@ -197,8 +197,7 @@ class RingNarrator(Narrator):
         if ring.coming:
             self._is_replanned = bool(before.coming) and before.members == ring.members
             change = self.timeline.memory = state.change()  # The picture must show the same figures.
-            moved, total = change.movement.moved, change.movement.copies
-            moves = f", so {moved:,} of the {total:,} copies of keys must move" if total > 1 else ""
+            moves = f", so {change.movement.words()} of keys must move" if change.movement.copies > 1 else ""
             self.say(f"{side}{_change(ring, self.settings.placement == 'modulo')}{moves}.", by, Health.DEGRADED)
         elif before.coming and ring.members == before.members:
             self.say("The change of members is taken back, and the keys stay where they were.", by, is_outcome=True)

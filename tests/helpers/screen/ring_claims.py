@@ -160,7 +160,7 @@ RING = {
     ),
     "Some keys have no replica that runs": some_keys_are_offline,
     "rebalance is held up": cannot_end,
-    "<*>, so <#> of the <#> copies of keys must move": joins,
+    "<*>, so <#>( of <#>)? cop(y|ies) of keys must move": joins,
     "<#> of <#> cop(y|ies) {has} arrived": lambda f, count, total: (count, total) == (f.arrived(), len(f.moves())),
     "All <#> copies have arrived": lambda f, count: count == f.arrived() == len(f.moves()),
     "the change is not in force yet": lambda f: f.ring.coming,

@@ -153,7 +153,7 @@ STEPS = {
     "With client sessions, only one copy takes effect": lambda w: w.has(w.subject),
     "<n> (gets {entry}, and writes it to its disk before it confirms|logs the retry too, as {entry})": has,
     "<n> gets {entry}, but its disk does not take it": lambda w, name: w.lacks(name),
-    "<n> confirms that ({entry}|<*>) is on its disk": lambda w, name, _: w.has(name) or w.hint(name),
+    "<n> confirms (that ({entry}|<*>) is on its disk|the (write|hint))": lambda w, name, _: w.has(name) or w.hint(name),
     "(With <n> itself, that|That) makes <#> of <#>, and <#> are needed": lambda w, _, count, total, needed: (
         count <= w.copies and count < needed == total // 2 + 1 and total == len(w.f.voters_of(w.f.turn.node))
     ),

@@ -90,7 +90,7 @@ def test_a_join_says_how_many_copies_move_and_what_the_machine_is_to_the_others(
     told = after(*watched(showcase()), "ring: add node n6")
     assert told[""] == ["Added the machine n6."]
     assert told["ring"] == [
-        "n6 joins the ring, so 161 of the 720 copies of keys must move.",
+        "n6 joins the ring, so 161 of 720 copies of keys must move.",
         "The store has 6 nodes now; 161 copies have moved. Without a ring (node = hash mod 6), 370 would have.",
     ]
     assert told["broker"] == ["n6 is a broker now. It gets existing partitions only on request."]

@@ -64,6 +64,5 @@ def moved_words(spread: Spread, width: int) -> str:
     """The copies that the latest change moves in all."""
     assert spread.beats is not None, "There is a change."
     movement, verb = spread.beats.movement, "must move" if spread.is_moving else "moved"
-    part = f"{copies_of(movement.moved)} {verb}"
-    whole = f"{movement.moved:,} of {movement.copies:,} copies {verb}"
-    return whole if len(whole) <= width else part
+    whole = f"{movement.words()} {verb}"
+    return whole if len(whole) <= width else f"{copies_of(movement.moved)} {verb}"

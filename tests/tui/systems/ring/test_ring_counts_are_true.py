@@ -391,3 +391,16 @@ def test_a_key_that_lacks_a_copy_counts_while_it_is_written():
         board.do("kill n1", "disk n1 wipe", "restart n1", "slow * -> n1 50ms", "put k1 5", then=6 * MS)
         held = sum(len(each.keys) for each in state_of(board).stores.values())
         assert state_of(board).status.sentence == f"{60 - held} keys have fewer than 3 copies."
+
+
+def test_a_change_that_alters_the_number_of_copies_names_no_total():
+    with watched(n=5) as board:
+        board.do("remove node n5", then=500 * MS)
+        assert any(", so 0 copies of keys must move" in each.text for each in board.run.monitor.story)
+
+
+def test_a_request_with_its_own_n_says_what_the_store_has():
+    hunt = Hunt("ring")
+    hunt.follow("put {} a --n 5 --w 4")
+    hunt.run(20 * MS)
+    assert "N=5 replicas for this request (the store has N=3)." in steps_of(hunt)
