@@ -16,7 +16,7 @@ from rich.cells import cell_len
 
 from algorithms.machine import Record, counted
 from playground.session.spec import ServiceSpec
-from tui.drawing.canvas import Canvas
+from tui.drawing.canvas import Canvas, Machine
 from tui.drawing.dots import Dots, Point, between, dotted
 from tui.drawing.paper import clip
 from tui.drawing.theme import mix
@@ -153,8 +153,9 @@ def _spokes(canvas: Canvas, scene: Scene, graph: Graph, points: Mapping[str, Poi
 def _card(canvas: Canvas, member: Member, point: Point, places: Places, taken: set[Cell]) -> None:
     """The chip, and below it the timer or the caption, then the tally or the remark. A low card has one of those."""
     middle, y, width = int(point[0]), int(point[1]), places.widths[member.name]
-    is_tall = places.rows > 2 and canvas.machines[member.name].hue is not None
-    if canvas.machines[member.name].paused and canvas.machines[member.name].hue is None:
+    machine = canvas.machines.get(member.name, Machine(member.name, None))  # A spare client is not listed.
+    is_tall = places.rows > 2 and machine.hue is not None
+    if machine.paused and machine.hue is None:
         member = Member(member.name, "paused", ill=True)  # A client's caption says what it is doing.
     spans = [draw_chip(canvas, middle, y, member, member.badge if is_tall else "")]
 

@@ -390,3 +390,9 @@ def test_a_consumer_that_returns_after_its_offsets_have_expired_has_no_lag_and_n
         assert "0 consumers, no offsets" in text_of(board, "broker")
         board.run.run_to(9_000 * MS)
         assert not any("given up" in each.text for each in board.run.monitor.story)
+
+
+def test_a_machine_that_is_kept_for_a_consumer_is_drawn_when_it_produces():
+    with closing(Watched()) as board:
+        board.do("produce orders x 1 on c3", then=100 * MS)
+        assert "c3" in text_of(board, "broker", (200, 40))
