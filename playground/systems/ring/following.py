@@ -291,7 +291,7 @@ class WriteTracer(RingTracer):
         if isinstance(message, Store) and message.key == self.key and self._is_in(message.versions):
             return None if target in self._holders else self.label
         if isinstance(message, Stored) and (target, message.operation) == self._operation:
-            return "confirmed"
+            return "ack"
         return super().carried(source, target, message)
 
     def success(self, outcome: Record) -> tuple[str, str]:

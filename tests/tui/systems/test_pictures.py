@@ -276,7 +276,7 @@ def test_a_store_that_uses_hash_mod_n_shows_its_figure_and_the_ring_beside_it_do
     with played("two-designs-ring-and-modulo") as board:
         board.do(then=6_000 * MS)
         moved = re.search(r"(\d+) of 720", text_of(board, "modulo", TILE))[1]
-        assert any(f"{moved} of the 720" in each.text for each in board.run.monitor.story)
+        assert any(f"{moved} of 720" in each.text for each in board.run.monitor.story)
         assert "hash mod n" not in text_of(board, "ring", TILE)
 
 
