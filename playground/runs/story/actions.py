@@ -192,8 +192,7 @@ def _link_sentence(fault: LinkFault, links: str) -> str:
 def _cut(ways: Sequence[tuple[str, str]], servers: Sequence[str]) -> str:
     if (sides := _sides(ways)) and len(ways) > 2:
         return f"Cut {_side(sides[0], servers)} off from {_side(sides[1], servers)}."
-    known = dict.fromkeys(ways)
-    return f"Cut {_links(ways, servers)}{'' if any(way[::-1] in known for way in known) else ', one way only'}."
+    return f"Cut {_links(ways, servers)}."
 
 
 def _sides(ways: Sequence[tuple[str, str]]) -> tuple[list[str], list[str]] | None:

@@ -195,7 +195,7 @@ def test_why_explains_the_very_turn_that_a_line_tells_of():
         ("partition n1 | n2 n3 | n4 n5", "Split the network into 3 sides: n1; n2 and n3; n4 and n5."),
         ("cut n1 -- n4", "Cut the link between n1 and n4."),
         ("cut n1 -- n2 n3", "Cut n1 off from n2 and n3."),
-        ("cut n1 -> n2 n3", "Cut the links from n1 to n2 and n3, one way only."),
+        ("cut n1 -> n2 n3", "Cut the links from n1 to n2 and n3."),
         ("skew n1 +5s --monotonic", "Set n1's clock 5 s ahead, and the monotonic clock too."),
         ("skew n1 n2 -200ms", "Set the clocks of n1 and n2 200 ms behind."),
         ("drift n1 -500ppm", "Made n1's clock run 0.05% slow."),
