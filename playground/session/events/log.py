@@ -187,7 +187,9 @@ def join(lines: MutableSequence[Happening], line: Happening) -> bool:
         if joined is not None:
             lines[-back] = joined
             return True
-        if not lines[-back].service:  # Ahead of a fault or a command, the line would reverse cause and effect.
+        # Ahead of a fault, a command or an earlier line of its own node, the line would reverse cause and effect.
+        passed = lines[-back]
+        if not passed.service or (passed.service == line.service and line.node in passed.node.split()):
             break
     return False
 
