@@ -21,6 +21,7 @@ from playground.checks.verdict import CheckResult, Finding
 from playground.debug.causes.absence import Absence, absences, delayed_by, lost_by, setter
 from playground.debug.causes.evidence import evidence
 from playground.debug.causes.graph import Flight, Graph, Point
+from playground.debug.causes.meaning import spelt_out
 from playground.debug.causes.missed import missed_write
 from playground.debug.causes.reliance import news_in, relied_on
 from playground.debug.causes.replicas import diverged
@@ -38,11 +39,14 @@ from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.wording import difference, listed, value_words
 from playground.runs.captions.commands import sentence
-from playground.runs.predicates import evaluate, look_up, tell
+from playground.runs.impossible import impossible
+from playground.runs.predicates import calls_in, evaluate, look_up, tell
 from playground.session.events.happening import Happening, Sort
 from playground.session.language import parse_condition
-from playground.session.language.conditions import Call, Constant, Sum, Word
+from playground.session.language.conditions import Call, Sum
 from playground.session.language.names import no_such
+from playground.session.language.table import language, question_for
+from playground.session.language.write import write_condition
 from playground.session.recording import Recording
 from playground.session.session import Session
 
@@ -57,6 +61,8 @@ WHOLE = 40
 
 MESSAGE = re.compile(r"#([0-9]{1,18})")
 FIELD = re.compile(r"[A-Za-z_]\w*(\.\w+)+")
+TIMED = re.compile(r"\b(rate|lease|hint-age|stopped|unread|unread-each)\(")
+"""The questions that read a clock."""
 ROLE = re.compile(r"^role\(([\w-]+), ([\w-]+)\)$")
 """What the screen asks about a server."""
 
@@ -224,7 +230,10 @@ def why(recording: Recording, subject: str, service: str = "", graph: Graph | No
         if subject not in graph.nodes:
             raise BadInput(no_such("node", subject, graph.nodes, graph.nodes))
         return of_event(graph, recording.until, (subject,), service)
-    probe = _field(subject, service or recording.spec.services[0].name) if FIELD.fullmatch(subject) else _asks(subject)
+    if FIELD.fullmatch(subject):
+        probe = _field(subject, service or recording.spec.services[0].name)
+    else:
+        subject, probe = _asks(subject, (graph or Graph.of(recording)).session, service)
     recent = _last_change(Graph(recording, graph.start if graph else None), subject, probe, recording.until - RECENT)
     return recent if recent.reasons else _last_change(Graph(recording), subject, probe, 0)
 
@@ -324,11 +333,22 @@ def _last_change(graph: Graph, subject: str, probe: Probe, since: int) -> Explan
         if point.at >= since and [value := _tried(probe, graph.session)] != values[-1:]:
             values, change = [*values[-1:], value], point if values else None
     now, subject = probe(graph.session), ROLE.sub(r"\1's role in \2", subject)
+    if values and now != values[-1]:
+        return Explanation(graph, f"{subject} is {_told(now)}: time has changed it since the last turn", [])
     if change is None and now is None:
         return Explanation(graph, f"No value of {subject} was found in this run", [])
     if change is None:
-        return Explanation(graph, f"{subject} is {_told(now)}, as it has been from the start", [])
-    return Explanation(graph, _change(subject, values[0], now, f"{change.at / 1e6:.6f} s"), chain(graph, change))
+        return Explanation(graph, f"{subject} is {_told(now)}, as it has been from the start{_meaning(subject)}", [])
+    doubt = ", or just before: time alone can change it, so this turn need not be the cause"
+    heading = _change(subject, values[0], now, f"{change.at / 1e6:.6f} s")
+    return Explanation(graph, heading + (doubt if now and TIMED.search(subject) else ""), chain(graph, change))
+
+
+def _meaning(subject: str) -> str:
+    """Whoever asks why about a value that has not changed may have had another one in mind."""
+    name, _, rest = subject.partition("(")
+    question = question_for(name, [rest.partition(")")[0]])
+    return f" ({name}: {question.help})" if question and question in language().of_systems else ""
 
 
 def _change(subject: str, before: object, now: object, when: str) -> str:
@@ -354,15 +374,26 @@ def _told(value: object) -> str:
     return brief(value if isinstance(value, str) else value_words(value), 120)
 
 
-def _asks(subject: str) -> Probe:
-    condition = parse_condition(subject, "why")
-    if isinstance(condition, Word | Constant):
-        raise BadInput(f'{brief(subject)} never changes; ask about something like "role(n1)", n1.term or "#48"')
-    if isinstance(condition, Call) and subject.startswith("role("):
-        return lambda session: (role := look_up(condition, session)) and tell(role).replace("_", "-")
-    if isinstance(condition, Call | Sum):
-        return lambda session: tell(look_up(condition, session))
-    return lambda session: tell(evaluate(condition, session))
+def _asks(subject: str, session: Session, service: str) -> tuple[str, Probe]:
+    """The question as it is understood, and what answers it."""
+    for each in sorted(session.spec.services, key=lambda each: each.name != service):
+        inspection = session.system(each.name).inspection
+        for role in (*inspection.roles, *inspection.stand_ins):
+            subject = re.sub(rf"(?<![\w-]){re.escape(role)}\(\s*\)", f"{role}({each.name})", subject)
+    typed = parse_condition(subject, "why")
+    if not any(calls_in(typed)):
+        raise BadInput(f'{brief(subject)} asks nothing about this run; try "role(n1)", n1.term or "#48"')
+    asked = spelt_out(typed, session, service)
+    if not isinstance(asked, Call | Sum) and (mistake := impossible(asked, session)):
+        raise BadInput(mistake)
+
+    def probe(then: Session) -> str | None:
+        value = look_up(asked, then) if isinstance(asked, Call | Sum) else evaluate(asked, then)
+        if value is None:
+            return None
+        return tell(value).replace("_", "-") if subject.startswith("role(") else tell(value)
+
+    return subject if asked == typed else write_condition(asked), probe
 
 
 def _field(subject: str, usual: str) -> Probe:

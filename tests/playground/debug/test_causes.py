@@ -134,7 +134,7 @@ def test_a_decision_needs_its_evidence_and_nothing_outside_its_past(name: str, c
         ("n1.comit_index", "commit_index"),
         ("rol(n1)", "role"),
         ("role(n9)", "n9"),
-        ("3", "never changes"),
+        ("3", "asks nothing"),
         ("violation", "no check fails"),
     ],
 )

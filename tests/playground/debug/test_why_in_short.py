@@ -14,10 +14,11 @@ from playground.debug.causes.sentences import outcome_words
 from playground.debug.causes.summary import MOST_LINES
 from playground.debug.causes.why import of_line, why
 from playground.debug.travel.keyframes import Keyframe
+from playground.io.errors import BadInput
 from playground.runs.scenario import load, read_scenario
 from playground.session.default_cluster import showcase
 from playground.session.events.happening import Happening, Sort
-from playground.session.events.log import EventLog
+from playground.session.events.log import EventLog, merged
 from playground.session.planted_bugs.mutation import Mutation, planted
 from playground.session.session import Session
 from playground.session.spec import Spec
@@ -181,3 +182,28 @@ def test_the_stop_of_another_service_loses_no_message():
 def test_the_end_of_a_delay_delays_nothing():
     graph = Graph.of(played(Spec(), "slow * -- * 1ms", "slow * -- * off").recording())
     assert {delayed_by(graph, each, each.at) for each in graph.flights.values() if each.at > 300_000} == {None}
+
+
+@pytest.mark.parametrize(
+    ("subject", "service", "heading"),
+    [
+        ("role(n1)", "paxos", "n1's role in paxos "),
+        ("not commit(n1) + 1 > 9", "paxos", "not commit(n1, paxos) + 1 > 9 "),
+        ("leader() == n5", "keeper", "leader(keeper) == n5 changed from false to true"),
+        ("epoch(n1)", "keeper", "epoch(n1, ring) is 1"),
+    ],
+)
+def test_a_question_is_about_the_selected_service_and_the_answer_names_it(subject, service, heading):
+    assert why(played(showcase(), "heal").recording(), subject, service).heading.startswith(heading)
+
+
+@pytest.mark.parametrize("subject", ["epoch(n1)", "primary(raft)", "leader == n1", "role(n1) == leading"])
+def test_a_question_that_the_system_cannot_answer_is_refused(subject):
+    with pytest.raises(BadInput):
+        why(played(Spec(), "heal").recording(), subject)
+
+
+def test_shared_lines_keep_the_order_of_each_node():
+    votes = [("n3", "votes for n4"), ("n1", "votes for n3"), ("n1", "votes for n4")]
+    lines = [Happening(at, at, Sort.NOTE, *each, service="keeper") for at, each in enumerate(votes)]
+    assert merged(lines) == lines

@@ -40,7 +40,7 @@ FORMS = Forms(
             1,
             2,
             "ballot(SERVICE | NODE)",
-            "the round of the newest ballot",
+            "the newest round that the node itself has begun; for a service, the highest",
             "ballot(synod) < 10",
             gives=NUMBER,
         ),
