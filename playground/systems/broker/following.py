@@ -78,8 +78,7 @@ class Readers:
     def _delivered(self, node: str) -> None:
         group = self._trail.machine(node).consumer.group
         if group and group in self.groups.values():
-            why = "" if group in self.committed else ": no commit past it was confirmed"
-            self._trail.tell(f"{node} gets the record a second time for {shown(group)}{why}.", node, tone="waiting")
+            self._trail.tell(f"{node} gets the record a second time for {shown(group)}.", node, tone="waiting")
         else:
             member = f" of the group {shown(group)}" if group else ""
             self._trail.tell(f"Consumer {node}{member} fetches the record, and processes it.", node)
@@ -280,10 +279,10 @@ class ProduceTracer(Tracer):
             return ()
         found = []
         for name in filter(self.trail.machine, self.replicas):
-            if copies.offset in copies.offsets.get(name, ()):
+            if copies.offset in (held := copies.held_by(name)):
                 found.append(Remark(name, f"has {self.label}", "good"))
             else:
-                found.append(Remark(name, "earlier try" if name in copies.offsets else "lacks it"))
+                found.append(Remark(name, "earlier try" if held else "lacks it"))
         done = readers.committed.values()
         found += [Remark(it, "committed" if it in done else f"read {self.label}", "good") for it in readers.groups]
         return found

@@ -134,7 +134,7 @@ class PrimaryTracer(Tracer):
         return tuple(name for name in self._holders if not self.trail.is_refused(name))
 
     def remarks(self) -> Sequence[Remark]:
-        return [Remark(name, f"has {self.label}", "good") for name in self.holders() if self.trail.machine(name)]
+        return [Remark(name, f"got {self.label}", "good") for name in self.holders() if self.trail.machine(name)]
 
     def unfinished(self) -> str:
         lacking = self._lacking()

@@ -69,7 +69,7 @@ STEPS = {
     "Idempotence would have prevented that": lambda w: w.replica(w.subject).log.batches[-1].producer_id < 0,
     "With acks=all, it waits for the in-sync followers: <ns>": lambda w, names: w.outcome is None,
     "Nobody else has it": lambda w: w.copies == 1,
-    "With acks=1, it answers at once, without waiting for a follower": answers_at_once,
+    "With acks=1, it does not wait for a follower": answers_at_once,
     "No other replica is in sync": lambda w: w.replica(w.subject).leading.in_sync_replicas == (w.subject,),
     "With acks=0 it waits for no answer, and cannot notice a loss": lambda w: w.outcome.offset < 0,
     "<n> gets the record, but its disk does not take it": lambda w, name: w.lacks(name),

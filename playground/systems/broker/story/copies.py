@@ -67,6 +67,15 @@ class Copies:
         """Whether one of these batches has the record."""
         return any(self._record in batch.records for batch in batches)
 
+    def _places_in(self, replica: Replica) -> tuple[int, ...]:
+        having = (batch for batch in replica.log.batches if self._record in batch.records)
+        return tuple(batch.offsets()[batch.records.index(self._record)] for batch in having)
+
+    def held_by(self, node: str) -> list[int]:
+        """Where a running broker has the record now. `offsets` stands still once the story is over."""
+        replica = self.replica(node) if node in self.offsets or self._trail.can_write(node) else None
+        return [] if replica is None else [it for it in self._places_in(replica) if it >= replica.log.start_offset]
+
     def take(self, turn: Turn) -> None:
         """Look at the broker that has taken this turn."""
         node, replica = turn.node, self.replica(turn.node)
@@ -125,9 +134,7 @@ class Copies:
         self._trail.tell(text, node)
 
     def _look_at_log(self, node: str, replica: Replica, has_started: bool) -> None:
-        before = self.offsets.get(node, ())
-        having = (batch for batch in replica.log.batches if self._record in batch.records)
-        now = tuple(batch.offsets()[batch.records.index(self._record)] for batch in having)
+        before, now = self.offsets.get(node, ()), self._places_in(replica)
         if now != before and not has_started and not self._trail.can_write(node):
             self._unwritten[node] = None
             if not before:
@@ -172,9 +179,7 @@ class Copies:
             return "No other replica is in sync."
         if self._acks == ALL:
             return f"With acks=all, it waits for the in-sync followers: {listed(followers)}."
-        return (
-            "With acks=1, it answers at once, without waiting for a follower." if self._acks else "Nobody else has it."
-        )
+        return "With acks=1, it does not wait for a follower." if self._acks else "Nobody else has it."
 
     def _look_at_watermark(self, node: str, replica: Replica, in_sync: tuple[str, ...]) -> None:
         if left := [each for each in self.in_sync if each not in in_sync]:

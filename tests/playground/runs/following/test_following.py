@@ -166,7 +166,7 @@ def test_a_record_that_only_its_leader_has_acknowledged_is_told_as_lost():
     leader = follow(session, "produce orders x 1").followed().replicas[0]
     session.do(f"isolate {leader}")
     follower = follow(session, "produce orders x 2 --acks 1", "was told ok, and the write is lost")
-    assert_told(follower, "answers at once", "would lose it", "does not have the record", "is lost")
+    assert_told(follower, "does not wait", "would lose it", "does not have the record", "is lost")
     assert [each.tone for each in follower.steps if "app1 gets" in each.text or "is lost" in each.text] == ["bad"] * 2
 
 

@@ -396,3 +396,10 @@ def test_a_machine_that_is_kept_for_a_consumer_is_drawn_when_it_produces():
     with closing(Watched()) as board:
         board.do("produce orders x 1 on c3", then=100 * MS)
         assert "c3" in text_of(board, "broker", (200, 40))
+
+
+def test_no_broker_is_said_to_have_a_record_that_is_deleted_after_its_story_has_ended():
+    hunt = after(TO_P3, 600)
+    assert any(each.text.startswith("has ") for each in hunt.follower.followed().remarks)
+    hunt.do("topic delete orders", then=100 * MS)
+    assert not any(each.text.startswith("has ") for each in hunt.follower.followed().remarks)
