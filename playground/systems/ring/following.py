@@ -155,7 +155,9 @@ class RingTracer(Tracer):
             self._succeeds(node, response)
             return
         if "Unavailable" in response.reason:
-            text = f"{node} sees too few replicas alive for a quorum, and refuses the {self.noun}."
+            settings = self._state(node).settings
+            is_sloppy = settings.sloppy_quorum and (settings.hinted_handoff or not self.is_write)
+            text = f"{node} sees too few replicas{' and stand-ins' * is_sloppy} alive, and refuses the {self.noun}."
         elif "Timeout" in response.reason:
             text = f"{node} stops waiting: too few of the replicas that it needs have answered."
         else:

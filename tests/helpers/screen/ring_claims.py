@@ -242,7 +242,7 @@ STEPS = {
     ),
     "<n> delivers its hint, so <n> has the write": lambda w, _, name: w.has(name),
     "<n> (now gets the write too|gets the write from <n>, as a repair|(compares its|takes over) keys <*>)": has,
-    "<n> sees too few replicas alive for a quorum, and refuses the (write|read)": lambda w, name: responds(
+    "<n> sees too few replicas( and stand-ins)? alive, and refuses the (write|read)": lambda w, name: responds(
         w, name, "Unavailable"
     ),
     "<n> stops waiting: too few of the replicas that it needs have answered": lambda w, name: responds(
