@@ -278,7 +278,7 @@ class ProduceTracer(Tracer):
         if copies is None or copies.offset is None or copies.is_deleted:
             return ()
         found = []
-        for name in filter(self.trail.machine, self.replicas):
+        for name in filter(copies.replica, self.trail.world.names):
             if copies.offset in (held := copies.held_by(name)):
                 found.append(Remark(name, f"has {self.label}", "good"))
             else:

@@ -132,7 +132,7 @@ class RingState(ServiceState):
         if (settings.sloppy_quorum and settings.hinted_handoff) or not (full or self.missing):
             return None
         if any(all(len(side & group) < w for side in able) for group in self._groups):
-            sentence = f"Some keys lack the {counted(w, 'working replica')} that a write needs."
+            sentence = f"Part of the key space lacks the {counted(w, 'working replica')} that a write needs."
             return Status(Health.DEGRADED, "some writes fail", sentence)
         return None
 
@@ -251,7 +251,7 @@ class RingState(ServiceState):
         kept = Counter({pair: count for pair, count in self.hints.items() if pair[1] in self.missing})
         sentence = f"{self.servers.absence(self.missing)}."
         if not all(any(map(self.servers.runs, group)) for group in self._groups):
-            sentence = "Some keys have no replica that runs."
+            sentence = "Part of the key space has no replica that runs."
         elif hints := kept.total():
             what = "a write" if hints == 1 else "writes"
             who = "nodes" if any(holder in self.missing for holder, _ in self.hints) else "others"

@@ -89,7 +89,7 @@ RING = {
     "A write needs <#> nodes, and only <#> members? runs?": lambda f, needed, count: (
         lacks_quorum(f, needed) and [count] == [len(each) for each in f.ring_sides]
     ),
-    "some writes fail|Some keys lack the <#> working replicas? that a write needs": some_keys_lack_quorum,
+    "some writes fail|Part of the key space lacks the <#> working replicas? that a write needs": some_keys_lack_quorum,
     "disk full": lambda f: any(are_full(f, [name]) for name in f.running),
     "<ns> (has a full disk|have full disks)(, and cannot confirm writes)?": are_full,
     "No side has the <#> nodes that a write needs": lambda f, count: all(len(each) < count for each in f.ring_sides),
@@ -158,7 +158,7 @@ RING = {
         (needed, count) == (count // 2 + 1, len(f.ring.names))
         and all(len(side & {*f.ring.names}) < needed for side in writers(f))
     ),
-    "Some keys have no replica that runs": some_keys_are_offline,
+    "Part of the key space has no replica that runs": some_keys_are_offline,
     "rebalance is held up": cannot_end,
     "<*>, so <#>( of <#>)? cop(y|ies) of keys must move": joins,
     "<#> of <#> cop(y|ies) {has} arrived": lambda f, count, total: (count, total) == (f.arrived(), len(f.moves())),

@@ -32,7 +32,12 @@ def replicas_of(hunt, key="zq1z"):
         ("ring", {}, "disk n2 full", "disk full: n2 has a full disk, and cannot confirm writes."),
         ("ring", {}, "disk n1 n2 n3 n4 full", "no write quorum: A write needs 2 nodes; n1, n2, n3 and n4 have full"),
         ("ring", {"r": 1}, "kill n2 n3 n4 n5", "no write quorum: A write needs 2 nodes, and only 1"),
-        ("ring", {"sloppy_quorum": False}, "kill n1 n2", "some writes fail: Some keys lack the 2 working replicas"),
+        (
+            "ring",
+            {"sloppy_quorum": False},
+            "kill n1 n2",
+            "some writes fail: Part of the key space lacks the 2 working replicas",
+        ),
         ("ring", {"sloppy_quorum": False}, "kill n1", "n1 down: "),
         ("primary_backup", {}, "disk n2 full", "disk full: n1 is the primary; n2 has a full disk."),
         ("primary_backup", {}, "slow n2 -> n1 1s", "1 backup silent: "),

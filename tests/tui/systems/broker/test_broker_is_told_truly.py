@@ -403,3 +403,8 @@ def test_no_broker_is_said_to_have_a_record_that_is_deleted_after_its_story_has_
     assert any(each.text.startswith("has ") for each in hunt.follower.followed().remarks)
     hunt.do("topic delete orders", then=100 * MS)
     assert not any(each.text.startswith("has ") for each in hunt.follower.followed().remarks)
+
+
+def test_the_remarks_on_a_record_move_with_its_partition():
+    hunt = after(TO_P3, 600, "reassign orders/3 n2 n3", 1_000)
+    assert [each.node for each in hunt.follower.followed().remarks if each.text.startswith("has ")] == ["n2", "n3"]

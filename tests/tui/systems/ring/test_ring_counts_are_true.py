@@ -258,7 +258,7 @@ def test_a_replica_still_has_the_write_when_its_disk_refuses_a_hint():
 def test_keys_without_a_replica_and_a_join_without_a_majority_are_told():
     hunt = Hunt("ring", **QUICK)
     hunt.do("kill n1 n2 n3", then=3_000 * MS)
-    assert hunt.monitor.status("ring").sentence == "Some keys have no replica that runs."
+    assert hunt.monitor.status("ring").sentence == "Part of the key space has no replica that runs."
     hunt.do("add node n6", then=500 * MS)
     assert (hunt.monitor.status("ring").sentence, hunt.wrong) == ("A change of members waits: 3 of 5 must agree.", [])
 
