@@ -84,7 +84,7 @@ class GroupState:
         for client in (client_of(servers.world, name, servers.service) for name in self.members):
             if client is not None:
                 known += [(each.partition, each.position) for each in client.consumer.consumed_view()]
-        return found | {key: max(found[key], position) for key, position in known if key in found and position >= 0}
+        return found | {key: position for key, position in known if key in found and position >= 0}
 
     @cached_property
     def lag(self) -> int:
@@ -92,14 +92,17 @@ class GroupState:
         return sum(map(self._lag_in, self.positions))
 
     def _lag_in(self, key: TopicPartition) -> int:
-        return max(0, self._ends[key][1] - self.positions[key]) if key in self.positions else 0
+        return max(0, self._ends[key][1] - self._first_unread(key)) if key in self.positions else 0
+
+    def _first_unread(self, key: TopicPartition) -> int:
+        return max(self._ends[key][0], self.positions[key])
 
     @property
     def is_behind(self) -> bool:
         """Whether it reads more slowly than others write."""
         timeline = self._timeline
         old = timeline.progress_before(CAUGHT_UP if self.name in timeline.behind else LAG)
-        return self.lag > FEW and any(position < old.get(key, 0) for key, position in self.positions.items())
+        return self.lag > FEW and any(self._first_unread(key) < old.get(key, 0) for key in self.positions)
 
     def rebalance(self) -> Status | None:
         """What keeps the group from reading; None if nothing does."""

@@ -89,7 +89,7 @@ class GroupNarrator:
             text = f"The group {group.name} is {counted(group.lag, 'record')} behind."
             text += f" {group.hindrance(state.shard_leaders, state.names)}"
             self._say(text.rstrip(), group.members, Health.DEGRADED)
-        else:
+        elif all(at >= state.ends[key][0] for key, at in group.positions.items()):  # Deletion lowers the lag too.
             how = f"nearly caught up: its lag is {group.lag}" if group.lag else "caught up"
             self._say(f"The group {group.name} has {how}.", group.members)
 

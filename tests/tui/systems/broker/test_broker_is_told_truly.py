@@ -408,3 +408,11 @@ def test_no_broker_is_said_to_have_a_record_that_is_deleted_after_its_story_has_
 def test_the_remarks_on_a_record_move_with_its_partition():
     hunt = after(TO_P3, 600, "reassign orders/3 n2 n3", 1_000)
     assert [each.node for each in hunt.follower.followed().remarks if each.text.startswith("has ")] == ["n2", "n3"]
+
+
+def test_a_consumer_does_not_catch_up_because_its_records_are_deleted():
+    hunt = after(1_540, "cut c1 n1", 3_000, "delete records orders/0 14", 600)
+    state = hunt.session.state("broker")
+    key = state.partitions[0].partition
+    assert state.groups["billing"].positions[key] < state.ends[key][0]
+    assert not any("caught up" in each.text for each in hunt.monitor.story)
