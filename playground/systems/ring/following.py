@@ -9,12 +9,14 @@ from algorithms.placement.fixed_buckets import TOP
 from algorithms.ring.commands import Delete, Found, Read, Write
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.messages import Fetch, Fetched, ReadRequest, RingResponse, Store, Stored, WriteRequest
+from algorithms.ring.rules import FORMER_OWNER
 from algorithms.ring.state import State
 from algorithms.ring.storage import PREFIX as KEY_CELL
 from algorithms.ring.versions import Versions, covers, join, live_values
 from nodes.observation import Turn
 from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Tracer, Trail, sends, shown
+from playground.status.story import cites
 from playground.status.words import lasting, listed, they
 from playground.systems.ring.lookup import newest
 from playground.systems.ring.workload import unpadded
@@ -377,7 +379,10 @@ class ReadTracer(RingTracer):
         return join(held, state.hints.for_key(self.key, state.last_write_wins), state.last_write_wins)
 
     def _at_server(self, turn: Turn) -> None:
-        reply = self._reply(turn)
+        reply, event = self._reply(turn), turn.event
+        if type(event) is Received and cites(turn, FORMER_OWNER) and self.carried(event.source, "", event.message):
+            text = f"{turn.node} does not answer: a former owner of the key may have writes that it lacks."
+            self.trail.tell_once(text, text, turn.node, tone="waiting")
         if reply is not None and isinstance(reply[1], Fetched) and reply[0] not in self._heard:
             self._heard[reply[0]] = None
             if self._is_waiting() or any(self._is_response(each) for _, each in sends(turn, RingResponse)):

@@ -99,11 +99,8 @@ def _group(flow: Flow, group: Group, unread: int = 0, is_starved: bool = False) 
         known = group.state
         count = f"{'generation' if known.group.consumer is None else 'epoch'} {known.group.generation}"
         lag = "no input" if is_starved and not known.lag else f"lag {known.lag:,}"
-        for fact in (
-            lag if known.positions or group.committed else "no offsets",
-            count,
-            f"coordinator {known.coordinator}",
-        ):
+        lag = lag if known.positions or group.committed else "no offsets"
+        for fact in (lag, count, f"coordinator {known.coordinator}"):
             if x + len(fact) + 2 > row.width:
                 break
             x = row.text(x, 0, f", {fact}")

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from algorithms.placement.ring import Member
 from algorithms.ring import rules
 from algorithms.ring.table import differences
+from playground.runs.following.follower import Follower
 from playground.systems.ring.report import holdings, section_of
 
 QUICK = {"preloaded_keys": 20, "transfer_rate": 0}
@@ -404,3 +405,11 @@ def test_a_request_with_its_own_n_says_what_the_store_has():
     hunt.follow("put {} a --n 5 --w 4")
     hunt.run(20 * MS)
     assert "N=5 replicas for this request (the store has N=3)." in steps_of(hunt)
+
+
+def test_a_read_says_why_a_new_owner_is_silent():
+    with played("ring-displaced-replica") as board:
+        board.run.run_to(2_340 * MS)
+        follower = Follower(board.run.session, board.run.session.do("get plan --r 3 on c1").request_id)
+        board.do(then=20 * MS)
+        assert any(each.text.startswith("n6 does not answer: a former owner") for each in follower.steps)
