@@ -51,7 +51,7 @@ class Replication(Explaining):
         self.quorum = (len(nodes) - 1) // 2 + 1
         self._heard_at: dict[str, int] = {}
         self._primary_heard_at = now
-        self._voted_in = 0
+        self._voted_in = self._asked_for = 0
         self._votes: list[str] = []
         """While this server is a candidate for the epoch `_voted_in`."""
         self._full_syncs: dict[str, int] = {}
@@ -203,13 +203,15 @@ class Replication(Explaining):
         old = self.configuration
         if not self._votes:
             self.explain(rules.SUSPECT, primary=old.primary, milliseconds=self.settings.down_after // MS)
-        self._voted_in, self._votes = max(self._voted_in, old.epoch) + 1, []
+        self._voted_in, self._votes = max(self._voted_in, self._asked_for, old.epoch) + 1, []
         request = FailoverRequest(old, self._voted_in, len(self.log))
         self.effects += [Send(each, request) for each in self.others if each != old.primary]
         self._watch_primary()
         self._count_vote(self.name, FailoverVote(self._voted_in))
 
     def _vote(self, candidate: str, request: FailoverRequest, now: int) -> None:
+        # A stale replica that has campaigned for long would otherwise refuse this one's lower epochs for ever.
+        self._asked_for = max(self._asked_for, request.epoch)
         # Half the timeout, because the last heartbeat may have reached this replica a little later.
         has_lost_primary = not self.is_primary and now - self._primary_heard_at >= self.settings.down_after // 2
         if has_lost_primary and request.epoch > self._voted_in and request.offset >= len(self.log):

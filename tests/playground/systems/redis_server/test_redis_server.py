@@ -238,3 +238,11 @@ def test_in_resp2_another_connection_is_told():
     assert cache(f"CLIENT TRACKING ON REDIRECT {ear('CLIENT ID')}") == b"OK"
     ear("SUBSCRIBE __redis__:invalidate"), cache("GET k"), cache("SET k 1")
     assert ear.reply() == [b"message", b"__redis__:invalidate", [b"k"]]
+
+
+def test_a_stale_replica_that_has_campaigned_for_long_does_not_block_the_promotion():
+    cluster = Cluster(3, failover=True)
+    cluster.do("cut n1 -- n2")
+    cluster.connect()("SET k v"), cluster.wait(30)
+    cluster.do("kill n1"), cluster.wait(10)
+    assert (cluster.primary, losses(cluster)) == ("n3", "")
