@@ -79,7 +79,7 @@ STICKINESS = Rule(
 """A server that hears a leader ignores new ballots."""
 LEAD = Rule("paxos.3.lead", "Paxos Made Simple 3", "@ become[s] the leader in ballot {ballot} with {count} promise(s).")
 """A proposer with the promises of a quorum leads."""
-P2C = Rule("paxos.2.2.p2c", "Paxos Made Simple 3", "@ re-propose[s] the values that were accepted earlier in {slots}.")
+P2C = Rule("paxos.2.2.p2c", "Paxos Made Simple 3", "@ re-propose[s] any values that the promises report in {slots}.")
 """A leader proposes again what earlier ones may have chosen."""
 HOLES = Rule(
     "paxos.3.holes", "Paxos Made Simple 3", "@ propose[s] no-ops to fill the empty slots in the log ({holes})."

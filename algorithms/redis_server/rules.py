@@ -15,7 +15,7 @@ FULL_SYNC = Rule(
 SUSPECT = Rule(
     "redis_server.failover.suspect",
     "Redis Sentinel, subjectively down",
-    "@ suspect[s] the primary {primary}, after {milliseconds} ms of silence.",
+    "@ suspect[s] the primary {primary}, whose silence has exceeded the timeout of {milliseconds} ms.",
 )
 PROMOTE = Rule(
     "redis_server.failover.promote",

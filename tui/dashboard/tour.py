@@ -135,7 +135,7 @@ def _before_cut(now: Situation) -> str:
     if not now.across:
         return "Click a machine to move it behind the wall, or choose from the list."
     if majority is None:
-        fact = "No side has a majority of Raft's voters that run. "
+        fact = "No side has enough running voters for a majority in Raft. "
     elif state.leader:
         fact = f"Raft's leader stands with the {'majority' if state.leader in majority else 'minority'}. "
     else:
