@@ -8,12 +8,9 @@ from playground.io.errors import BadInput
 from playground.session.language import conditions
 from playground.session.language.conditions import Call, Condition, Term, Word
 from playground.session.language.table import question_for
-from playground.session.plugin.catalogue import BUILT_IN, forms
+from playground.session.plugin.catalogue import ANSWERED_BY, BUILT_IN, forms
 from playground.session.plugin.inspection import Inspection
 from playground.session.session import Session
-
-SHARED = {"replicated": ("raft", "paxos"), "ballot": ("synod", "paxos"), "promised": ("synod", "paxos")}
-"""The systems that answer a question, or all of a package, where that is not just the package's own system."""
 
 
 def spelt_out(condition: Condition, session: Session, service: str) -> Condition:
@@ -62,7 +59,7 @@ def _able(call: Call, session: Session) -> list[str]:
                 raise BadInput(f"{call.function}() is not a question about {name}{roles}")
         return []
     package = next((name for name, each in forms().items() if question in each.questions), "")
-    kinds = SHARED.get(call.function) or SHARED.get(package, (package,))
+    kinds = ANSWERED_BY.get(call.function) or ANSWERED_BY.get(package, (package,))
     named = [each for each in services if Word(each.name) in call.arguments[-1:] and "SERVICE" in question.form]
     if package and all(each.kind in BUILT_IN and each.kind not in kinds for each in named or services):
         there = ", ".join(each.name for each in named or services)

@@ -45,6 +45,8 @@ LANGUAGE_PACKAGES = (
     "balancer",
 )
 """The packages that add commands or questions to the command language, in the order of help texts."""
+ANSWERED_BY = {"replicated": ("raft", "paxos"), "ballot": ("synod", "paxos"), "promised": ("synod", "paxos")}
+"""The systems that answer a question, or all of a package, where that is not just the package's own system."""
 HOSTS = ("trio_program", "program")
 """The systems that have no algorithm, and run the programs that a scenario names. Lists of systems leave them out."""
 IN_PROCESSES = (*HOSTS, "redis_server")

@@ -53,7 +53,7 @@ class WriteTracer(Tracer):
         for target, reply in sends(turn, Reply):
             if (target, reply.number) == (trail.client, self._number) and reply.written is not None:
                 self._position, self._holders[node] = reply.written, None
-                trail.tell_write(turn, f"{node} carries out the write, and answers without waiting for a replica.")
+                trail.tell_write(turn, f"{node} carries out the write, and waits for no replica.")
         self._look_at_server(turn, self._state(node))
 
     def _look_at_server(self, turn: Turn, state: Replication) -> None:

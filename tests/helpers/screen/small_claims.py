@@ -157,7 +157,7 @@ SYNOD = {
 
 STEPS = {
     "<n> (sets <*> at once, and saves its state|gets the primary's state with the write, and saves it)": has,
-    "<n> carries out the write, and answers without waiting for a replica": has,
+    "<n> carries out the write, and waits for no replica": has,
     "Replica <n> gets the write": has,
     "Redis does not promise that the write outlives its primary": anything,
     "<n> hears no primary, and takes over|The replicas promote <n> to primary": lambda w, *names: w.f.leads(
