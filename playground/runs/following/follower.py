@@ -160,6 +160,7 @@ class Follower:
         """Take one observation of the world."""
         if self.is_over:
             return
+        told = len(self.steps)
         if not self._faults:
             self._look_for_outcome()
         if type(observation) is Injected:
@@ -170,6 +171,8 @@ class Follower:
         else:
             self._tell_faults()
             self._tell(observation)
+            if len(self.steps) > told:  # The next `look` may be a while away, and would misdate the loss.
+                self._look_for_loss()
 
     def _tell(self, observation: Observation) -> None:
         if type(observation) is Crashed:
@@ -210,11 +213,8 @@ class Follower:
         self._end_faults()
         if trail.outcome is None:
             return
-        has_written = self._answer.tone != "bad" and self._tracer.is_write and trail.outcome != Ok(False)
-        if has_written and (loss := self._tracer.loss()):
-            self._retract(loss)
-            self.is_over = self.is_lost = True
-        else:
+        self._look_for_loss()
+        if not self.is_lost:
             unfinished = self._tracer.unfinished()
             if session.world.now - trail.steps[-1].at >= PATIENCE and unfinished not in ("", self._awaited):
                 self._awaited = unfinished
@@ -222,9 +222,14 @@ class Follower:
             self.is_over = not unfinished and not self.carriers()
         self._ended = session.world.now, len(session.interventions)
 
-    def _retract(self, loss: str) -> None:
+    def _look_for_loss(self) -> None:
         """No step keeps its tick for a write that is gone."""
         trail, client = self._trail, self._trail.client
+        has_written = self._answer.tone != "bad" and self._tracer.is_write and trail.outcome not in (None, Ok(False))
+        if not (has_written and (loss := self._tracer.loss())):
+            return
+        self.is_over = self.is_lost = True
+        self._ended = trail.world.now, len(self._session.interventions)
         for place, step in enumerate(trail.steps):
             if step.tone == "good" or step is self._answer_step:
                 trail.steps[place] = replace(step, tone="bad")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from algorithms.machine import Asked, Received, Record, TimerFired
+from algorithms.machine import Asked, Received, Record
 from algorithms.placement.fixed_buckets import TOP
 from algorithms.ring.commands import Delete, Found, Read, Write
 from algorithms.ring.machine import RingMachine
@@ -81,7 +81,7 @@ class RingTracer(Tracer):
                 self._request, self._sent_at = message, turn.at
                 text = f"{client} sends the {self.noun} to {target}. There is no leader: any machine can coordinate."
                 self.trail.tell(text, client, target)
-            elif message == self._request and type(turn.event) is TimerFired:
+            elif message == self._request:
                 waited = lasting(turn.at - self._sent_at)
                 text = f"{client} has had no success for {waited}, so it sends the same {self.noun} to {target}."
                 self.trail.tell_once(("retry", target), text, client, target, tone="waiting")

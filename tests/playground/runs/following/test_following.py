@@ -435,3 +435,13 @@ def test_a_dead_leader_does_not_learn_of_its_own_commit():
     session.do("kill leader")
     run_to(session, follower, "learned of the commit")
     assert old not in follower.steps[-1].text
+
+
+def test_a_loss_has_the_time_of_its_cause_however_seldom_the_screen_looks():
+    session = started("primary_backup", replication="asynchronous")
+    session.do("cut n1 -- n2 n3 n4 n5")
+    follower = follow(session, "put x 1", "gets its answer")
+    session.do("kill n1")
+    session.run_until(session.world.now + 3_000_000)
+    follower.look()
+    assert (follower.is_lost, follower.steps[-1].at) == (True, follower.steps[-2].at)
