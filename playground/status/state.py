@@ -19,6 +19,7 @@ class Past(Protocol):
     spec: Any
     patience: int
     seat: Seat
+    elected: list[Any]
     memory: Any
     behind: tuple[str, ...]
 

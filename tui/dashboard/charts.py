@@ -86,16 +86,17 @@ def _charts(canvas: Canvas, picture: Picture, performances: Mapping[str, Perform
     canvas.text(2, 1, "faults")
     for place, service in enumerate(performances):
         _name(canvas, 1 + (place + 1) * tall, picture, service)
-    for column, chart in enumerate((*CHARTS, UNAVAILABLE)):
+    for column, chart in enumerate((*CHARTS, None)):
         x = label + column * (cells + FIGURE)
-        canvas.sign(x, 0, chart[0], colors.text, chart[1])
+        title, meaning = (chart.title, chart.meaning) if chart else UNAVAILABLE
+        canvas.sign(x, 0, title, colors.text, meaning)
         canvas.text(canvas.text(x, 1, "─" * cells, colors.line), 1, " overall")
         for at, sort, _ in picture.run.log.faults:
             if sort in FAULTS and at > 0:
                 canvas.text(x + at * cells // (now + 1), 1, FAULTS[sort][0], colors.bright, bold=True)
         for place, (service, performance) in enumerate(performances.items()):
             part = canvas.part(x, 2 + place * tall, cells + FIGURE, tall)
-            if isinstance(chart, Chart):
+            if chart:
                 _chart(part, chart, performance, now, cells)
             else:
                 _unavailable(part, picture, service, cells)

@@ -91,11 +91,7 @@ def _group(canvas: Canvas, left: int, slot: int, group: Group, picture: Picture)
         canvas.text(x + 2, 2, group.note, colors.vermilion if group.note == "cut off" else colors.dim)
         start = x + 2
         for name in group.side.clients:
-            if not canvas.is_up(name):
-                canvas.sign(start - 1, 1, "✕", colors.vermilion, "a machine that is down")
-            elif picture.machines[name].paused:
-                sign = canvas.look.glyphs.frozen
-                canvas.sign(start - 1, 1, sign, colors.vermilion, "a machine whose process is paused")
+            canvas.ailment(start - 1, 1, name)
             end = canvas.name(start, 1, name)
             if name == picture.view.node:
                 canvas.put(

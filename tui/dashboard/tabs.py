@@ -44,6 +44,8 @@ def _machines(canvas: Canvas, x: int, picture: Picture, names: Names) -> int:
         is_selected, start = name == picture.view.node, x + 1
         if is_selected:
             canvas.sign(x, 0, canvas.look.glyphs.pointer, canvas.colors.bright, "the machine that keys act on")
+        elif picture.machines[name].hue is None:
+            canvas.ailment(x, 0, name)
         x = canvas.name(start, 0, name) if picture.machines[name].hue is None else canvas.chip(start, 0, name)
     return x
 

@@ -165,6 +165,16 @@ class Canvas:
         self.target(x, y, end - x, "node", name)
         return end
 
+    def ailment(self, x: int, y: int, name: str) -> bool:
+        """Draw the sign of a machine that is down or paused. Returns whether it is."""
+        if not self.is_up(name):
+            self.sign(x, y, "✕", self.colors.vermilion, "a machine that is down")
+        elif name in self.machines and self.machines[name].paused:
+            self.sign(x, y, self.look.glyphs.frozen, self.colors.vermilion, "a machine whose process is paused")
+        else:
+            return False
+        return True
+
     def chip(self, x: int, y: int, name: str, sign: str = " ", end: str = " ") -> int:
         """Write a machine's name on its colour, between `sign` and `end`. If it is down, a cross replaces `sign`."""
         colors, glyphs, machine = self.colors, self.look.glyphs, self.machines.get(name)

@@ -9,7 +9,6 @@ from rich.cells import cell_len
 
 from playground.session.plugin.followed import Tone
 from playground.status.state import ServiceState
-from playground.status.timeline import Timeline
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
 from tui.drawing.paper import clip
@@ -75,7 +74,7 @@ class Member(NamedTuple):
 def leaders(canvas: Canvas, state: ServiceState, word: str = "leader") -> dict[str, Member]:
     """The servers that believe that they lead. One is wrong if another was elected later."""
     crown, found = canvas.look.glyphs.roles[Role.LEADER], {}
-    latest = Timeline.of(state.world, state.service).elected[-1:]  # It may be down by now.
+    latest = state.timeline.elected[-1:]  # It may be down by now.
     for each in state.leaders:
         member = Member(each.node, word, crown, f"a {word}", loud=True)
         if each.term < state.leaders[0].term or (not each.works and any(it.term > each.term for it in latest)):
@@ -123,6 +122,7 @@ def fitting(text: str, width: int) -> str:
     wordings = (text, text.partition(", ")[0], tight, *(tight.replace(*each) for each in SHORTER))
     wordings += ("pre-vote",) if tight.endswith("pre-votes") else ()  # A bare count would be taken for votes.
     wordings += (tight.split()[0],) if tight[:1].isdigit() and "/" in tight else ()
+    wordings += ("says no",) if text.startswith("no: ") else ()
     wordings += ("on disk",) if "=" in text and text.endswith(" on disk") else ()
     return next((each for each in wordings if cell_len(each) <= width), clip(text, width))
 

@@ -59,7 +59,7 @@ def _able(call: Call, session: Session) -> list[str]:
                 raise BadInput(f"{call.function}() is not a question about {name}{roles}")
         return []
     package = next((name for name, each in forms().items() if question in each.questions), "")
-    kinds = ANSWERED_BY.get(call.function) or ANSWERED_BY.get(package, (package,))
+    kinds = ANSWERED_BY.get(call.function) or ANSWERED_BY.get(package) or (package,)
     named = [each for each in services if Word(each.name) in call.arguments[-1:] and "SERVICE" in question.form]
     if package and all(each.kind in BUILT_IN and each.kind not in kinds for each in named or services):
         there = ", ".join(each.name for each in named or services)

@@ -455,3 +455,8 @@ def test_nobody_catches_up_with_a_restarted_leader_before_it_has_its_log(board):
         board.do(then=10 * MS)
         assert board.run.now < 5_000 * MS
     assert board.run.session.state("raft").everyone["n1"].stored >= min(ends)
+
+
+def test_a_paused_follower_is_marked_in_the_rows_of_its_partitions(board):
+    board.do("pause n2")
+    assert "‖n2" in row(board.text("broker"), "p0")

@@ -80,8 +80,8 @@ def draw_replica(canvas: Canvas, x: int, y: int, partition: Partition, name: str
         crown = canvas.look.glyphs.roles[Role.LEADER]
         canvas.explain(crown, colors.text, "a leader")
         return canvas.chip(x, y, name, crown + move, "")
-    if not canvas.is_up(name):
-        return canvas.name(canvas.sign(x, y, "✕", colors.vermilion, "a machine that is down"), y, name)
+    if (name in record.in_sync_replicas or not canvas.is_up(name)) and canvas.ailment(x, y, name):
+        return canvas.name(x + 1, y, name)
     if move:
         x = canvas.text(x, y, move, colors.bright)
     elif name not in record.in_sync_replicas:
