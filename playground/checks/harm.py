@@ -23,7 +23,7 @@ class Harm(Struct):
     counts_reads: bool = False
     """Whether the watcher finds the stale reads itself. Otherwise they are looked for in what the clients get."""
     regained: int = 0
-    """Writes that were counted as lost, until a server that still had them took over."""
+    """Writes that were counted as lost, until a server that still had them brought them back."""
     with_cause: int = 0
     """How many of the latest losses have that `cause`."""
 

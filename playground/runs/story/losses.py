@@ -46,7 +46,7 @@ class Losses:
             self._lost, self._lost_at = ever_lost, now
         if count := harm.regained - self._regained:
             them = "it" if count == 1 else "them"
-            say(f"{counted(count, 'lost write')} came back with a leader that had kept {them}.")
+            say(f"{counted(count, 'lost write')} came back from a server that had kept {them}.")
             self._regained = harm.regained
         if harm.stale > self._stale and now >= self._stale_at + GAP:
             text = f"{harm.reader} has read stale data: it missed a write that was already acknowledged."

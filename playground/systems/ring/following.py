@@ -309,7 +309,8 @@ class WriteTracer(RingTracer):
         return "waiting" if self._wanted < 2 or self.trail.has_told("loses") else "good"
 
     def loss(self) -> str:
-        if any(map(self._keeps, (*self._holders, *self._hints))):
+        coordinated = (it for name in self.trail.running(RingMachine) for it in self._state(name).operations.values())
+        if any(map(self._keeps, (*self._holders, *self._hints))) or self._request in (it.request for it in coordinated):
             return ""
         sent = (each.message for _, each in self.trail.world.in_flight() if isinstance(each.message, Store))
         return "" if any(each.key == self.key and self._is_in(each.versions) for each in sent) else "no node has it"

@@ -46,6 +46,8 @@ def watch_for_drops(evidence: Evidence, node: str, key: str, held: Versions) -> 
             rival = evidence.ledger.writes[key].get(held.siblings[-1].dot)
             if rival is not None and rival.asked_at >= (written.acked_at or 0):
                 cause = f"{rival.client} overwrote {key} without reading that value, which the check counts as a loss"
+            elif rival is not None and rival.acked_at is not None and rival.acked_at <= written.asked_at:
+                cause = f"{node} kept an earlier write to {key}, which has the higher timestamp"
             evidence.harm.lose(1, cause, node)
 
 

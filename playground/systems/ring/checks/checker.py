@@ -188,6 +188,7 @@ class RingChecker:
         if held is not None and cell == f"key/{key}":
             self.moved.stores(node, key, held)
         before = evidence.holdings.put(node, cell, key, held)
+        self.durable.stored(key, held)
         if before is not None and before != held:
             self.durable.changed(node, cell, key, before, held)
             if held is None and isinstance(turn.event, TimerFired) and turn.event.name == COLLECTING:

@@ -30,10 +30,18 @@ class DurableCopies:
         self.evidence = evidence
         self.looked = 0
         self._gone: dict[tuple[str, Dot], Finding] = {}
+        self._missed: set[tuple[str, Dot]] = set()
+        """Those that the screen counts as lost. One can come back from a coordinator's memory or a late message."""
 
     def acknowledged(self, written: Written) -> None:
         """A client has received the acknowledgement."""
         self._look(written, "at that moment")
+
+    def stored(self, key: str, held: Versions | None) -> None:
+        """Some node saves this. A write that comes back is no longer lost, but the check has still failed."""
+        if self._missed and held and (back := self._missed & {(key, each.dot) for each in held.siblings}):
+            self._missed -= back
+            self.evidence.harm.regain(len(back))
 
     def changed(self, node: str, cell: str, key: str, before: Versions, now: Versions | None) -> None:
         """`node` replaces `before` in this cell by `now` (None: erases it)."""
@@ -73,6 +81,7 @@ class DurableCopies:
         concerned = tuple(filter(None, (node, written.coordinator)))
         self._gone[written.key, written.dot] = Finding(sentence, self.evidence.world.now, concerned)
         if not written.dropped:
+            self._missed.add((written.key, written.dot))
             self.evidence.harm.lose(1, f"no disk has the latest value of {written.key} any more", *concerned)
 
     def _was_deleted_and_collected(self, written: Written) -> bool:
