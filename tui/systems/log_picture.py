@@ -95,7 +95,7 @@ def _notes(flow: Flow, scene: Scene, consensus: Consensus, logs: Logs) -> None:
         flow.line(2).say(f"{name} {about}")
     pairs = consensus.states[name].state_machine.store.snapshot().pairs[:MOST_PAIRS]
     if pairs and flow.rows_left > 0:
-        flow.line(2).say(f"{name}'s store:").facts(("", visible(f"{each.key}={each.value}")[:24]) for each in pairs)
+        flow.line(2).say(f"In {name}'s store:").facts(("", clip(visible(f"{it.key}={it.value}"), 24)) for it in pairs)
 
 
 def unsynced(node: Node, service: str) -> list[Append]:

@@ -216,9 +216,10 @@ class Follower:
         self._look_for_loss()
         if not self.is_lost:
             unfinished = self._tracer.unfinished()
-            if session.world.now - trail.steps[-1].at >= PATIENCE and unfinished not in ("", self._awaited):
-                self._awaited = unfinished
-                trail.tell(unfinished, tone="waiting")
+            waited = session.world.now - trail.steps[-1].at
+            if waited >= PATIENCE and unfinished not in ("", self._awaited):
+                self._awaited = unfinished  # Its time is rounded, since a replay looks at other instants.
+                trail.steps.append(Step(session.world.now - waited % 100_000, unfinished, "waiting", ()))
             self.is_over = not unfinished and not self.carriers()
         self._ended = session.world.now, len(session.interventions)
 

@@ -81,7 +81,7 @@ class Readers:
             self._trail.tell(f"{node} gets the record a second time for {shown(group)}.", node, tone="waiting")
         else:
             member = f" of the group {shown(group)}" if group else ""
-            self._trail.tell(f"Consumer {node}{member} fetches the record, and processes it.", node)
+            self._trail.tell(f"Consumer {node}{member} processes the record, which it has fetched.", node)
         self.groups[node] = group
 
     def is_commit(self, source: str, message: Record) -> bool:

@@ -95,7 +95,7 @@ STEPS = {
     ),
     "<n> answers: <*>": lambda w, name, _: w.f.service != "broker" or has_received(w, ProduceResponse, name),
     "<n> drops the (record|write): <*>": lambda w, name, _: w.lacks(name),
-    "Consumer <n>( of the group <*>)? fetches the record, and processes it": has_read,
+    "Consumer <n>( of the group <*>)? processes the record, which it has fetched": has_read,
     "<n> gets the record a second time <*>": has_read,
     "<n> commits offset <#>, the next to read, so <*>": lambda w, _, committed, __: (
         has_received(w, OffsetCommitResponse) and min((offset for _, offset in place(w)), default=0) < committed

@@ -260,7 +260,7 @@ def test_a_write_that_a_later_leader_brings_back_is_not_counted_as_lost():
     with closing(Watched(run=presented(scenario, scenario.seed, Pace(UNLIMITED)))) as board:
         play(board.run)
         told = [line.text for line in board.run.monitor.story]
-        assert "1 lost write came back with a leader that had kept it." in told
+        assert "1 lost write came back from a server that had kept it." in told
         assert conclude(board.run.finale.ending).harm == {"broker": "1 acknowledged write lost"}
 
 

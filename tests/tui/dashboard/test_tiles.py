@@ -460,3 +460,19 @@ def test_nobody_catches_up_with_a_restarted_leader_before_it_has_its_log(board):
 def test_a_paused_follower_is_marked_in_the_rows_of_its_partitions(board):
     board.do("pause n2")
     assert "‖n2" in row(board.text("broker"), "p0")
+
+
+def test_a_stored_value_that_is_cut_short_says_so(board):
+    board.do(f"raft: put a {'y' * 40}", then=200 * MS)
+    assert re.search("store: a=y+…", board.text("raft", (120, 30)))
+
+
+def test_a_write_that_its_coordinator_brings_back_is_no_longer_counted_as_lost():
+    with closing(Watched()) as board:
+        board.do(then=1_000 * MS)
+        board.do("kill n1", "ring: put x 5", then=20 * MS)
+        board.do("kill n2 n5", "disk n2 n5 wipe", then=30 * MS)
+        harm = board.run.monitor.services["ring"].harm
+        lost = harm.lost
+        board.do("restart n1", then=1_000 * MS)
+        assert (harm.regained > 0, harm.lost) == (True, lost - harm.regained)

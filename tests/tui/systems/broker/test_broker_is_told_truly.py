@@ -345,7 +345,7 @@ def test_a_record_that_is_deleted_on_purpose_is_not_lost(deletion):
 def test_a_record_is_not_lost_while_a_copy_is_on_its_way():
     hunt = after(f"{TO_P3} --acks 1", "slow n4 -> n5 n1 60ms", 20, "kill n4", "disk n4 wipe", 1_500)
     assert not hunt.follower.is_lost
-    assert any("processes it" in each.text for each in hunt.follower.steps)
+    assert any("processes the record" in each.text for each in hunt.follower.steps)
 
 
 def test_a_loss_is_counted_at_the_instant_at_which_the_new_leader_takes_over():
