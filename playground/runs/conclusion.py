@@ -183,6 +183,10 @@ def conclude(ending: Ending) -> Conclusion:
     verbs = list(dict.fromkeys(f'"{verb_of(ask.request).removesuffix(" PATH")}"' for ask in asks))
     world, patience = run.session.world, patience_on(scenario.spec.network.latency)
     figures = {name: _figures(run, name, each, moved.get(name), boots) for name, each in run.histories.items()}
+    counting = [f"Not counted as requests: {listed(verbs, 4)}."] if verbs else []
+    polled = (each for name, each in run.histories.items() if "poll" in state_of(run.session.system(name)).blocking)
+    if any(each.f == "commit" for history in polled for each in history):
+        counting.append("Automatic offset commits count as requests.")
     run.finish()
     checks = [each for each in run.result().checks if each.name != STEPS]
     figures = {name: _checked(each, name, checks, ending.seen.get(name, Harm())) for name, each in figures.items()}
@@ -201,8 +205,8 @@ def conclude(ending: Ending) -> Conclusion:
     rows = tuple(_rows(list(figures.values()), patience))
     if allowed := [each.title for each in figures.values() if each.stale and not each.broken]:
         notes += (Cell(f"No check forbids the stale reads: {they(allowed, 'does', 'do')} not promise fresh ones."),)
-    if verbs and rows and rows[0].label == gist.ANSWERED:
-        notes += (Cell(f"Not counted as requests: {listed(verbs, 4)}."),)
+    if counting and rows and rows[0].label == gist.ANSWERED:
+        notes += (Cell(" ".join(counting)),)
     told = (*said.told, gist.POINT)  # A scenario's own sentence may be false if the run has gone otherwise.
     shown = (each for each in ending.shown if gist.SHOWN_AS_FIGURES.get(each.question, each.question) not in told)
     remarks = (*ending.remarks, *(Cell(_sentence(each.line, world.names)) for each in shown if is_as_written))

@@ -17,7 +17,7 @@ from playground.runs.result import LIVENESS
 from playground.status.words import lasting, listed
 
 LOST, STALE, TWICE, MOVED = "acknowledged, then lost", "stale reads", "duplicates", "share of bytes moved"
-ANSWERED, LONGEST = "requests answered", "longest wait for a success"
+ANSWERED, LONGEST = "requests answered", "longest time unserved"
 """The labels of the figures in the table below the sentence."""
 
 MOST_COMPARED = 3
@@ -26,7 +26,7 @@ LONGEST_FINDING = 130
 
 SHOWN = {
     "chosen": "the value {} was chosen",
-    "stopped": "the consumers together spent {} ms without partitions",
+    "stopped": "rebalances left consumers with no partition at all for a total of {} ms",
     "notified": "the total of watch events was {}",
     "queued": "{} jobs were left waiting",
     "rate": "the clients got {} answers a second",

@@ -259,6 +259,11 @@ def test_the_result_names_the_requests_that_it_does_not_count():
     assert ('Not counted as requests: "transfer".', "plain") in conclusion.notes
 
 
+@pytest.mark.parametrize(("name", "commits"), [("broker-shared-instance-id", True), ("broker-lost-response", False)])
+def test_the_result_says_so_if_it_counts_commits_that_no_step_asked_for(name, commits):
+    assert any("offset commits count" in each.text for each in of(name).notes) == commits
+
+
 def test_the_longest_time_without_a_leader_may_be_the_present_one():
     conclusion = of_steps("wait 500ms\nkill leader(raft)\nwait 500ms\nkill all\nwait 3s")
     assert conclusion.sentence.text.endswith("without a working leader was 3 s.")
