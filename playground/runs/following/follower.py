@@ -213,7 +213,6 @@ class Follower:
         self._end_faults()
         if trail.outcome is None:
             return
-        self._look_for_loss()
         if not self.is_lost:
             unfinished = self._tracer.unfinished()
             waited = session.world.now - trail.steps[-1].at
@@ -226,8 +225,10 @@ class Follower:
     def _look_for_loss(self) -> None:
         """No step keeps its tick for a write that is gone."""
         trail, client = self._trail, self._trail.client
+        if self.is_over:
+            return
         has_written = self._answer.tone != "bad" and self._tracer.is_write and trail.outcome not in (None, Ok(False))
-        if not (has_written and (loss := self._tracer.loss())):
+        if not ((loss := self._tracer.loss()) and has_written):  # Asking makes the tracer look at the disks.
             return
         self.is_over = self.is_lost = True
         self._ended = trail.world.now, len(self._session.interventions)
@@ -243,6 +244,7 @@ class Follower:
     def _end_faults(self) -> None:
         self._tell_faults()
         self._look_for_outcome()
+        self._look_for_loss()
 
     def _tell_faults(self) -> None:
         faults, self._faults = worth_telling(self._faults), {}
@@ -281,7 +283,7 @@ class Follower:
         if isinstance(outcome, Failed):
             answer, text = "failed", f"The request fails{after}, and has changed nothing: {in_all(outcome.reason)}."
         elif isinstance(outcome, Unknown):
-            reason = in_all(self._tracer.refusal(outcome.reason))
+            reason = in_all(outcome.reason)
             answer, text = "unknown", f"{client} gives up{after}, and cannot know the outcome: {reason}."
             if (is_down := not trail.world.node(client).up) or reason == f"{client} went down":
                 text = f"{client} {'is down' if is_down else 'has restarted'}, and does not know the outcome."
@@ -342,6 +344,8 @@ class Follower:
         is_whole = len(told) == len(trail.steps)
         own = Remark(trail.client, f"{tracer.label}: {self._answer.text}", self._answer.tone)
         remarks = [own, *(each for each in tracer.remarks() if each.node != trail.client)]
+        if self.is_lost and remarks[1:] and all(each.tone == "good" for each in remarks[1:]):
+            del remarks[0]  # It may have come back since the story ended.
         return Followed(
             service=trail.service,
             client=trail.client,

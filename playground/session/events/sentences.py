@@ -64,7 +64,9 @@ def subject(nodes: str) -> str:
 
 
 def in_all(text: str) -> str:
-    """A client names the silent servers, but counts its tries at all servers. Histories and JSON keep its words."""
+    """A client's reason, in words that hold for all its tries, not just the last. Histories and JSON keep its own."""
+    text = re.sub(r"the replicas did not answer in time(?=.*delivery.timeout)", "no acknowledgement came in time", text)
+    text = text.replace("requires; nothing was written", "requires")
     return re.sub(r"(no answer from [\w, -]+?) in (\d+ tries)", r"\1 (\2 in all)", text)
 
 

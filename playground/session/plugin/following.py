@@ -129,10 +129,6 @@ class Tracer:
         """For an outcome that is neither `Failed` nor `Unknown`: the answer in a word or two, and what it means."""
         return "", ""
 
-    def refusal(self, reason: str) -> str:
-        """Why one try has failed, in words that hold even if an earlier try has succeeded."""
-        return reason
-
     def assurance(self) -> Tone:
         """For a write that has succeeded: `good` if it outlives its server, `waiting` if a fault can still undo it."""
         return "plain"

@@ -21,6 +21,7 @@ from algorithms.broker.topics import INTERNAL, TopicPartition
 from algorithms.machine import Answer, Asked, Received, Record, counted
 from nodes.observation import Turn
 from nodes.world import World
+from playground.session.events.sentences import in_all
 from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Tracer, Trail, sends, shown
 from playground.status.words import listed, they
@@ -216,14 +217,8 @@ class ProduceTracer(Tracer):
 
     def _look_for_refusal(self, source: str, message: Record) -> None:
         if (error := self._error_in(message)) is not Error.NONE:
-            text = f"{source} answers: {self.refusal(error.value)}."
+            text = f"{source} answers: {in_all(error.value)}."
             self.trail.tell_once(("error", error), text, source, tone="waiting")
-
-    def refusal(self, reason: str) -> str:
-        """A client names its last error, and blames the replicas even if no broker got the record."""
-        if reason.startswith("REQUEST_TIMED_OUT") and reason.endswith("(delivery.timeout)"):
-            return "its batch was not acknowledged in time (delivery.timeout)"
-        return reason.replace("; nothing was written", "")
 
     def carried(self, source: str, target: str, message: Record) -> str | None:
         copies = self._copies
@@ -268,7 +263,8 @@ class ProduceTracer(Tracer):
         replica = leading_replica(self.trail.world, self.trail.service, copies.partition)
         if replica is None or replica.leader != copies.newest or copies.newest in copies.offsets:
             return ""
-        return f"the leader {copies.newest} does not have it" if copies.offsets else "no broker has it"
+        why = f"the leader {copies.newest} does not have it, and only another leader could bring it back"
+        return why if copies.offsets else "no broker has it"
 
     def holders(self) -> tuple[str, ...]:
         return tuple(self._copies.offsets) if self._copies is not None else ()

@@ -337,7 +337,7 @@ class WriteTracer(RingTracer):
         if self._is_in(held := self._state(node).storage.get(self.key)):
             return Remark(node, f"{self.label} on disk", "good") if self._is_kept(held) else Remark(node, "superseded")
         if targets := self._hinted(node):
-            return Remark(node, f"{len(targets)} hints" if targets[1:] else f"hint for {targets[0]}", "waiting")
+            return Remark(node, f"as {len(targets)} hints" if targets[1:] else f"hint for {targets[0]}", "waiting")
         if node in self.replicas and node in self._state(node).homes(self.key):
             return Remark(node, "replica")
         if node == self._operation[0] and self._is_waiting():

@@ -121,7 +121,7 @@ def test_the_story_gives_the_true_cause_and_effect(actions, words):
             ("duplicate app1 -> * 100%", "follow produce orders {} v --acks 1 --partition 0", 300),
             "appends a duplicate at offset 3.*offset 3, the next to read, so billing has yet to pass the duplicate",
         ),
-        slow(("kill n3 n4 n5", TO_P3, 3_200), "cannot know the outcome: its batch was not acknowledged in time"),
+        slow(("kill n3 n4 n5", TO_P3, 3_200), "cannot know the outcome: .*no acknowledgement came in time"),
         (("cut c2 -- n4", TO_P3, 1_300), "billing has not read it. c2 cannot reach n4, the leader of orders/3."),
         (("pause c2", TO_P3, 20, "kill n4 n5 n1", 1_300), "not read it. orders/3 has no working leader."),
         (("pause c2", TO_P3, 20, "reassign orders/3 n4 n1", 200), "n5 drops the record: its replica is deleted."),

@@ -338,7 +338,7 @@ def test_several_hints_are_counted_because_a_label_would_cut_their_list():
     hunt.do(f"kill {' '.join(hunt.facts.state('n1').homes('zq1z'))}", then=3_000 * MS)
     hunt.follow()
     hunt.run(3_000 * MS, until="gets its answer")
-    assert "2 hints" in [each.text for each in hunt.follower.followed().remarks]
+    assert "as 2 hints" in [each.text for each in hunt.follower.followed().remarks]
 
 
 def test_an_overwrite_that_counts_as_a_loss_says_why():
