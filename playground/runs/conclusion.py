@@ -446,5 +446,5 @@ def _check_notes(checks: Sequence[CheckResult], because: str) -> Iterator[Cell]:
     elif not failed and (idle := _names([each for each in checks if each.saw_nothing])):
         yield Cell(f"No check fails, but these saw nothing: {listed(idle, 6)}.")
     elif not failed:
-        passed = f"With the final ones, which first end all faults, all {len(checks)} checks pass."
+        passed = f"Off screen, any faults were then ended: all {len(checks)} checks pass."
         yield Cell("The only check passes." if len(checks) == 1 else passed)

@@ -185,7 +185,7 @@ def _clients(figures: Sequence[Figures]) -> Gist:
         return Gist(f"{only.title} answered {requests}", (ANSWERED,) if len(figures) == 1 else ())
     if any(each.failed or each.unknown for each in asked) and not any(each.leaders.names[1:] for each in asked):
         return _compared(asked, _answered, _percent, "the share of requests answered")
-    gist = _compared(asked, lambda each: each.longest_wait, _time, f"the {LONGEST}")
+    gist = _compared(asked, lambda each: each.longest_wait, _time, f"until the last step, the {LONGEST}")
     return gist._replace(told=(LONGEST,) if len(figures) == len(asked) <= MOST_COMPARED else ())
 
 

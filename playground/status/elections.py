@@ -216,7 +216,7 @@ class ElectionState(ServiceState):
                     rest = they(out, "has no vote, but thinks it does", "have no vote, but think they do")
                 return Status(Health.OK, "healthy", f"{leads}; {rest}.")
             rest = f" and reaches all {len(present)} {self.voters_noun}" if len(present) > 1 else " alone"
-            rest = "" if self.servers.are_hindered(present) else rest
+            rest = "; a fault disturbs links or servers" if self.servers.are_hindered(present) else rest
             return Status(Health.OK, "healthy", f"{leads}{rest}.")
         is_tight = spare(own.to_work, present) <= 0
         headline = f"no spare {self.vote_noun}" if is_tight else self._electorate.short_absence(missing)
@@ -249,7 +249,7 @@ class ElectionState(ServiceState):
         ranks = {
             name: (stages.index(own.role), own.aim, own.votes)
             for name, own in self.everyone.items()
-            if own.role in stages and name in self.eligible
+            if own.role in stages and name in self.eligible and (own.votes or own.role != CANDIDATE or own.choice)
         }
         return max(ranks, key=ranks.__getitem__, default="")
 

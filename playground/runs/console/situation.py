@@ -119,6 +119,8 @@ class Situation:
             return f"{self.title(fault.service)} is already {state} on {fault.node}"
         if isinstance(fault, faults.LifeFault | faults.ServiceFault):
             return f"{fault.node} is {self.condition(fault.node)}"
+        if isinstance(fault, faults.OfKind):
+            return "that is set already for this kind of message, and any fault of the whole link still applies"
         if isinstance(fault, faults.Calm):
             return "there is no fault that calm ends"
         return "all links work" if isinstance(fault, faults.Heal) else "that is so already"

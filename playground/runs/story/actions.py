@@ -157,8 +157,11 @@ def _partition(groups: tuple[tuple[str, ...], ...], servers: Sequence[str]) -> s
     if any({*each} == {*names} for each in groups):
         return "Cut no link: one group has all the machines that are named."
     if len(groups) != 2:
-        parts = "sides" if len(names) == len(set(names)) else "groups that overlap"
-        return f"Split the network into {len(groups)} {parts}: {'; '.join(_side(each, servers) for each in groups)}."
+        parts = "groups" if len(names) == len(set(names)) else "groups that overlap"
+        rest = [name for name in servers if name not in names]
+        sides = "; ".join(_side(each, servers) for each in groups)
+        sides += f". On no side: {_side(rest, servers)}" if rest else ""
+        return f"Cut the links between {len(groups)} {parts}: {sides}."
     few, many = sorted(groups, key=lambda group: sum(name in servers for name in group))
     if bridges := [name for name in few if name in many]:
         one, other = ([name for name in group if name not in bridges] for group in (few, many))

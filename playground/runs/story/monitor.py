@@ -322,7 +322,9 @@ class ServiceMonitor:
         # Nor does one that has only just begun.
         changed_at = max(self.narrator.last_outcome, self._last_fault)
         is_tried = bool(requests.waiting(now)) or requests.last_failed >= changed_at
-        if is_tried and (stalled := len(requests.outages.present(now))):
+        stalled = len(requests.outages.present(now)) if is_tried else 0
+        # Without a leader, a few requests can wait for one dead server while any other would answer at once.
+        if stalled and (state.has_leaders or stalled >= SILENCE or _are_cut_off(state, requests.unserved(now))):
             if client := self._stray(state, now):
                 sentence = _cut_off(state, [client])
                 return replace(status, health=Health.DEGRADED, headline=f"{client} is not served", sentence=sentence)
@@ -349,7 +351,8 @@ class ServiceMonitor:
         """The words for an outage of a service whose servers work. They admit a leader that the picture shows, and
         name the clients, since others may be served by requests that do not count, such as a consumer's polls."""
         leads = f"{state.leader} leads" if state.leader and not state.has_shards else ""
-        if self._world.now - self.narrator.last_outcome < min(stalled, LONG * self.requests.outages.patience):
+        is_new = self._world.now - self.narrator.last_outcome < min(stalled, LONG * self.requests.outages.patience)
+        if is_new and (state.leader or status.health is Health.OK):
             sentence = f"{leads} now, but the clients are still unserved." if leads else status.sentence
             return replace(status, headline=RECOVERING, sentence=sentence)
         # Requests wait neither for a follower's repair nor for hints, so those are not the cause.

@@ -273,7 +273,8 @@ class RingState(ServiceState):
         timers = (self.world.timer(name, self.service, "hints") for name in self.holders(self.owed))
         due = max((timer.due for timer in timers if timer is not None), default=0)
         hints, targets = counted(self.owed.total(), "hint"), listed(self.targets(self.owed))
-        sentence = f"{hints} must still go to {targets}."
+        rest = f"; {self.servers.absence(self.missing)}" if self.missing else ""
+        sentence = f"{hints} must still go to {targets}{rest}."
         return Status(Health.DEGRADED, "hints to hand back", sentence, "hand-off", due=due)
 
     def _rebalance(self) -> Status:

@@ -144,6 +144,10 @@ ELECTIONS = {
     "<n> leads {term} <#>( and reaches all <#> {voters})?": lambda f, name, term, count: (
         f.works(name) and f.term(name) == term and (not count or count == len(f.reach(name, f.voters)) == len(f.voters))
     ),
+    "a fault disturbs links or servers": lambda f: (
+        any(not it.plain or it.latency != it.usual for it in f.world.network.links())
+        or any(it.service_time or it.disk.latency > it.disk.usual_latency for it in f.world.nodes.values())
+    ),
     "disk full": lambda f: any(f.world.node(name).disk.full for name in f.running),
     "<ns> (has a full disk|have full disks)": are_full,
     "<ns> (has a full disk|have full disks), so too few are left to commit": lack_room,

@@ -61,7 +61,10 @@ def test_a_leader_that_worked_until_it_stepped_down_says_why(command, why):
 
 
 def test_a_leader_whose_messages_are_lost_does_not_reach_all():
-    assert after("cut n3 -> * of AppendEntries").monitor.status("raft").sentence == "n3 leads term 1."
+    assert (
+        after("cut n3 -> * of AppendEntries").monitor.status("raft").sentence
+        == "n3 leads term 1; a fault disturbs links or servers."
+    )
 
 
 def test_a_paused_client_does_not_wait_for_the_service():

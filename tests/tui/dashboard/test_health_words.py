@@ -1,0 +1,30 @@
+"""A service is down or recovering, and a server a candidate, only if it is so."""
+
+from contextlib import closing
+
+from helpers.screen.boards import Watched
+
+from playground.status.values import Health
+
+
+def statuses(service, command, milliseconds):
+    with closing(Watched()) as board:
+        board.do(command)
+        for _ in range(milliseconds // 20):
+            board.do(then=20_000)
+            yield board.run.monitor.status(service)
+
+
+def test_the_ring_is_not_down_while_requests_wait_for_one_dead_node():
+    assert {each.health for each in statuses("ring", "kill n3", 1_000)} == {Health.DEGRADED}
+
+
+def test_a_ring_that_stays_split_from_its_clients_is_down_and_not_recovering():
+    seen = list(statuses("ring", "partition n1 app1 | n2 app2 | n3 n4 n5", 2_600))
+    assert seen[-1].health is Health.DOWN
+    assert "recovering" not in {each.headline for each in seen}
+
+
+def test_a_server_that_votes_for_another_is_no_candidate():
+    seen = statuses("keeper", "partition n1 n2 | n2 n3 n4 | n4 n5", 1_200)
+    assert not any("needs 3 more votes" in each.sentence for each in seen)
