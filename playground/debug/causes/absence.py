@@ -81,10 +81,11 @@ def _silence(graph: Graph, point: Point, peer: str, last: Point, kind: str = "")
             fault = stopped_by(graph, peer, since, state, point.service)
             text = f"{peer} sent {f'no further {kind}' if kind else 'nothing more'}: it was {state}"
             is_stopped = fault is not None and any(type(each) is faults.StopService for each in fault.faults)
-            how = f"where {point.service} is stopped" if is_stopped else f"which is {state}"
+            be = "is" if until >= point.at else "was"
+            how = f"where {point.service} {be} stopped" if is_stopped else f"which {be} {state}"
             said = f"{point.node} hears nothing more from {peer}, {how}."
             if fault is None:  # It is older than the graph, so the line's time is not when the silence began.
-                said = f"{point.node} still hears nothing from {peer}, where {point.service} is {state}."
+                said = f"{point.node} still hears nothing from {peer}, where {point.service} {be} {state}."
             found.append(Absence(text, fault or last, fault, said=said))
             break
     going = [each for each in missing if (each.sender.node, each.target) == (point.node, peer)]

@@ -41,6 +41,7 @@ from playground.io.wording import difference, listed, value_words
 from playground.runs.captions.commands import sentence
 from playground.runs.impossible import impossible
 from playground.runs.predicates import calls_in, evaluate, look_up, tell
+from playground.session.events.faults import fault_line
 from playground.session.events.happening import Happening, Sort
 from playground.session.language import parse_condition
 from playground.session.language.conditions import Call, Sum
@@ -119,6 +120,10 @@ def chain(graph: Graph, point: Point) -> list[Reason]:
     if last:  # How things stood before the first fault does not tell what the fault led to.
         is_old = [each.weight is Weight.BACKGROUND and each.point.number < last[-1].number for each in reasons]
         reasons = [each._replace(said="") if old else each for each, old in zip(reasons, is_old, strict=True)]
+        # Without the latest repair, the point would seem to have come about despite the fault.
+        later = (it for it in graph.faults if last[-1].number < it.number < point.number and it not in last)
+        repairs = [it for it in later if it.faults and fault_line(it.faults[0])[0] in (Sort.HEALED, Sort.UP)]
+        reasons += [_fault(graph, it, "meanwhile: ", Weight.RELIED_ON) for it in repairs[-1:]]
     return reasons + [_fault(graph, each) for each in last]
 
 

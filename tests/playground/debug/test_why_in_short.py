@@ -207,3 +207,19 @@ def test_shared_lines_keep_the_order_of_each_node():
     votes = [("n3", "votes for n4"), ("n1", "votes for n3"), ("n1", "votes for n4")]
     lines = [Happening(at, at, Sort.NOTE, *each, service="keeper") for at, each in enumerate(votes)]
     assert merged(lines) == lines
+
+
+def said_of_the_leader(fault, wait, repair):
+    session = Session(Spec(), 1)
+    for command, time in (("heal", 500_000), (fault, wait), (repair, 600_000)):
+        session.do(command)
+        session.run_until(session.world.now + time)
+    return " ".join(each.said for each in why(session.recording(), "term(raft)").reasons)
+
+
+def test_the_repair_between_a_fault_and_its_outcome_is_told():
+    assert "Healed the network." in said_of_the_leader("partition n1 n2 | n3 n4 | n5", 1_000_000, "heal")
+
+
+def test_a_node_that_is_back_is_not_said_to_be_down():
+    assert "which was down" in said_of_the_leader("kill n3", 1_000, "restart n3")
