@@ -29,7 +29,7 @@ LINES = {
 
 FAULTS = {
     Sort.DOWN: ("✕", "a machine or a service went down"),
-    Sort.TROUBLE: ("╳", "the network or a machine was disturbed"),
+    Sort.TROUBLE: ("╳", "a fault of the network or of a machine, or a trigger, was set"),
     Sort.UP: ("↑", "a machine or a service started"),
     Sort.HEALED: ("↺", "a repair"),
 }

@@ -157,7 +157,7 @@ def _trouble(picture: Picture, name: str) -> list[str]:
     """What hinders a machine that runs, in ever fewer words."""
     node = picture.run.session.world.node(name)
     if stopped := [picture.called(each) for each in node.factories if each not in node.machines]:
-        return [f"{listed(stopped)} stopped", "stopped"]
+        return [f"{listed(stopped)} stopped", *(("partly stopped", "part off") if node.machines else ("stopped",))]
     words = hindrance(node) or ("disk lies" if node.disk.lying else "")
     return [words, words.replace("disk", "").strip()] if words else []
 

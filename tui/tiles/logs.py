@@ -320,9 +320,9 @@ def explain_cells(flow: Flow, terms: Terms) -> None:
     color = canvas.colors.text
     strong = ink(color, canvas.ground, bold=True)
     flow.line().key(f"{terms.term[0]}1", strong, f"{terms.term} 1")
-    flow.key(" x ", _filled(canvas, color), f"{terms.final} up to {COMMIT_POINT}")
-    flow.key("[x]", _underlined(canvas), terms.open)  # A value has the brackets, and a bare index the line.
+    flow.key(" # ", _filled(canvas, color), f"{terms.final} up to {COMMIT_POINT}")
+    flow.key("[#]", _underlined(canvas), terms.open)  # A value has the brackets, and a bare index the line.
     if flow.rows_left > 3 and canvas.width < 96:
         flow.line()
-    flow.key("(x)", ink(canvas.colors.dim, canvas.ground), "not on disk yet")
-    flow.key(" x ", _tinted(canvas, color), f"{terms.final}, node unaware")
+    flow.key("(#)", ink(canvas.colors.dim, canvas.ground), "not on disk yet")
+    flow.key(" # ", _tinted(canvas, color), f"{terms.final}, node unaware")

@@ -179,9 +179,9 @@ def _only_there(
 ) -> str:
     """A change of members concerns one service, although the machine runs all of them."""
     if verb == "add node":
-        new = "" if node in before else f"{node} is a new machine. "
+        new = "" if node in before else f"{node} is a new machine, and runs every service. "
         key = situation.keys.get("grow")
         way = f" The key {key} adds a machine to every system that can give it a share." if key else ""
-        return f"{new}This changes only {title}. No data of {listed(others, ALL)} moves to {node}.{way}"
+        return f"{new}This asks only {title}. No data of {listed(others, ALL)} moves to {node} by this request.{way}"
     way = offer(situation, "stop the whole machine", f"kill {node}") if verb in ("remove node", "shut down") else ""
-    return f"This changes only {title}; {listed(others, ALL)} {'get' if others[1:] else 'gets'} no such request.{way}"
+    return f"This asks only {title}; {listed(others, ALL)} {'get' if others[1:] else 'gets'} no such request.{way}"

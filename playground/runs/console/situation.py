@@ -112,15 +112,16 @@ class Situation:
 
     def why_void(self, fault: faults.Fault) -> str:
         """Why a fault that is about to strike changes nothing; empty if it may change something."""
-        if not is_void(fault, self.session.world):
+        if not is_void(fault, world := self.session.world):
             return ""
         if isinstance(fault, faults.ServiceFault) and self.condition(fault.node) != "down":
             state = "stopped" if isinstance(fault, faults.StopService) else "started"
             return f"{self.title(fault.service)} is already {state} on {fault.node}"
         if isinstance(fault, faults.LifeFault | faults.ServiceFault):
             return f"{fault.node} is {self.condition(fault.node)}"
-        if isinstance(fault, faults.OfKind):
-            return "that is set already for this kind of message, and any fault of the whole link still applies"
+        kinds = isinstance(fault, faults.LinkFault) and world.network.link(fault.source, fault.target).kinds
+        if kinds or isinstance(fault, faults.OfKind):
+            return "the faults of a whole link and those of one kind of message are set and ended separately"
         if isinstance(fault, faults.Calm):
             return "there is no fault that calm ends"
         return "all links work" if isinstance(fault, faults.Heal) else "that is so already"

@@ -158,9 +158,9 @@ def _partition(groups: tuple[tuple[str, ...], ...], servers: Sequence[str]) -> s
         return "Cut no link: one group has all the machines that are named."
     if len(groups) != 2:
         parts = "groups" if len(names) == len(set(names)) else "groups that overlap"
-        rest = [name for name in servers if name not in names]
+        unnamed = [name for name in servers if name not in names]
         sides = "; ".join(_side(each, servers) for each in groups)
-        sides += f". On no side: {_side(rest, servers)}" if rest else ""
+        sides += f". On no side: {_side(unnamed, servers)}" if unnamed else ""
         return f"Cut the links between {len(groups)} {parts}: {sides}."
     few, many = sorted(groups, key=lambda group: sum(name in servers for name in group))
     if bridges := [name for name in few if name in many]:

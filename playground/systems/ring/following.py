@@ -310,7 +310,7 @@ class WriteTracer(RingTracer):
 
     def loss(self) -> str:
         coordinated = (it for name in self.trail.running(RingMachine) for it in self._state(name).operations.values())
-        if any(map(self._keeps, (*self._holders, *self._hints))) or self._request in (it.request for it in coordinated):
+        if any(map(self._keeps, (*self._holders, *self._hints))) or self._request in [it.request for it in coordinated]:
             return ""
         sent = (each.message for _, each in self.trail.world.in_flight() if isinstance(each.message, Store))
         return "" if any(each.key == self.key and self._is_in(each.versions) for each in sent) else "no node has it"

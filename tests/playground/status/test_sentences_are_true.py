@@ -305,7 +305,7 @@ def test_a_ring_does_not_guess_the_figure_of_a_store_with_hash_mod_n_beside_it()
 
 
 def test_each_of_three_sides_is_named():
-    assert "3 sides: n1; n2; n3, n4, n5 and their clients." in story_of(clients_on_three_sides())
+    assert "3 groups: n1; n2; n3, n4, n5 and their clients." in story_of(clients_on_three_sides())
 
 
 def _all_have_arrived(state):

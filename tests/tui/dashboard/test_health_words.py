@@ -10,9 +10,11 @@ from playground.status.values import Health
 def statuses(service, command, milliseconds):
     with closing(Watched()) as board:
         board.do(command)
+        seen = []
         for _ in range(milliseconds // 20):
             board.do(then=20_000)
-            yield board.run.monitor.status(service)
+            seen.append(board.run.monitor.status(service))
+    return seen
 
 
 def test_the_ring_is_not_down_while_requests_wait_for_one_dead_node():
@@ -20,7 +22,7 @@ def test_the_ring_is_not_down_while_requests_wait_for_one_dead_node():
 
 
 def test_a_ring_that_stays_split_from_its_clients_is_down_and_not_recovering():
-    seen = list(statuses("ring", "partition n1 app1 | n2 app2 | n3 n4 n5", 2_600))
+    seen = statuses("ring", "partition n1 app1 | n2 app2 | n3 n4 n5", 2_600)
     assert seen[-1].health is Health.DOWN
     assert "recovering" not in {each.headline for each in seen}
 
@@ -28,3 +30,9 @@ def test_a_ring_that_stays_split_from_its_clients_is_down_and_not_recovering():
 def test_a_server_that_votes_for_another_is_no_candidate():
     seen = statuses("keeper", "partition n1 n2 | n2 n3 n4 | n4 n5", 1_200)
     assert not any("needs 3 more votes" in each.sentence for each in seen)
+
+
+def test_a_machine_with_a_service_that_runs_is_not_called_stopped():
+    with closing(Watched()) as board:
+        board.do("stop paxos on n1", "stop keeper on n1")
+        assert "partly stopped" in board.whole((120, 36))

@@ -165,9 +165,7 @@ def _about(canvas: Canvas, partition: Partition, of_topic: Sequence[Partition]) 
     fewest, *_, most = sorted(len(each.record.replicas) for each in (partition, *of_topic))
     replicas = f"{f'{fewest} to ' if fewest < most else ''}{counted(most, 'replica')}"
     flow = Flow(canvas.part(0, 0, canvas.width, 1)).say(visible(partition.key.topic), canvas.colors.text, bold=True)
-    which = (
-        "(acks=all)" if all(each.needs == partition.needs for each in of_topic) else f"to p{partition.key.partition}"
-    )
-    rule = f"a safe write {which} needs {partition.needs} in sync"
+    which = "" if all(each.needs == partition.needs for each in of_topic) else f" in p{partition.key.partition}"
+    rule = f"acks=all{which} needs {partition.needs} in sync"
     options = (f"has {replicas} per partition; {rule}", f"has {replicas}; {rule}", f"has {replicas}")
     flow.say(next((each for each in options if flow.x + len(each) <= canvas.width), ""))

@@ -31,7 +31,7 @@ class DurableCopies:
         self.looked = 0
         self._gone: dict[tuple[str, Dot], Finding] = {}
         self._missed: set[tuple[str, Dot]] = set()
-        """Those that the screen counts as lost. One can come back from a coordinator's memory or a late message."""
+        """The writes that the screen counts as lost. A coordinator or a late message can bring one back."""
 
     def acknowledged(self, written: Written) -> None:
         """A client has received the acknowledgement."""
