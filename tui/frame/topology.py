@@ -80,9 +80,10 @@ def side_label(state: ServiceState, servers: Names, is_planned: bool = False) ->
     word = "majority" if 2 * count > len(voters) else "half" if 2 * count == len(voters) else "minority"
     if state.voters and state.has_quorum({*here} - {*missing}) != (word == "majority"):  # Flexible or joint quorums.
         word = "quorum" if word != "majority" else "no quorum"
-    whose = f" {state.title.removeprefix('the ') or state.service} voters" if len(voters) < len(state.servers) else ""
-    label = f"{word}: {count} of {len(voters)}{whose}"
     troubles = Counter(map(state.servers.trouble, missing))
+    is_its_own = state.voters and (len(voters) < len(state.servers) or "stopped" in troubles)
+    whose = f" {state.title.removeprefix('the ') or state.service} voters" if is_its_own else ""
+    label = f"{word}: {count} of {len(voters)}{whose}"
     return ", ".join((label, *(f"{number} {trouble}" for trouble, number in troubles.items())))
 
 

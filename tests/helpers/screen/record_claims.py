@@ -4,7 +4,6 @@ from algorithms.broker.client.partitioner import partition_of_key
 from algorithms.broker.messages import OffsetCommitResponse, ProduceResponse
 from algorithms.machine import Answer, Send
 from helpers.screen.broker_claims import consumers
-from helpers.screen.patterns import anything
 from helpers.screen.step_claims import has
 
 
@@ -75,7 +74,7 @@ STEPS = {
     "<n> gets the record, but its disk does not take it": lambda w, name: w.lacks(name),
     "It counts only if its transaction commits": is_transactional,
     "Follower <n> gets the record that it has fetched from <n>, and appends it": has,
-    "Followers confirm by fetching again": anything,
+    "Followers confirm by fetching again": lambda w: any(w.leaders()),
     "The record is deleted, with its topic": lambda w: any(
         "topic delete" in it.text for it in w.f.session.interventions
     ),

@@ -165,7 +165,7 @@ def test_a_dead_leader_waits_for_nothing_and_its_messages_had_left_before():
     hunt = leader_killed_with_answers_under_way()
     after = [each.text for each in hunt.follower.steps if each.text.startswith("Follower")]
     assert (hunt.wrong, len(after)) == ([], 2)
-    assert all(each.endswith("before it went down.") and "waits" not in each and "tells" not in each for each in after)
+    assert all(each.endswith("before it went down.") and "waits" not in each and "again" not in each for each in after)
 
 
 @pytest.mark.parametrize("name", ["asynchronous", "redis"])
@@ -327,6 +327,10 @@ PLANTED = {
     "one side keeps the hints": (Servers, "sides", _one_side, lambda: split("ring"), "The others keep"),
     "only some partitions are stuck": (
         BrokerState, "blocked", lambda state: state.partitions[2:5], lambda: split("broker"), "held up",
+    ),
+    "a dead leader waits": (
+        broker.Copies, "_how_confirmed", lambda *_: " Followers confirm by fetching again.",
+        leader_killed_with_answers_under_way, "Followers confirm",
     ),
     "a copy is left out": (
         broker.Copies, "_how_confirmed", lambda *_: " It is on n1.", leader_killed_with_answers_under_way, "It is on",

@@ -171,7 +171,8 @@ class Copies:
 
     def _how_confirmed(self, follower: str) -> str:
         is_last = follower in self.in_sync and all(each in self.offsets for each in self.in_sync)
-        return " Followers confirm by fetching again." if is_last and not self.is_committed else ""
+        is_awaited = not self.is_committed and self.leader and self.replica(self.leader) is not None
+        return " Followers confirm by fetching again." if is_last and is_awaited else ""
 
     def _promise(self, node: str) -> str:
         followers = [each for each in self.in_sync if each != node]
