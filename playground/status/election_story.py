@@ -129,7 +129,10 @@ class ElectionNarrator(Narrator):
             is_tight = spare(own.to_commit, present) <= 0
             enough = "just enough" if is_tight else "enough"
             count = f"{len(present)} of {len(own.voters)} {state.voters_noun} are {enough}"
-            self.say(f"{leader} goes on leading without {listed(missing)}: {count}.", (leader, *new), Health.DEGRADED)
+            text = f"{leader} goes on leading without {listed(missing)}: {count}."
+            if self.servers.are_hindered(present):  # A voter in reach may be of no use.
+                text = f"The leader {leader} is left without {listed(missing)}."
+            self.say(text, (leader, *new), Health.DEGRADED)
         goals = {name: self._away[name] for name in present if name in self._away and name != leader}
         end = max(own.committed, own.stored or 0)  # A leader that has restarted knows of no commit at first.
         back = {name: end if goal is None else goal for name, goal in goals.items()}

@@ -162,7 +162,7 @@ class ElectionState(ServiceState):
     def status(self) -> Status:
         if self.lack_of_room:
             health = Health.DEGRADED if self.leader else Health.DOWN  # A leader may still answer reads.
-            return Status(health, "disk full", f"{self.lack_of_room}, so too few are left to commit.")
+            return Status(health, "disk full", f"{self.lack_of_room}, and too few others can commit.")
         if self.leader:
             return self._led()
         if self.eligible:
@@ -202,7 +202,8 @@ class ElectionState(ServiceState):
         if names := self.behind or astray:
             who, what = they(names, "is", "are"), "behind" if self.behind else "not following"
             headline = f"{who} {what}" if len(f"{who} {what}") <= HEADLINE else f"{len(names)} are {what}"
-            return Status(Health.DEGRADED, headline, f"{leads}; {who} {what}.", "repair")
+            rest = f"; {self._electorate.absence(missing)}" if len(missing) == len(names) == 1 else ""
+            return Status(Health.DEGRADED, headline, f"{leads}; {who} {what}{rest}.", "repair")
         if len(own.to_win) > 1:
             health = Health.DEGRADED if missing else Health.OK
             return Status(health, "changing members", f"{leads} and changes the members.", "change of members")

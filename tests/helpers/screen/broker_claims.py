@@ -201,6 +201,7 @@ def is_awaited(f, group, text):
 
 
 BROKER = {
+    "some writes held up": lambda f: not in_sync(f),
     "<#> of <#> held up": counts_stuck(lambda f, _: not in_sync(f)),
     "<#> of <#> leaderless": counts_stuck(lambda f, each: not f.is_led(each)),
     "<#> of <#> below minimum": counts_stuck(is_short),
@@ -251,7 +252,7 @@ BROKER = {
     "Enough replicas are in sync, but <ns> {is} <why>( from <ns>)?": lambda f, *values: (
         all(f.is_led(it) and not is_short(f, it) for it in f.partitions()) and f.is_absent(*values)
     ),
-    "<ns> {is} missing from the in-sync replicas": lambda f, names: all(
+    "<ns> {is} out of sync in some partition": lambda f, names: all(
         f.runs(name) and not f.is_shut_down(name) and any(name in lagging(it) for it in f.partitions())
         for name in names
     ),

@@ -150,7 +150,7 @@ ELECTIONS = {
     ),
     "disk full": lambda f: any(f.world.node(name).disk.full for name in f.running),
     "<ns> (has a full disk|have full disks)": are_full,
-    "<ns> (has a full disk|have full disks), so too few are left to commit": lack_room,
+    "<ns> (has a full disk|have full disks), and too few others can commit": lack_room,
     "<#> are (behind|not following)": lambda f, count: count < len(f.running),
     "<ns> {is} behind": lambda f, names: all(
         f.runs(name) and f.committed(name) < max(map(f.committed, f.up)) for name in names
@@ -184,6 +184,7 @@ ELECTIONS = {
     "<n> goes on leading without <ns>: <#> of <#> {voters} are (just )?enough": lambda f, name, gone, *counts: (
         f.works(name) and not f.reach(name, gone) and counts == reached(f, name)
     ),
+    "The leader <n> is left without <ns>": lambda f, name, gone: f.leads(name) and not f.reach(name, gone),
     "<ns> follows? <n> and {has} caught up": lambda f, names, leader: all(
         f.state(name).leader == leader and f.talk(name, leader) for name in names
     ),

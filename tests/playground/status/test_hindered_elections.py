@@ -38,7 +38,7 @@ def followed(hunt, command=None):
 
 def test_full_disks_stay_the_cause_after_the_leader_has_stepped_down():
     hunt = after("disk n1 full", "kill n2 n4", then=800)
-    assert hunt.monitor.status("raft").sentence == "n1 has a full disk, so too few are left to commit."
+    assert hunt.monitor.status("raft").sentence == "n1 has a full disk, and too few others can commit."
     assert "n3 has heard no majority for too long and steps down." in story(hunt)
     assert "enough" not in story(hunt)
 

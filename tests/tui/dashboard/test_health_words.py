@@ -36,3 +36,10 @@ def test_a_machine_with_a_service_that_runs_is_not_called_stopped():
     with closing(Watched()) as board:
         board.do("stop paxos on n1", "stop keeper on n1")
         assert "partly stopped" in board.whole((120, 36))
+
+
+def test_beside_a_slow_link_neither_useful_voters_nor_held_partitions_are_counted():
+    with closing(Watched()) as board:
+        board.do("slow n3 -- n1 n2 5s", "kill n4", then=20_000)
+        assert "The leader n3 is left without n4." in [each.text for each in board.run.monitor.story]
+        assert board.run.monitor.status("broker").headline == "some writes held up"

@@ -300,7 +300,7 @@ def test_a_server_with_a_full_disk_is_not_healthy_and_its_entries_are_not_drawn_
     assert "n1 has a full disk." in text
     assert ["(" in row(text, name) for name in ("n1", "n2")] == [True, False]
     board.do("disk n2 n4 full")
-    assert "n1, n2 and n4 have full disks, so too few are left to commit." in board.text("raft", (120, 30))
+    assert "n1, n2 and n4 have full disks, and too few others can commit." in board.text("raft", (120, 30))
 
 
 def clients_word(board, service):

@@ -336,6 +336,9 @@ class BrokerState(ServiceState):
         why = "held up" if self.blocked() else "below minimum"
         if self.leader and not self.unfenced and len(self.leaderless()) == len(self._stuck):
             why = "leaderless"
+        running = list(filter(self.servers.runs, self.servers.names))
+        if why == "held up" and len(self._stuck) < len(self.partitions) and self.servers.are_hindered(running):
+            return "some writes held up"  # A slow link or disk may hold up more than those that can be counted.
         return f"{len(self._stuck)} of {len(self.partitions)} {why}"
 
     @property
@@ -458,7 +461,7 @@ class BrokerState(ServiceState):
             if pairs and not any(self.servers.talk(*each) for each in pairs):
                 return Status(Health.DEGRADED, headline, f"{self.servers.gap(*pairs[0])}, which is not in sync.")
             if back := sorted({name for leader, name in pairs if self.servers.talk(leader, name)}):
-                sentence = f"{they(back, 'is', 'are', 3)} missing from the in-sync replicas."
+                sentence = f"{they(back, 'is', 'are', 3)} out of sync in some partition."
                 return Status(Health.DEGRADED, headline, sentence, "repair")
             absence = self.servers.absence(self.out_of_sync(thin))
             return Status(Health.DEGRADED, headline, f"Enough replicas are in sync, but {absence}.")
