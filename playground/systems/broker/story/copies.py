@@ -171,7 +171,8 @@ class Copies:
 
     def _how_confirmed(self, follower: str) -> str:
         is_last = follower in self.in_sync and all(each in self.offsets for each in self.in_sync)
-        is_awaited = not self.is_committed and self.leader and self.replica(self.leader) is not None
+        leaders = self.replica(self.leader) if self.leader else None
+        is_awaited = not self.is_committed and leaders is not None and leaders.leading is not None
         return " Followers confirm by fetching again." if is_last and is_awaited else ""
 
     def _promise(self, node: str) -> str:
