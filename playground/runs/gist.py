@@ -17,7 +17,7 @@ from playground.runs.result import LIVENESS
 from playground.status.words import lasting, listed
 
 LOST, STALE, TWICE, MOVED = "acknowledged, then lost", "stale reads", "duplicates", "share of bytes moved"
-ANSWERED, LONGEST = "requests answered", "longest time unserved"
+ANSWERED, LONGEST = "requests answered", "longest wait of a client"
 """The labels of the figures in the table below the sentence."""
 
 MOST_COMPARED = 3
