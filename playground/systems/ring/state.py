@@ -288,7 +288,8 @@ class RingState(ServiceState):
             is_blocked = 2 * len(voters) <= len(ring.names) or self._lacks_sources(idle)
             is_stuck = self.settings.membership == "agreed" and is_blocked
             why = servers.full_disks(full) if awaited & {*full} or not idle else servers.absence(idle)
-            sentence = f"{count}; {why}." if arrived < total else f"{why}."  # A dead node's old copies count too.
+            # The count would include the old copies of a node that does not run.
+            sentence = f"{count}; {why}." if arrived < total and not awaited & {*idle} else f"{why}."
             if is_stuck or awaited & {*full, *idle}:
                 return Status(Health.DEGRADED, "rebalance is held up", sentence)
         elif arrived == total:

@@ -198,7 +198,7 @@ def test_only_a_refused_vote_counts_as_a_refusal_in_an_election():
     stale = raft_rules.STALE_CANDIDATE.words(term=3)
     assert _refusal(raft_rules.STALE_TERM.words(leader="n1", old_term=2, term=3), REASONS) is None
     refused = raft_rules.REFUSE_VOTE.words(candidate="n1", term=2, reason=stale)
-    assert _refusal(refused, REASONS) == ("n1", "in term 3", "it is in term 3 already")
+    assert _refusal(refused, REASONS) == ("n1", "in term 3", "it was in term 3 already")
 
 
 @pytest.mark.slow

@@ -26,9 +26,9 @@ from tui.tiles.member import Member, Tally, candidate, leaders
 
 REASONS: Reasons = {
     rules.ONE_VOTE: ("voted {other}", "it has voted for {other} in this term"),
-    rules.UP_TO_DATE: ("newer log", "its log ends in term {term}, the candidate's in {old_term}"),
-    rules.LOG_TOO_SHORT: ("longer log", "its log ends at index {index}, the candidate's at {last}"),
-    rules.STALE_CANDIDATE: ("in term {term}", "it is in term {term} already"),
+    rules.UP_TO_DATE: ("newer log", "its log then ended in term {term}, the candidate's in {old_term}"),
+    rules.LOG_TOO_SHORT: ("longer log", "its log then ended at index {index}, the candidate's at {last}"),
+    rules.STALE_CANDIDATE: ("in term {term}", "it was in term {term} already"),
     rules.STICK_TO_ITSELF: ("was leading", "it was leading when asked"),
     rules.STICKINESS: ("heard {leader}", "it had just heard {leader}, and sent no answer"),
     rules.STILL_LEADS: ("heard {leader}", "it has heard {leader} lately"),
