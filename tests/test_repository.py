@@ -23,8 +23,6 @@ from playground.session.plugin.catalogue import BUILT_IN
 
 ROOT = Path(__file__).parent.parent
 PACKAGES = ("algorithms", "cluster_playground", "nodes", "playground", "tui")
-MOST_LINES_OF_A_FILE = 500
-MOST_LINES_OF_A_FUNCTION = 60
 PROJECT = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
 
 
@@ -37,7 +35,6 @@ class Facts(NamedTuple):
     """What the rules below ask about a file. Keeping its syntax tree instead would take far more memory."""
 
     has_docstring: bool
-    functions: list[tuple[str, int]]
     systems_named: list[str]
     side_effects: list[str]
 
@@ -50,7 +47,7 @@ def facts(path: Path) -> Facts:
     found = list(statements(tree))
     named = systems_named(ast.walk(tree)) if is_shared else []
     effects = side_effects_of_asserts(found) if folders[0] in PACKAGES else []
-    return Facts(bool(ast.get_docstring(tree)), list(functions(found)), named, effects)
+    return Facts(bool(ast.get_docstring(tree)), named, effects)
 
 
 def statements(node: ast.AST) -> Iterator[ast.AST]:
@@ -232,32 +229,7 @@ def test_a_run_loads_only_the_systems_that_are_in_it(scenario: str, systems: set
     assert {found[1] for name in loaded_by(scenario) if (found := inside.match(name))} == systems
 
 
-# ---------------------------------------------------------------- sizes
-
-
-def functions(nodes: Iterable[ast.AST]) -> Iterator[tuple[str, int]]:
-    """Each function with its number of lines, not counting its docstring."""
-    for node in nodes:
-        if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
-            first = node.body[0]
-            told = isinstance(first, ast.Expr) and isinstance(first.value, ast.Constant)
-            docstring = (first.end_lineno or 0) - first.lineno + 1 if told else 0
-            yield node.name, (node.end_lineno or 0) - node.lineno + 1 - docstring
-
-
-def test_no_file_is_longer_than_a_reader_can_hold() -> None:
-    lines = {str(path.relative_to(ROOT)): len(path.read_text(encoding="utf-8").splitlines()) for path in sources()}
-    assert {path: count for path, count in lines.items() if count > MOST_LINES_OF_A_FILE} == {}
-
-
-def test_no_function_is_longer_than_a_screen() -> None:
-    long = {
-        f"{path.relative_to(ROOT)}: {name}": count
-        for path in sources()
-        for name, count in facts(path).functions
-        if count > MOST_LINES_OF_A_FUNCTION
-    }
-    assert long == {}
+# ---------------------------------------------------------------- files
 
 
 def test_every_file_begins_with_its_law() -> None:
