@@ -13,7 +13,7 @@ import msgspec
 from nodes.random_streams import RandomStream
 from playground.io.escaping import brief
 
-VERSION = "0.4.0"
+VERSION = "0.5.0"
 PACKAGES = Path(__file__).parents[2]
 
 
