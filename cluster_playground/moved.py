@@ -420,4 +420,6 @@ MOVED = {
     "tui.systems.primary_backup.pane": "tui.systems.primary_backup.display",
     "tui.systems.program.pane": "tui.systems.program.display",
     "tui.systems.maelstrom.pane": "tui.systems.maelstrom.display",
+    "playground.runs.effort": "playground.checks.evidence",
+    "playground.runs.effort:Effort": "playground.checks.evidence:Evidence",
 }

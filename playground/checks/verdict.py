@@ -9,6 +9,7 @@ from msgspec.structs import force_setattr, replace
 
 from algorithms.machine import Record, counted
 from playground.checks.drawing import draw, either, short, words
+from playground.checks.evidence import Evidence
 from playground.checks.histories.history import Operation
 from playground.checks.holds import Holds, Verdict, as_holds, as_verdict
 from playground.checks.linearizability import check_linearizable
@@ -98,6 +99,8 @@ class CheckResult(Record, frozen=True):
     """How many of the last lines of `detail` are a program's own output, such as a traceback."""
     saw_nothing: bool = False
     """Whether it passes only because the run had nothing for it to check. Reports then show no tick."""
+    seen: Evidence | None = None
+    """What it has seen work, and what a pass needs it to have seen. The checks of users' code set it."""
 
     def quoting(self, lines: Sequence[str]) -> CheckResult:
         """The result with these lines below its text. They are indented, so that none can pass for the report's."""

@@ -1,4 +1,4 @@
-"""Measures the `Effort` of a run, and turns a pass without any into an undecided run."""
+"""Measures the `Evidence` of a run, and turns a pass without any into an undecided run."""
 
 from __future__ import annotations
 
@@ -9,12 +9,12 @@ from msgspec.structs import replace
 
 from algorithms.machine import Note
 from nodes.observation import Observation, Turn, Watch
+from playground.checks.evidence import Evidence
 from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible
 from playground.runs.chaos.subject import program_services
 from playground.runs.chaos.tally import countable, injected
-from playground.runs.effort import Effort
 from playground.runs.result import RunResult
 from playground.runs.run import Run
 from playground.session.load import busy_clients
@@ -81,7 +81,7 @@ def _first_gap(gateways: Iterable[Any]) -> str:
     return next((name for each in gateways for name, is_optional in each.unserved if not is_optional), "")
 
 
-def effort_of(run: Run, result: RunResult, real_clients: Iterable[Any] = ()) -> Effort:
+def effort_of(run: Run, result: RunResult, real_clients: Iterable[Any] = ()) -> Evidence:
     """The effort of a run that has ended. `real_clients` have counted their `requests` and `failures` at the wire.
 
     Where there are real clients or programs, only their requests count. Otherwise the probes of the settle phase
@@ -106,7 +106,7 @@ def effort_of(run: Run, result: RunResult, real_clients: Iterable[Any] = ()) -> 
         succeeded = max(0, requests - sum(each.failures for each in clients))
     has_adapter = any(run.session.system(each.name).adapter for each in spec.services)
     wants_work = has_adapter if real else bool(busy_clients(spec))
-    return Effort(tuple(counts.items()), requests, succeeded, run.scenario.chaos is not None, wants_work, which)
+    return Evidence(tuple(counts.items()), requests, succeeded, run.scenario.chaos is not None, wants_work, which)
 
 
 def _real_nodes(spec: Spec) -> set[str]:
@@ -118,7 +118,7 @@ def _real_nodes(spec: Spec) -> set[str]:
     return {*spec.gateways} if not busy_clients(spec) else set()
 
 
-def with_effort(result: RunResult, effort: Effort) -> RunResult:
+def with_effort(result: RunResult, effort: Evidence) -> RunResult:
     """The result with what was tried. A pass becomes undecided if that was nothing."""
     if result.verdict != "pass" or not effort.emptiness:
         return replace(result, effort=effort)

@@ -10,10 +10,10 @@ import msgspec
 
 from algorithms.machine import Record
 from algorithms.units import SECOND
+from playground.checks.evidence import Evidence
 from playground.checks.histories.history import NotDone
 from playground.checks.verdict import CheckResult
 from playground.io.escaping import as_argument
-from playground.runs.effort import Effort
 from playground.runs.real_clients import ClientReport
 from playground.runs.shown import ReportBlock
 from playground.runs.statistics import LeaderTerm, Stats
@@ -68,7 +68,7 @@ class RunResult(Record, frozen=True):
     has_random_faults: bool = False
     requests: tuple[Intervention, ...] = ()
     """The other commands before the settle phase, such as a change of members or a single write."""
-    effort: Effort | None = None
+    effort: Evidence | None = None
     """What was tried, where a command reports that."""
     unserved: int = 0
     """If no request succeeded before the settle phase: how many were made in vain."""

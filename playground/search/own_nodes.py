@@ -7,6 +7,7 @@ from contextlib import closing
 from importlib import import_module
 from typing import NamedTuple
 
+from playground.checks.evidence import Evidence
 from playground.runs.scenario import Scenario
 from playground.session.own_code import hosting, is_hosted
 from playground.session.plugin.catalogue import OWN_CODE
@@ -45,6 +46,7 @@ class Searched(NamedTuple):
     troubles: tuple[str, ...] = ()
     """Why some runs do not count: the simulator did not repeat their failure, or a sandbox ended them."""
     cpu_seconds: float = 0.0
+    evidence: Evidence = Evidence()
 
 
 def can_search(scenario: Scenario) -> bool:

@@ -14,12 +14,12 @@ from typing import Literal, NamedTuple
 import msgspec
 
 from nodes.observation import Observer
+from playground.checks.evidence import Evidence
 from playground.debug.reports.cases import complaint_of
 from playground.io.errors import BadInput, RunFailed
 from playground.io.escaping import visible_lines
 from playground.io.garbage import with_lazy_collector
 from playground.io.release import hash_of_files, this_release
-from playground.runs.effort import Effort
 from playground.runs.measuring import ProgramWatcher, effort_of
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
@@ -35,7 +35,7 @@ class Details(NamedTuple):
 
     causes: tuple[str, ...] = ()
     """The causes of its failed checks, the most telling first."""
-    effort: Effort = Effort()
+    effort: Evidence = Evidence()
     virtual_time: int = 0
     sometimes: tuple[tuple[str, bool], ...] = ()
     crash: str = ""

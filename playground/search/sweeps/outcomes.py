@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from algorithms.machine import counted
+from playground.checks.evidence import Evidence
 from playground.io.escaping import visible
-from playground.runs.effort import Effort
 from playground.runs.measuring import refuse_gap
 from playground.search.causes import new_causes
 from playground.search.sweeps.batch import SeedResult
@@ -31,7 +31,7 @@ class Outcomes:
 
     def __init__(self, known: Sequence[str] = ()) -> None:
         self._known = known
-        self.effort = Effort()
+        self.effort = Evidence()
         self.virtual_time = 0
         self.groups: dict[str, Group] = {}
         """By cause."""

@@ -1,0 +1,164 @@
+"""What runs have tried, and what their checks have seen work. A pass means no more than that.
+
+A check returns its part in `CheckResult.seen`. The parts of all checks and all runs are added up with `plus`, and
+`decision.decide` turns the sum into a verdict.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from msgspec.structs import replace
+
+from algorithms.machine import Record, counted
+
+REQUEST, LEADER, PEER_MESSAGE = "request", "leader", "peer-message"
+"""The kinds of `Seen` that every way of testing shares."""
+MOST_REMARKS = 5
+"""Of one sum. A program can make up new ones without end."""
+
+
+class Remark(Record, frozen=True):
+    """A fact for the reader, and what to do about it. Both are clauses without a full stop.
+
+    Code tells remarks apart by their `kind`, such as `no-handler`.
+    """
+
+    kind: str
+    fact: str
+    advice: str = ""
+
+
+class Seen(Record, frozen=True):
+    """How often a check has seen one thing work, such as a write that was answered."""
+
+    kind: str
+    name: str
+    """What a report puts before the count: the type of a request, or a plural such as `terms with a leader`."""
+    times: int
+    tried: int = 0
+    """How often it was attempted; 0 if attempts are not counted."""
+    if_never: Remark | None = None
+    """Set if a pass needs it to have worked at least once, in any of the runs."""
+
+    def __str__(self) -> str:
+        return f"{self.name} {self.times:,}{f' of {self.tried:,}' if self.tried else ''}"
+
+
+def answered(request: str, succeeded: int, made: int) -> Seen:
+    """The requests of one type. A refusal that the workload's model explains, such as a missing key, is a success."""
+    advice = f"see that your code answers {request}, with the type {request}_ok"
+    return Seen(REQUEST, request, succeeded, made, Remark("unanswered", f"no {request} ever succeeded", advice))
+
+
+def leaders(terms: int, is_needed: bool) -> Seen:
+    """The terms that had a leader."""
+    never = Remark("no-leader", "no server ever became leader", "see that an election starts, and that votes count")
+    return Seen(LEADER, "terms with a leader", terms, if_never=never if is_needed else None)
+
+
+def heard(arrived: int, sent: int, is_needed: bool = False) -> Seen:
+    """The messages between the user's servers. If any was sent, some must have arrived."""
+    if sent:
+        never = Remark("unheard", "the servers send, but none ever heard another", "compare their addresses and ports")
+    else:
+        never = Remark("apart", "the servers never sent each other a message", "see that each one knows its peers")
+    return Seen(PEER_MESSAGE, "messages between servers", arrived, sent, never if sent or is_needed else None)
+
+
+class Evidence(Record, frozen=True):
+    """The evidence of one check, of one run, or of many."""
+
+    faults: tuple[tuple[str, int], ...] = ()
+    """Each kind that the cluster could have had, and how often it was injected."""
+    requests: int = 0
+    succeeded: int = 0
+    wants_faults: bool = False
+    """Whether random faults were asked for."""
+    wants_work: bool = False
+    """Whether there were clients that should make requests."""
+    which: str = ""
+    """The words that say which requests were counted."""
+    seen: tuple[Seen, ...] = ()
+    runs: int = 0
+    broken_off: int = 0
+    """The runs that were given up before their end, and so were not checked."""
+    steps: int = 0
+    """The steps of the fast search."""
+    doubts: tuple[Remark, ...] = ()
+    """Each forbids a pass, whatever the other runs have seen: for example, a failure that did not repeat."""
+    remarks: tuple[Remark, ...] = ()
+    """These are shown and decide nothing: for example, a thread of a library that has died."""
+
+    def plus(self, other: Evidence) -> Evidence:
+        faults = Counter(dict(self.faults))
+        faults.update(dict(other.faults))
+        return Evidence(
+            faults=tuple(faults.items()),
+            requests=self.requests + other.requests,
+            succeeded=self.succeeded + other.succeeded,
+            wants_faults=self.wants_faults or other.wants_faults,
+            wants_work=self.wants_work or other.wants_work,
+            which=self.which or other.which,
+            seen=_added((*self.seen, *other.seen)),
+            runs=self.runs + other.runs,
+            broken_off=self.broken_off + other.broken_off,
+            steps=self.steps + other.steps,
+            doubts=_first_of_each_kind((*self.doubts, *other.doubts)),
+            remarks=_first_of_each_kind((*self.remarks, *other.remarks)),
+        )
+
+    @property
+    def injected(self) -> Mapping[str, int]:
+        """The most frequent kind comes first."""
+        return {kind: times for kind, times in Counter(dict(self.faults)).most_common() if times}
+
+    @property
+    def never(self) -> list[str]:
+        return [kind for kind, times in self.faults if not times]
+
+    @property
+    def emptiness(self) -> str:
+        """Why a pass would say nothing; empty if it says something."""
+        if self.wants_work and not self.succeeded:
+            return "no request succeeded"
+        return "faults were asked for, and none was injected" if self.wants_faults and not self.injected else ""
+
+    def fault_lines(self) -> list[str]:
+        if not self.injected:
+            return ["faults injected: none"]
+        counts = ", ".join(f"{kind} {times:,}" for kind, times in self.injected.items())
+        return [f"faults injected: {counts}", *([f"never injected: {', '.join(self.never)}"] if self.never else [])]
+
+    def lines(self) -> list[str]:
+        """For a report."""
+        work = f"work done: {self.succeeded:,} of {counted(self.requests, 'request')}{self.which} succeeded"
+        return [*self.fault_lines(), *([work] if self.requests or self.wants_work else [])]
+
+    def facts(self) -> dict[str, Any]:
+        """For JSON."""
+        return {"faults": self.injected, "never": self.never, "requests": self.requests, "succeeded": self.succeeded}
+
+
+def _added(parts: Iterable[Seen]) -> tuple[Seen, ...]:
+    sums: dict[tuple[str, str], Seen] = {}
+    for part in parts:
+        if before := sums.get((part.kind, part.name)):
+            part = replace(
+                before,
+                times=before.times + part.times,
+                tried=before.tried + part.tried,
+                if_never=before.if_never or part.if_never,
+            )
+        sums[part.kind, part.name] = part
+    return tuple(sums.values())
+
+
+def _first_of_each_kind(remarks: Iterable[Remark]) -> tuple[Remark, ...]:
+    """A thousand runs with the same trouble differ only in their numbers."""
+    by_kind: dict[str, Remark] = {}
+    for remark in remarks:
+        by_kind.setdefault(remark.kind, remark)
+    return tuple(by_kind.values())[:MOST_REMARKS]
