@@ -44,7 +44,13 @@ class Release(msgspec.Struct, frozen=True):
 RELEASE_F575810 = Release("0.1.0", "f575810", "")
 RELEASE_0BE8155 = Release("0.1.0", "0be8155", "fdad2719")
 
-_COMMITS = {"f575810": "f575810", "0be8155": "0be8155", "495f7ff3": "49eb6c43", "a9e7f0db": "28f93e45"}
+_COMMITS = {
+    "f575810": "f575810",
+    "0be8155": "0be8155",
+    "495f7ff3": "49eb6c43",
+    "a9e7f0db": "28f93e45",
+    "74ca71be": "eb81e2bd",
+}
 """By `Release.code`."""
 
 
