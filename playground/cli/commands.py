@@ -74,6 +74,19 @@ class Commands(click.Group):
         return super().resolve_command(context, arguments)
 
 
+class WithoutRepeats(click.Command):
+    """Refuses an option that takes one value and is given twice. Click would drop the first without a word."""
+
+    def parse_args(self, context: click.Context, arguments: list[str]) -> list[str]:
+        """Raises BadInput."""
+        given = [] if context.resilient_parsing else self.make_parser(context).parse_args(list(arguments))[2]
+        for option in given:
+            if isinstance(option, click.Option) and not (option.multiple or option.is_flag) and given.count(option) > 1:
+                remedy = "join the patterns, as in 'one|other'" if option.metavar == "PATTERN" else "give it once"
+                raise BadInput(f"{option.opts[0]} is given twice, and only one of them could count; {remedy}")
+        return super().parse_args(context, arguments)
+
+
 unfair_option = click.option("--unfair", is_flag=True, help="Let faults stop any number of servers; check only safety.")
 
 

@@ -6,21 +6,23 @@ from typing import Any
 
 import click
 
-from playground.cli.commands import KNOWN, a_seed
+from playground.cli.commands import KNOWN, WithoutRepeats, a_seed
 from playground.io.ranges import MOST_JOBS, NODES
 
 PATTERN = "PATTERN"
 EPILOG = """\b
 Examples:
   playground test consumer.py
+  playground test "raft.py 0" "raft.py 1" "raft.py 2" --client client.py
   playground test producer.py "consumer.py --group g" --exactly-once \\
       --acknowledged 'sent (\\S+)' --processed 'shipped (\\S+)'
 
-A PATTERN is a regular expression that is searched in each line of output. Its first group names the record or the lock.
+A PATTERN is a regular expression that is searched in each line of output.
+Its first group names the record, the lock or the term.
 """
 
 
-@click.command("test", epilog=EPILOG)
+@click.command("test", cls=WithoutRepeats, epilog=EPILOG)
 @click.argument("programs", nargs=-1, metavar="PROGRAM...")
 @click.option("--seeds", type=click.IntRange(1, 100_000), metavar="N", help="How many seeds to try; 100 by default.")
 @click.option("--seed", type=a_seed, metavar="NUMBER", help="Try only this seed, or begin with it.")
@@ -44,7 +46,14 @@ A PATTERN is a regular expression that is searched in each line of output. Its f
 )
 @click.option("--lossy", is_flag=True, help="Let Redis lose acknowledged writes: appendfsync everysec, and fail-over.")
 @click.option("--real-timings", is_flag=True, help="Use Kafka's and ZooKeeper's own timeouts, not a tenth of them.")
-@click.option("--server", default="", metavar="PROGRAM", help="A program that runs on each server node: n1, n2, ...")
+@click.option(
+    "--server",
+    "servers",
+    multiple=True,
+    metavar="PROGRAM",
+    help="A program that runs on each server node: n1, n2, ... Given several times, each runs on one.",
+)
+@click.option("--client", default="", metavar="FILE", help="Defines get(key) and put(key, value) for your servers.")
 @click.option("--nodes", type=click.IntRange(1, int(NODES.most)), metavar="N", help="Server nodes; usually 3.")
 @click.option(
     "--scenario", default="", metavar="FILE", help="Take the cluster, the steps and the faults from a scenario."
@@ -65,6 +74,7 @@ A PATTERN is a regular expression that is searched in each line of output. Its f
 @click.option("--in-order", is_flag=True, help="The records of a key must be processed in order.")
 @click.option("--acquired", metavar=PATTERN, help="Says that the program holds a lock, so no other may.")
 @click.option("--released", metavar=PATTERN, help="Says that it no longer does.")
+@click.option("--leader", metavar=PATTERN, help="Says that the program leads a term, so no other may.")
 @click.option("--never", multiple=True, metavar=PATTERN, help="Must not be printed.")
 @click.option("--eventually", multiple=True, metavar=PATTERN, help="Must be printed in every run.")
 @click.option("--sometimes", multiple=True, metavar=PATTERN, help="Must be printed in some run.")

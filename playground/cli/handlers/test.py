@@ -41,7 +41,7 @@ STYLES = {"heading": "bold", "failure": "bold red", "fault": "yellow", "faint": 
 def test_programs(options: dict[str, Any]) -> int:
     """Returns the exit code. Raises BadInput."""
     setup = _setup(options)
-    stem = stem_of((*setup.programs, setup.server)[0])
+    stem = stem_of(setup.lines[0])
     output = Output("--to", options["to"] or f"{stem}-failure.toml", options["force"], (setup.scenario,))
     limit = read_seconds(options["time"]) if options["time"] else math.inf
     count = options["seeds"] or (ENDLESS if options["time"] else SEEDS if options["seed"] is None else 1)
@@ -75,11 +75,13 @@ def test_programs(options: dict[str, Any]) -> int:
 
 
 def _setup(options: dict[str, Any]) -> Setup:
-    if not options["programs"] and not options["server"]:
+    if not options["programs"] and not options["servers"]:
         raise BadInput('name the program to test, as in "playground test consumer.py"')
-    same = ("server", "scenario", "services", "nodes", "topics", "input", "env", "restart", "allow", "spare", "lossy")
+    same = ("scenario", "services", "nodes", "topics", "input", "env", "restart", "allow", "spare", "lossy")
     return Setup(
         programs=tuple(map(_command_line, options["programs"])),
+        servers=tuple(map(_command_line, options["servers"])),
+        client=_command_line(options["client"]),
         record=options["record"] or RECORD,
         duration=_time("--duration", options["duration"]) if options["duration"] else None,
         promises={key: options[key] for key in PROMISES if options[key]},
@@ -100,9 +102,8 @@ def _time(option: str, text: str) -> int:
 
 
 def _opening(setup: Setup, plan: Plan) -> list[Row]:
-    programs = [*setup.programs, *([f"{setup.server} on each server"] if setup.server else [])]
     return [
-        Row(visible(f"Testing {', '.join(programs)}{_cluster_words(plan.scenario)}, in virtual time."), "heading"),
+        Row(visible(f"Testing {setup.in_words()}{_cluster_words(plan.scenario)}, in virtual time."), "heading"),
         *(Row(f"  {visible(each)}") for each in (*plan.conclusions, *_wide_faults(plan.scenario))),
     ]
 

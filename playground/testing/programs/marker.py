@@ -97,6 +97,8 @@ def _setup(item: pytest.Function, marker: pytest.Mark) -> Setup:
         raise BadInput('name the programs that run beside the test as in simulated("consumer.py")')
     for key in {"server", "scenario"} & {*given}:
         given[key] = _beside(item.path, given[key], is_line=key == "server")
+    if "server" in given:
+        given["servers"] = (given.pop("server"),)
     if "duration" in given:
         given["duration"] = read_duration(given["duration"])
     promises = {key: given.pop(key) for key in PROMISES if key in given}

@@ -52,7 +52,7 @@ LOSSES = ("lost-write",)
 RESTART = 1 * SECOND
 PROMISES = (
     "acknowledged", "processed", "exactly_once", "in_order", "acquired", "released", "never", "eventually", "sometimes",
-    "progress", "patience",
+    "progress", "patience", "leader",
 )  # fmt: skip
 """The settings of the programs' service that a user can state."""
 
@@ -62,8 +62,10 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
 
     programs: tuple[str, ...] = ()
     """Command lines, each for a client node of its own."""
-    server: str = ""
-    """The command line of a program that runs on every server node."""
+    servers: tuple[str, ...] = ()
+    """The command line of a program that runs on every server node, or one for each."""
+    client: str = ""
+    """The command line of a script that defines `get` and `put`, with which clients use the servers."""
     scenario: str = ""
     """A scenario whose cluster, steps and faults take the place of the usual ones."""
     services: tuple[str, ...] = ()
@@ -96,6 +98,16 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     """Further files whose imports choose the services."""
 
     @property
+    def lines(self) -> tuple[str, ...]:
+        """All command lines."""
+        return *self.programs, *self.servers, *filter(None, [self.client])
+
+    def in_words(self) -> str:
+        """What is tested, for a heading."""
+        servers = [f"{self.servers[0]} on each server"] if len(self.servers) == 1 else self.servers
+        return ", ".join((*self.programs, *servers))
+
+    @property
     def start(self) -> int:
         """When the programs start."""
         if self.real_timings:
@@ -114,16 +126,16 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
         """The systems to run beside the programs. Raises BadInput."""
         if self.services:
             return tuple(dict.fromkeys(map(_system, self.services)))
-        scripts = (_script(each) for each in (*self.programs, self.server) if each)
+        scripts = map(_script, self.lines)
         used = {name.partition(".")[0] for each in (*scripts, *self.imports_of) for name in libraries_of(each)}
         return tuple(each for each in names() if used & {*system_of(each).client_libraries}) if used else ()
 
     def hides_imports(self) -> bool:
         """Whether only a run can tell which services the programs use, because their scripts do not."""
-        scripts = [*(_script(each) for each in (*self.programs, self.server) if each), *self.imports_of]
+        scripts = [*map(_script, self.lines), *self.imports_of]
         if self.imports_of:  # The first program only calls the test in that file.
             del scripts[0]
-        return any(map(has_unknown_imports, scripts)) or not (self.server or self.systems())
+        return any(map(has_unknown_imports, scripts)) or not (self.servers or self.systems())
 
     def program_nodes(self) -> dict[str, str]:
         """The command line of each program, by the name of its node."""
@@ -145,7 +157,8 @@ def scenario_of(setup: Setup, with_faults: bool) -> Scenario:
     cluster["clients"] = [*dict.fromkeys((*cluster["clients"], *nodes))]
     cluster["services"] = [*cluster["services"], PROGRAM]
     cluster[PROGRAM] = {
-        "program": setup.server,
+        "program": setup.servers[0] if len(setup.servers) == 1 else "",
+        "on": [f"n{number}: {line}" for number, line in enumerate(setup.servers, 1) if len(setup.servers) > 1],
         "client": {node: {"program": line} for node, line in nodes.items()},
         "env": setup.env,
         "start": write_duration(setup.start),
@@ -182,12 +195,16 @@ def scenario_of(setup: Setup, with_faults: bool) -> Scenario:
 
 
 def _usual_tables(setup: Setup) -> dict[str, Any]:
-    cluster: dict[str, Any] = {"nodes": setup.nodes or (NODES if setup.server else 1), "services": []}
+    if len(setup.servers) > 1:
+        if setup.nodes not in (None, len(setup.servers)):
+            raise BadInput(f"--server names {len(setup.servers)} programs, one for each server; leave out --nodes")
+        setup = replace(setup, nodes=len(setup.servers))
+    cluster: dict[str, Any] = {"nodes": setup.nodes or (NODES if setup.servers else 1), "services": []}
     adapters = {each: system_of(each).load_adapter() for each in setup.systems()}
     if setup.lossy and not any(each.lossy for each in adapters.values()):
         raise BadInput("--lossy is for redis-server, which this test does not use; add --service redis-server")
     if systems := tuple(adapters):
-        usual = NODES if setup.server or setup.lossy else max(each.servers for each in adapters.values())
+        usual = NODES if setup.servers or setup.lossy else max(each.servers for each in adapters.values())
         spec = served_scenario(systems, setup.nodes or usual, (), warn).spec
         cluster = {key: value for key, value in cluster_table(spec).items() if key != "gateways"}
         for each in systems if len(spec.nodes) >= NODES else ():

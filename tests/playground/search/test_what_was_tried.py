@@ -137,7 +137,7 @@ def test_the_faults_of_a_served_cluster_aim_at_what_exists_and_add_nothing(profi
 @pytest.mark.slow
 def test_programs_lose_all_servers_in_some_runs_and_never_start_meanwhile():
     Path("saves.py").write_text("import time\nwhile True:\n    open('f', 'w').write('x')\n    time.sleep(0.5)\n")
-    scenario, most = scenario_of(Setup(programs=("saves.py",), server="saves.py"), with_faults=True), 0
+    scenario, most = scenario_of(Setup(programs=("saves.py",), servers=("saves.py",)), with_faults=True), 0
     for seed in range(12):
         down = set()
         for each in Run.of(scenario, seed).play().recording_before_settling.interventions:

@@ -51,7 +51,7 @@ def drawn(scenario):
 def test_a_race_crashes_servers_only_if_they_keep_something_on_disk(monkeypatch):
     every_seed(monkeypatch, race_runs=1.0)
     for script, may_crash in (("idle.py", False), ("saves.py", True)):
-        runs = faults_of(Setup(server=script), range(5))
+        runs = faults_of(Setup(servers=(script,)), range(5))
         verbs = {each.split()[0] for run in runs for each in run}
         assert ("partition" in verbs, bool(verbs & {*CRASHES})) == (True, may_crash)
 

@@ -139,7 +139,7 @@ def test_the_last_line_about_a_record_says_that_it_is_processed(lines, processed
 @pytest.mark.slow
 def test_the_faults_of_programs_end_keep_to_one_server_and_spare_whom_they_are_told(folder):
     (folder / "ticks.py").write_text(FOREVER)
-    scenario = scenario_of(Setup(programs=("ticks.py",), server="ticks.py", spare=("ticks",)), with_faults=True)
+    scenario = scenario_of(Setup(programs=("ticks.py",), servers=("ticks.py",), spare=("ticks",)), with_faults=True)
     scenario = scenario.with_profile("programs")
     verbs = set()
     for seed in range(12):

@@ -30,6 +30,8 @@ class PromiseSettings(Record, frozen=True, kw_only=True):
     """The pattern of a line that says that the program holds a lock."""
     released: str = ""
     """The pattern of a line that says that it no longer does."""
+    leader: str = ""
+    """The pattern of a line that says that the program leads a term: its group `term`, or else its first group."""
     never: tuple[str, ...] = ()
     """Patterns that no line may match."""
     eventually: tuple[str, ...] = ()
