@@ -30,6 +30,18 @@ class Remark(Record, frozen=True):
     fact: str
     advice: str = ""
 
+    @property
+    def sentence(self) -> str:
+        """Both clauses. A name such as `n1` or `on_read` keeps its spelling, and a command gets no full stop."""
+        text = f"{self.fact}; {self.advice}" if self.advice else self.fact
+        if text.partition(" ")[0].isalpha():
+            text = text[0].upper() + text[1:]
+        return text if ": playground " in text else f"{text}."
+
+    def facts(self) -> dict[str, str]:
+        """For JSON."""
+        return {"kind": self.kind, "fact": self.fact, "advice": self.advice}
+
 
 class Seen(Record, frozen=True):
     """How often a check has seen one thing work, such as a write that was answered."""
@@ -110,6 +122,11 @@ class Evidence(Record, frozen=True):
             remarks=_first_of_each_kind((*self.remarks, *other.remarks)),
         )
 
+    def without_needs(self) -> Evidence:
+        """For a scenario that means to serve nothing. Doubts still count."""
+        seen = tuple(replace(part, if_never=None) for part in self.seen)
+        return replace(self, seen=seen, wants_faults=False, wants_work=False)
+
     @property
     def injected(self) -> Mapping[str, int]:
         """The most frequent kind comes first."""
@@ -118,13 +135,6 @@ class Evidence(Record, frozen=True):
     @property
     def never(self) -> list[str]:
         return [kind for kind, times in self.faults if not times]
-
-    @property
-    def emptiness(self) -> str:
-        """Why a pass would say nothing; empty if it says something."""
-        if self.wants_work and not self.succeeded:
-            return "no request succeeded"
-        return "faults were asked for, and none was injected" if self.wants_faults and not self.injected else ""
 
     def fault_lines(self) -> list[str]:
         if not self.injected:
@@ -135,11 +145,27 @@ class Evidence(Record, frozen=True):
     def lines(self) -> list[str]:
         """For a report."""
         work = f"work done: {self.succeeded:,} of {counted(self.requests, 'request')}{self.which} succeeded"
-        return [*self.fault_lines(), *([work] if self.requests or self.wants_work else [])]
+        lines = [*self.fault_lines(), *([work] if self.requests or self.wants_work else [])]
+        return [*lines, *self.seen_lines(), *(remark.sentence for remark in self.remarks)]
+
+    def seen_lines(self) -> list[str]:
+        """A line for the requests by type, and one for everything else that has worked."""
+        requests = [str(seen) for seen in self.seen if seen.kind == REQUEST]
+        others = [str(seen) for seen in self.seen if seen.kind != REQUEST and seen.times]
+        return [f"{label}: {', '.join(parts)}" for label, parts in (("answered", requests), ("seen", others)) if parts]
 
     def facts(self) -> dict[str, Any]:
         """For JSON."""
-        return {"faults": self.injected, "never": self.never, "requests": self.requests, "succeeded": self.succeeded}
+        return {
+            "faults": self.injected,
+            "never": self.never,
+            "requests": self.requests,
+            "succeeded": self.succeeded,
+            "seen": [
+                {"kind": seen.kind, "name": seen.name, "times": seen.times, "of": seen.tried} for seen in self.seen
+            ],
+            "remarks": [remark.facts() for remark in self.remarks],
+        }
 
 
 def _added(parts: Iterable[Seen]) -> tuple[Seen, ...]:

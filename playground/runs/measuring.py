@@ -1,4 +1,4 @@
-"""Measures the `Evidence` of a run, and turns a pass without any into an undecided run."""
+"""Collects the `Evidence` of a run, and decides on it."""
 
 from __future__ import annotations
 
@@ -9,23 +9,23 @@ from msgspec.structs import replace
 
 from algorithms.machine import Note
 from nodes.observation import Observation, Turn, Watch
+from playground.checks.decision import decide
 from playground.checks.evidence import Evidence
 from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible
 from playground.runs.chaos.subject import program_services
 from playground.runs.chaos.tally import countable, injected
-from playground.runs.result import RunResult
+from playground.runs.result import EXERCISED, RunResult
 from playground.runs.run import Run
 from playground.session.load import busy_clients
+from playground.session.own_code import is_hosted, programs_of
 from playground.session.spec import Spec
 
 FAILED = "the program has failed: "
 """Begins the note with which a program ends by an exception."""
 FAIR_TIME = 1_000_000
 """Some request of a workload should have succeeded by then (us)."""
-EXERCISED = "exercised"
-"""The check that is undecided if a run has tried nothing. Other runs do not have it."""
 
 
 class ProgramWatcher:
@@ -81,8 +81,8 @@ def _first_gap(gateways: Iterable[Any]) -> str:
     return next((name for each in gateways for name, is_optional in each.unserved if not is_optional), "")
 
 
-def effort_of(run: Run, result: RunResult, real_clients: Iterable[Any] = ()) -> Evidence:
-    """The effort of a run that has ended. `real_clients` have counted their `requests` and `failures` at the wire.
+def evidence_of(run: Run, result: RunResult, real_clients: Iterable[Any] = ()) -> Evidence:
+    """The evidence of a run that has ended. `real_clients` have counted their `requests` and `failures` at the wire.
 
     Where there are real clients or programs, only their requests count. Otherwise the probes of the settle phase
     do not, unless the workload has hardly begun before that phase.
@@ -106,7 +106,12 @@ def effort_of(run: Run, result: RunResult, real_clients: Iterable[Any] = ()) -> 
         succeeded = max(0, requests - sum(each.failures for each in clients))
     has_adapter = any(run.session.system(each.name).adapter for each in spec.services)
     wants_work = has_adapter if real else bool(busy_clients(spec))
-    return Evidence(tuple(counts.items()), requests, succeeded, run.scenario.chaos is not None, wants_work, which)
+    wants_faults = run.scenario.chaos is not None
+    evidence = Evidence(tuple(counts.items()), requests, succeeded, wants_faults, wants_work, which, runs=1)
+    for check in result.checks:
+        if check.seen is not None:
+            evidence = evidence.plus(check.seen)
+    return evidence.without_needs() if EXERCISED in run.scenario.expect.may_fail else evidence
 
 
 def _real_nodes(spec: Spec) -> set[str]:
@@ -118,14 +123,26 @@ def _real_nodes(spec: Spec) -> set[str]:
     return {*spec.gateways} if not busy_clients(spec) else set()
 
 
-def with_effort(result: RunResult, effort: Evidence) -> RunResult:
-    """The result with what was tried. A pass becomes undecided if that was nothing."""
-    if result.verdict != "pass" or not effort.emptiness:
-        return replace(result, effort=effort)
-    check = CheckResult(EXERCISED, "unknown", f"{effort.emptiness}, so the run shows nothing", rule=EXERCISED)
-    return replace(result, effort=effort, verdict="fail", checks=(*result.checks, check))
+def decided(result: RunResult, evidence: Evidence | None) -> RunResult:
+    """The result with its evidence. If that is too little for a pass, the check `EXERCISED` says why."""
+    decision = decide((check.verdict for check in result.checks), evidence)
+    if not decision.gaps:
+        return replace(result, effort=evidence)
+    detail = " ".join((f"{decision.reason}, so the run shows nothing.", *decision.advice()))
+    check = CheckResult(EXERCISED, "unknown", detail, rule=EXERCISED)
+    return replace(result, effort=evidence, verdict="fail", checks=(check, *result.checks), gaps=decision.gaps)
 
 
-def is_empty(result: RunResult) -> bool:
-    """Whether `with_effort` has taken a pass back."""
-    return any(each.name == EXERCISED for each in result.checks)
+def must_show_work(run: Run) -> bool:
+    """Whether a single run passes only with evidence.
+
+    Users' code must be seen to work. But a scenario that scripts every fault and request may mean to serve nothing.
+    """
+    scenario, spec = run.scenario, run.scenario.spec
+    is_scripted = not scenario.chaos and not busy_clients(spec) and bool(run.recording_before_settling.interventions)
+    return _has_own_code(spec) and not is_scripted
+
+
+def _has_own_code(spec: Spec) -> bool:
+    hosts_a_node = is_hosted(spec) and any(getattr(service.settings, "node", "") for service in spec.services)
+    return hosts_a_node or bool(programs_of(spec))

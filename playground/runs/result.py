@@ -10,7 +10,8 @@ import msgspec
 
 from algorithms.machine import Record
 from algorithms.units import SECOND
-from playground.checks.evidence import Evidence
+from playground.checks.decision import EXIT_CODES, decide
+from playground.checks.evidence import Evidence, Remark
 from playground.checks.histories.history import NotDone
 from playground.checks.verdict import CheckResult
 from playground.io.escaping import as_argument
@@ -23,6 +24,8 @@ from playground.session.recording import Intervention
 
 LIVENESS = "liveness"
 STEPS = "steps"
+EXERCISED = "exercised"
+"""The check that is undecided if a run has too little evidence for a pass. Other runs do not have it."""
 FAILS = "fails, as it"
 """How the text of an expected failure begins. To recognise one, ask `CheckResult.is_expected_failure`."""
 
@@ -72,6 +75,8 @@ class RunResult(Record, frozen=True):
     """What was tried, where a command reports that."""
     unserved: int = 0
     """If no request succeeded before the settle phase: how many were made in vain."""
+    gaps: tuple[Remark, ...] = ()
+    """What the evidence lacks, if that has made the run undecided."""
 
     @property
     def held(self) -> bool | None:
@@ -92,7 +97,7 @@ class RunResult(Record, frozen=True):
     @property
     def exit_code(self) -> int:
         """The outcome, for a shell."""
-        return {"pass": 0, "fail": 1, "undecided": 3}[self.outcome]
+        return EXIT_CODES[self.outcome]
 
     @property
     def arguments(self) -> str:
@@ -107,8 +112,7 @@ class RunResult(Record, frozen=True):
 
 
 def outcome_of(checks: Iterable[CheckResult]) -> Verdict:
-    verdicts = {each.verdict for each in checks}
-    return "fail" if "fail" in verdicts else "undecided" if "unknown" in verdicts else "pass"
+    return decide(check.verdict for check in checks).outcome
 
 
 def expected(check: CheckResult, fails: tuple[str, ...], may_fail: tuple[str, ...]) -> CheckResult:
@@ -180,6 +184,7 @@ def _further(result: RunResult) -> dict[str, Any]:
         "warnings": list(result.warnings),
         "drawn": list(result.drawn),
         "tried": result.effort and result.effort.facts(),
+        "missing": [gap.facts() for gap in result.gaps],
         "sometimes": dict(result.sometimes),
         "not_done": [plain(each) for each in result.not_done],
     }

@@ -22,7 +22,7 @@ from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput, nearest
 from playground.runs.chaos.drawing import AT_THE_BUDGET
 from playground.runs.real_clients import client_warnings
-from playground.runs.result import LIVENESS, STEPS, RunResult, expected
+from playground.runs.result import EXERCISED, LIVENESS, STEPS, RunResult, expected
 from playground.runs.scenario import Scenario
 from playground.runs.scoreboard import Tally, scoreboard
 from playground.runs.script import Line, Script, failed_steps
@@ -444,7 +444,8 @@ def allowed_to_fail(scenario: Scenario) -> tuple[str, ...]:
 def refuse_unknown_checks(scenario: Scenario) -> None:
     """Raise BadInput if `fails` or `may_fail` contains an unknown check."""
     known = check_names(scenario.spec)
-    for name in (*scenario.expect.fails, *scenario.expect.may_fail):
+    allowed = (name for name in scenario.expect.may_fail if name != EXERCISED)
+    for name in (*scenario.expect.fails, *allowed):
         if name not in known:
             hint = nearest(name, known) or f"; there are {', '.join(known)}"
             raise BadInput(f'{scenario.where}: there is no check "{name}"{hint}')

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from playground.checks.verdict import CheckResult
 from playground.runs.chaos.schedule import Chaos
-from playground.runs.measuring import effort_of, with_effort
+from playground.runs.measuring import decided, evidence_of
 from playground.runs.result import RunResult
 from playground.runs.run import Run
 from playground.serving.control_port import ControlPort
@@ -74,12 +74,12 @@ class Drivers:
         if program is not None and not ports.accepted:
             detail = f"no client connected; a program finds the addresses in {', '.join(ports.variables())}"
             result = with_checks(result, CheckResult("connected", "fail", detail, rule="connected"))
-        effort = effort_of(remote.run, own, own.clients)
-        effort = replace(effort, wants_faults=effort.wants_faults or self._chaos is not None)
-        remote.report.set_result(remote.as_json(with_effort(result, effort)))
+        evidence = evidence_of(remote.run, own, own.clients)
+        evidence = replace(evidence, wants_faults=evidence.wants_faults or self._chaos is not None)
+        remote.report.set_result(remote.as_json(decided(result, evidence)))
         if program is None:
-            return own, with_effort(result, effort)
+            return own, decided(result, evidence)
         while not program.has_ended and not interrupted():  # It has asked for the report, and may still act on it.
             time.sleep(0.01)
         program.close()
-        return own, with_effort(with_checks(result, program.check()), effort)
+        return own, decided(with_checks(result, program.check()), evidence)

@@ -24,7 +24,7 @@ from playground.io.garbage import freeze_loaded_code, with_lazy_collector
 from playground.io.output_file import Output, outputs
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import say, say_json, tell
-from playground.runs.measuring import ProgramWatcher, effort_of, refuse_gap, with_effort
+from playground.runs.measuring import ProgramWatcher, decided, evidence_of, must_show_work, refuse_gap
 from playground.runs.report import print_report
 from playground.runs.result import RunResult, as_json
 from playground.runs.run import Run
@@ -59,7 +59,7 @@ class Options(msgspec.Struct, frozen=True):
     html: str | None = None
     observers: tuple[Observer, ...] = ()
     tells_effort: bool = False
-    """Whether the report says what was tried, and a run that has tried nothing is undecided."""
+    """Whether a pass needs evidence in any scenario. It always does where `must_show_work` says so."""
 
 
 class JointReports:
@@ -132,8 +132,8 @@ def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], j
         programs = ProgramWatcher(running)
         interrupted = _play(running, scenario.name)
         result = running.result(interrupted=interrupted)
-    if options.tells_effort and not interrupted:
-        result = with_effort(result, effort_of(running, result))
+    if not interrupted and (options.tells_effort or must_show_work(running)):
+        result = decided(result, evidence_of(running, result, programs.clients()))
     counted: dict[str, Any] = {}
     if recorder is not None:
         from playground.cli.handlers.events import hand_out

@@ -29,7 +29,7 @@ from playground.io.signals import handled, interrupts_noted
 from playground.io.terminal import say, say_json, tell
 from playground.io.wording import value_words
 from playground.runs.chaos.schedule import Chaos
-from playground.runs.measuring import is_empty, refuse_gaps
+from playground.runs.measuring import refuse_gaps
 from playground.runs.report import print_report
 from playground.runs.result import as_json
 from playground.runs.run import Run
@@ -265,7 +265,7 @@ def _report(run: Run, drivers: Drivers, options: Options, files: dict[str, Outpu
             files["--save"].write(save(run.recording, origin_of(run.recording, own)) + b"\n")
         else:
             again = f"The recording has {len(content) // MB} MB, and playground replay reads {RECORDING // MB} at most."
-    elif result.verdict != "pass" and not is_empty(result):
+    elif result.verdict != "pass" and not result.gaps:
         again = how_to_see(run.recording)
     if options.json:
         say_json(as_json(result, wall_seconds, {"connections": server.ports.accepted}).decode())

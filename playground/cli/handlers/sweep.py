@@ -6,11 +6,12 @@ import math
 import os
 import re
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager, nullcontext
 from importlib.util import find_spec
 from typing import Any, NamedTuple
 
+from playground.checks.decision import decide
 from playground.cli.habits import UNITS as UNITS  # A release offers it here.
 from playground.cli.habits import read_seconds
 from playground.cli.handlers.node_search import NodeSearch, with_all_faults
@@ -39,7 +40,6 @@ USUAL_SEEDS = 100
 MOST_ANNOTATIONS = 10
 """GitHub shows no more errors of one step."""
 INTERRUPTED = "interrupted"
-UNKNOWN = 3
 
 
 class Options(NamedTuple):
@@ -133,7 +133,7 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
         files.write(store, summary, scenarios)
     if trouble is not None:
         raise trouble
-    return _exit_code(summary)
+    return _exit_code(summary, follower.outcomes.values())
 
 
 def _searched(name: str, scenario: Scenario, options: Options, limit: float, files: Files) -> Scenario | None:
@@ -182,14 +182,15 @@ def _hire(options: Options, runs: float) -> Workers:
     return DaskWorkers(options.dask, jobs)
 
 
-def _exit_code(summary: Summary) -> int:
+def _exit_code(summary: Summary, outcomes: Iterable[Outcomes]) -> int:
     if summary.state == INTERRUPTED:
         return 130
     if any(each.errors for each in summary.totals):
         return BUG
-    if any(each.passed < each.runs or each.never for each in summary.totals):
-        return 1
-    return UNKNOWN if not summary.totals or any(each.emptiness for each in summary.totals) else 0
+    verdicts = [scenario.decision.verdict for scenario in outcomes]
+    if any(total.never for total in summary.totals):
+        verdicts.append("fail")
+    return decide(verdicts if summary.totals else ["unknown"]).exit_code
 
 
 class Follower:
@@ -248,7 +249,8 @@ class Follower:
     def _print(self, failure: SeedResult) -> None:
         self._progress.hide()
         name = f"{failure.scenario}, " if len(self._scenarios) > 1 else ""
-        self._speak(f"✗ {name}seed {failure.seed}: {failure.complaint}\n  repeat: {failure.repeat}")
+        mark = "?" if failure.details.is_undecided else "✗"
+        self._speak(f"{mark} {name}seed {failure.seed}: {failure.complaint}\n  repeat: {failure.repeat}")
         self._printed += 1
         self.first_failure = self.first_failure or failure
         if self._printed <= MOST_ANNOTATIONS:

@@ -34,7 +34,6 @@ from playground.testing.programs.search import Found, Search
 from playground.testing.programs.setup import PROMISES, RECORD, Setup, stem_of
 
 SEEDS, ENDLESS = 100, 100_000
-UNKNOWN = 3
 STYLES = {"heading": "bold", "failure": "bold red", "fault": "yellow", "faint": "dim", "success": "bold green", "": ""}
 
 
@@ -127,7 +126,7 @@ def _conclude(search: Search, plan: Plan, seconds: float, keeps_going: bool) -> 
         _print([Row(""), *passed_rows(search, plan, seconds)])
         if search.has_failed or search.never_true:
             return 1
-        return UNKNOWN if search.outcomes.emptiness else 0
+        return search.outcomes.decision.exit_code
     if keeps_going:
         _print([Row(""), *cause_rows(search)])
     else:

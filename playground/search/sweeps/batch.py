@@ -20,7 +20,7 @@ from playground.io.errors import BadInput, RunFailed
 from playground.io.escaping import visible_lines
 from playground.io.garbage import with_lazy_collector
 from playground.io.release import hash_of_files, this_release
-from playground.runs.measuring import ProgramWatcher, effort_of
+from playground.runs.measuring import ProgramWatcher, evidence_of
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
 from playground.search.causes import cause_of, failed_checks
@@ -35,13 +35,15 @@ class Details(NamedTuple):
 
     causes: tuple[str, ...] = ()
     """The causes of its failed checks, the most telling first."""
-    effort: Evidence = Evidence()
+    evidence: Evidence = Evidence()
     virtual_time: int = 0
     sometimes: tuple[tuple[str, bool], ...] = ()
     crash: str = ""
     """What has ended the first program that failed."""
     gap: str = ""
     """A request that is not simulated, and may be why the programs have failed."""
+    is_undecided: bool = False
+    """Whether it has not passed although no check has failed."""
 
 
 class SeedResult(NamedTuple):
@@ -139,7 +141,7 @@ def _checked(scenario: Scenario, seed: int, observers: Sequence[Observer]) -> Se
         programs = ProgramWatcher(running)
         result = running.play().result()
     failed = [each for each in result.checks if each.verdict != "pass"]
-    causes, effort = tuple(map(cause_of, failed_checks(failed))), effort_of(running, result, programs.clients())
+    causes, evidence = tuple(map(cause_of, failed_checks(failed))), evidence_of(running, result, programs.clients())
     return SeedResult(
         scenario.typed,
         seed,
@@ -148,7 +150,15 @@ def _checked(scenario: Scenario, seed: int, observers: Sequence[Observer]) -> Se
         " ".join(each.name for each in failed),
         visible_lines("\n  ".join(map(complaint_of, failed))),
         missed="\n".join(step for step, held in result.sometimes if not held),
-        details=Details(causes, effort, result.virtual_time, result.sometimes, programs.crash, programs.gap(result)),
+        details=Details(
+            causes,
+            evidence,
+            result.virtual_time,
+            result.sometimes,
+            programs.crash,
+            programs.gap(result),
+            result.is_undecided,
+        ),
     )
 
 

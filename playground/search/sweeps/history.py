@@ -57,7 +57,7 @@ def _total_lines(total: Total) -> Iterator[str]:
     if total.emptiness:
         yield f"? {total.scenario}: unknown; {counted(total.runs, 'seed')} broke no check, but {total.emptiness}"
     else:
-        mark = "✓" if total.passed == total.runs else "✗"
+        mark = "?" if total.is_undecided else "✓" if total.passed == total.runs else "✗"
         yield f"{mark} {total.scenario}: {total.passed:,} of {total.runs:,} seeds passed"
     if total.profiles:
         counts = (f"{name.partition(',')[0] or 'its own'} {runs:,}" for name, runs in total.profiles.items())

@@ -8,7 +8,9 @@ from dataclasses import dataclass
 from typing import Any
 
 from algorithms.machine import counted
+from playground.checks.decision import Decision, decide
 from playground.checks.evidence import Evidence
+from playground.checks.holds import Verdict
 from playground.io.escaping import visible
 from playground.runs.measuring import refuse_gap
 from playground.search.causes import new_causes
@@ -31,7 +33,8 @@ class Outcomes:
 
     def __init__(self, known: Sequence[str] = ()) -> None:
         self._known = known
-        self.effort = Evidence()
+        self.evidence = Evidence()
+        self._verdicts: set[Verdict] = set()
         self.virtual_time = 0
         self.groups: dict[str, Group] = {}
         """By cause."""
@@ -56,12 +59,13 @@ class Outcomes:
     def add(self, result: SeedResult) -> SeedResult:
         """Count a run. Returns it as a pass if all its failures are known."""
         details = result.details
-        self.effort = self.effort.plus(details.effort)
+        self.evidence = self.evidence.plus(details.evidence)
         self.virtual_time += details.virtual_time
         self.sometimes.update({name: int(held) for name, held in details.sometimes})
         if cause := self.cause(result):
             is_listed = cause in self.groups or len(self.groups) < MOST_CAUSES
             group = self.groups.setdefault(cause if is_listed else "other causes", Group(result))
+            self._verdicts.add("unknown" if details.is_undecided else "fail")
             group.first, group.runs = min(group.first, result, key=lambda each: each.seed), group.runs + 1
             return result
         if result.verdict != "pass":
@@ -72,16 +76,18 @@ class Outcomes:
         return result._replace(verdict="pass")
 
     @property
-    def emptiness(self) -> str:
-        """Why the runs say nothing although none has failed; empty if they say something."""
-        return "" if self.groups else self.effort.emptiness
+    def decision(self) -> Decision:
+        """The decision on all runs so far. A condition that should hold sometimes is the caller's to look at."""
+        return decide(self._verdicts, self.evidence)
 
     def lines(self) -> Iterator[str]:
-        """For a report."""
+        """For a report, below its headline."""
+        yield from self.decision.advice()
         for cause, group in self._by_frequency():
-            yield f"{counted(group.runs, 'seed')} failed for {visible(cause)}; the first: {group.first.repeat}"
+            ended = "left undecided" if group.first.details.is_undecided else "failed for"
+            yield f"{counted(group.runs, 'seed')} {ended} {visible(cause)}; the first: {group.first.repeat}"
         yield from self.known_lines()
-        yield from self.effort.lines()
+        yield from self.evidence.lines()
 
     def known_lines(self) -> Iterator[str]:
         for cause, runs in self.known.most_common():
@@ -93,7 +99,9 @@ class Outcomes:
             {"cause": cause, "runs": each.runs, "first_seed": each.first.seed, "repeat": each.first.repeat}
             for cause, each in self._by_frequency()
         ]
-        return {"tried": self.effort.facts(), "causes": causes, "known": dict(self.known), "empty": self.emptiness}
+        decision = self.decision
+        tried = {"tried": self.evidence.facts(), "causes": causes, "known": dict(self.known)}
+        return {**tried, "empty": decision.reason, **decision.facts()}
 
     def _by_frequency(self) -> list[tuple[str, Group]]:
         return sorted(self.groups.items(), key=lambda pair: (-pair[1].runs, pair[1].first.seed))

@@ -95,6 +95,11 @@ class Total(NamedTuple):
         return str(self.outcomes.get("empty", ""))
 
     @property
+    def is_undecided(self) -> bool:
+        """Whether the sweep has ended without a failure, and without a pass."""
+        return self.outcomes.get("verdict") == "undecided"
+
+    @property
     def gaps(self) -> list[str]:
         """What was not tried, as sentences."""
         vacuous = f"vacuous: in fewer than one run of ten {AT_THE_BUDGET}"

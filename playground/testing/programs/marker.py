@@ -72,8 +72,8 @@ def call(item: pytest.Function, marker: pytest.Mark) -> None:
     if search.has_failed or (search.never_true and option.chaos_seed is None):
         rows = list(passed_rows(search, plan, time.monotonic() - began))
         pytest.fail("\n".join(each.text for each in rows if each.style != "success"), pytrace=False)
-    if search.outcomes.emptiness:
-        item.warn(pytest.PytestWarning(f"{item.originalname} shows nothing: {search.outcomes.emptiness}"))
+    if search.outcomes.decision.reason:
+        item.warn(pytest.PytestWarning(f"{item.originalname} shows nothing: {search.outcomes.decision.reason}"))
 
 
 def _profile(given: object) -> str | None:

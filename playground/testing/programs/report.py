@@ -121,8 +121,8 @@ def passed_rows(search: Search, plan: Plan, seconds: float) -> Iterator[Row]:
         return
     seeds = counted(search.tried, "seed")
     took = f"{span(outcomes.virtual_time / SECOND)} of virtual time in {span(seconds)}"
-    if outcomes.emptiness:
-        yield Row(f"? Unknown: {seeds} broke no check, but {outcomes.emptiness}.", "fault")
+    if outcomes.decision.reason:
+        yield Row(f"? Unknown: {seeds} broke no check, but {outcomes.decision.reason}.", "fault")
     else:
         yield Row(f"✓ {seeds} {'passes' if search.tried == 1 else 'pass'}: {took}.", "success")
     yield from (Row(f"  {each}") for each in outcomes.lines())
@@ -154,7 +154,7 @@ def cause_rows(search: Search) -> Iterator[Row]:
     )
     for cause, group in groups.items():
         yield Row(f"  {visible(cause)}: {counted(group.runs, 'seed')}, the first is {group.first.seed}")
-    yield from (Row(f"  {each}") for each in (*search.outcomes.known_lines(), *search.outcomes.effort.lines()))
+    yield from (Row(f"  {each}") for each in (*search.outcomes.known_lines(), *search.outcomes.evidence.lines()))
 
 
 def _seconds(at: int) -> str:
