@@ -10,7 +10,7 @@ import msgspec
 
 from algorithms.machine import Record
 from algorithms.units import SECOND
-from playground.checks.decision import EXIT_CODES, decide
+from playground.checks.decision import EXIT_CODES, Outcome, decide
 from playground.checks.evidence import Evidence, Remark
 from playground.checks.histories.history import NotDone
 from playground.checks.verdict import CheckResult
@@ -18,7 +18,6 @@ from playground.io.escaping import as_argument
 from playground.runs.real_clients import ClientReport
 from playground.runs.shown import ReportBlock
 from playground.runs.statistics import LeaderTerm, Stats
-from playground.session.origin import Verdict
 from playground.session.plugin.system import Section
 from playground.session.recording import Intervention
 
@@ -85,7 +84,7 @@ class RunResult(Record, frozen=True):
         return False if False in found else None if None in found else True
 
     @property
-    def outcome(self) -> Verdict:
+    def outcome(self) -> Outcome:
         """`pass`, `fail` or `undecided`: what every report says. `verdict` counts an undecided run as `fail`."""
         return outcome_of(self.checks)
 
@@ -111,7 +110,7 @@ class RunResult(Record, frozen=True):
         return f"playground run {self.arguments}"
 
 
-def outcome_of(checks: Iterable[CheckResult]) -> Verdict:
+def outcome_of(checks: Iterable[CheckResult]) -> Outcome:
     return decide(check.verdict for check in checks).outcome
 
 

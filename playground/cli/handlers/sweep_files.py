@@ -17,6 +17,7 @@ from playground.debug.reports.cases import Case, Suite, annotate, junit
 from playground.io.errors import BadInput
 from playground.io.output_file import Output, outputs
 from playground.io.terminal import say, tell
+from playground.runs.result import EXERCISED
 from playground.runs.scenario import Scenario
 from playground.search.sweeps.batch import SeedResult
 from playground.search.sweeps.history import facts
@@ -81,13 +82,24 @@ def as_case(run: SeedResult) -> Case:
 
 
 def _never(total: Total) -> list[Case]:
-    repeat = f"playground sweep {total.scenario} --seeds {total.first_seed}..{total.last_seed}"
-    return [Case(step, "fail", gap, repeat) for step, gap in zip(total.never, total.gaps, strict=True)]
+    return [Case(step, "fail", gap, _repeat(total)) for step, gap in zip(total.never, total.gaps, strict=True)]
+
+
+def _unseen(total: Total) -> list[Case]:
+    """Seeds that all pass must not make a green file if together they show nothing."""
+    return [Case(EXERCISED, "unknown", total.emptiness, _repeat(total))] if total.emptiness else []
+
+
+def _repeat(total: Total) -> str:
+    return f"playground sweep {total.scenario} --seeds {total.first_seed}..{total.last_seed}"
 
 
 def _suite(total: Total, runs: Iterator[SeedResult]) -> Suite:
-    tests, cases = total.runs + len(total.never), chain(map(as_case, runs), _never(total))
-    return Suite(total.scenario, tests, tests - total.passed - total.errors, total.errors, total.cpu_seconds, cases)
+    never, unseen = _never(total), _unseen(total)
+    cases = chain(map(as_case, runs), never, unseen)
+    failures = total.runs - total.passed - total.errors + len(never)
+    tests = total.runs + len(never) + len(unseen)
+    return Suite(total.scenario, tests, failures, total.errors + len(unseen), total.cpu_seconds, cases)
 
 
 def print_json(store: Store, summary: Summary, failed: bool = False) -> None:
