@@ -11,7 +11,7 @@ import msgspec
 
 from algorithms.machine import Record
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output
-from playground.systems.maelstrom.guests.python_class import Code, EndlessTurn, supervised
+from playground.systems.maelstrom.guests.python_class import TURN, Code, EndlessTurn, supervised
 from playground.systems.maelstrom.search.cluster import Abandoned, Broken, Cluster, Onlooker, Step
 from playground.systems.maelstrom.search.coverage import Tally
 from playground.systems.maelstrom.search.driver import Driver
@@ -54,6 +54,8 @@ class Lead(Record, frozen=True):
 class Result(Record, frozen=True):
     tally: Tally
     lead: Lead | None
+    unrepeated: str = ""
+    """A check that has failed, and passed when the same steps were taken again."""
 
 
 class Batch:
@@ -76,7 +78,9 @@ class Batch:
                 shrinker = Shrinker(Failing(setting, chosen(cluster.steps), broken), self._repeat, effort)
                 failures.append(shrinker.best if _hangs(broken) else shrinker.shrink())
                 effort = 0 if len(failures[-1].steps) <= SHORT or _hangs(broken) else shrinker.effort
-        return Result(tally, self._told(min(failures, key=lambda each: len(each.steps))) if failures else None)
+        failures.sort(key=lambda failing: len(failing.steps))
+        lead = next(filter(None, map(self._told, failures)), None)
+        return Result(tally, lead, failures[0].broken.check if failures and lead is None else "")
 
     def _told(self, failing: Failing) -> Lead | None:
         """None if the same steps do not fail again, as with a node that reads the real time."""
@@ -105,8 +109,10 @@ class Batch:
                 cluster.finish()
         except Broken as failure:
             broken = failure
-        except (Abandoned, EndlessTurn):
-            cluster.is_abandoned = True
+        except Abandoned as reason:
+            cluster.broken_off = str(reason)
+        except EndlessTurn:
+            cluster.broken_off = f"one run took more than {TURN:g} s of processor time"
         return self._play(setting, drive, onlooker) if self._code.was_tainted() else (cluster, broken)
 
 

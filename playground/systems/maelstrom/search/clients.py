@@ -3,6 +3,7 @@ needs. That is the most that a workload promises to a node, and a node may rely 
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import Any, NamedTuple
 
 from algorithms.machine import Answer, Asked, Event, Failed, Record, Send, Started, Unknown
@@ -58,7 +59,9 @@ class Clients:
         """By key: the value that was read or written last."""
         self.newest: object = None
         """The value that an answer has last shown to be stored."""
-        self.successes = 0
+        self.made: Counter[str] = Counter()
+        self.succeeded: Counter[str] = Counter()
+        """Both count requests by type."""
         self.is_over = False
         """Whether reads count as final."""
 
@@ -77,6 +80,7 @@ class Clients:
             caller.machine.handle(Asked(0, WindDown()), now)
         self._requests += 1
         caller.call, caller.outcome = Call(server, *self._words(caller, request)), None
+        self.made[caller.call.request] += 1
         return caller, self.turn(caller, Asked(self._requests, caller.call), now)[0].message
 
     def _free(self, server: str, request: Request) -> Caller | None:
@@ -103,7 +107,7 @@ class Clients:
             caller.may_hold_lock = not isinstance(outcome, Failed) and not is_refusal(outcome)
         if isinstance(outcome, Failed | Unknown):
             return
-        self.successes += 1
+        self.succeeded[call.request] += 1
         if call.request == "release":
             caller.may_hold_lock = False
         elif call.request == "poll":

@@ -7,7 +7,7 @@ Every step has an exact time, at which the simulator can repeat it.
 
 from __future__ import annotations
 
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
@@ -38,7 +38,7 @@ from playground.systems.maelstrom.consistency import CONSISTENCY, violation
 from playground.systems.maelstrom.guests.guest import Guest
 from playground.systems.maelstrom.search.clients import NAMES, READ, Caller, Clients, Request
 from playground.systems.maelstrom.search.plan import Plan, Setting
-from playground.systems.maelstrom.server import FLOODED, Lives, Offence, Server
+from playground.systems.maelstrom.server import FLOOD, FLOODED, Lives, Offence, Server
 from playground.systems.maelstrom.settings import SERVICES_NODE, MaelstromClientSettings, Setup
 
 DELIVER, FIRE, ASK, RESTART, STALL, WAIT, CALM = "deliver", "fire", "ask", "restart", "stall", "wait", "calm"
@@ -89,7 +89,7 @@ class Broken(Exception):
 
 
 class Abandoned(Exception):
-    """Raised when a run cannot go on, although no check has failed."""
+    """Raised when a run cannot go on, although no check has failed. Its text is a clause that says why."""
 
 
 class Timer(NamedTuple):
@@ -153,7 +153,8 @@ class Cluster:
         self._passed: dict[tuple[str, str], int] = {}
         """By link: the place of the newest packet that has arrived."""
         self.turns = self.overtaken = 0
-        self.is_abandoned = False
+        self.broken_off = ""
+        """Why the run was given up, if it was."""
         self._jumped_at = -1
         """When time last moved on by more than a step."""
         self._restarted: set[str] = set()
@@ -255,11 +256,16 @@ class Cluster:
 
     def _begin(self, kind: str, node: str) -> Step:
         if len(self.steps) > MOST_STEPS:
-            raise Abandoned
+            raise Abandoned(self._restlessness())
         self.now += STEP
         self.steps.append(step := Step(self.next_id, kind, node, self.now))
         self.next_id += 1
         return step
+
+    def _restlessness(self) -> str:
+        sent = Counter(packet.message.type_name for link in self.links.values() for packet in link)
+        mostly = "".join(f', and sent {count:,} messages "{kind}"' for kind, count in sent.most_common(1))
+        return f"the servers did not come to rest in {MOST_STEPS:,} steps{mostly}"
 
     # ------------------------------------------------------------ time
 
@@ -316,7 +322,7 @@ class Cluster:
                 for check, finding in self.agreement.compare(host.name, host.server.status, self.now):
                     raise Broken(check, finding)
             if len(events) > MOST_TO_ITSELF:
-                raise Abandoned
+                raise Abandoned(f"{host.name} sent itself more than {MOST_TO_ITSELF} messages in a row")
 
     def _perform(self, host: Host, effects: Sequence[Effect], to_itself: list[Event]) -> None:
         for effect in effects:
@@ -357,7 +363,7 @@ class Cluster:
 
     def _fail(self, offence: Offence) -> None:
         if FLOODED in offence.sentence:  # Time hardly passes here, so the rate of messages means nothing.
-            raise Abandoned
+            raise Abandoned(f"{offence.node} sent more than {FLOOD:,} messages in a second")
         raise Broken(offence.check, Finding(offence.sentence.partition("\n  its last")[0], self.now, (offence.node,)))
 
     # ------------------------------------------------------------ the end
@@ -370,7 +376,7 @@ class Cluster:
             raise Broken(CONSISTENCY, finding)
 
     def _violation(self) -> Finding | None:
-        return violation(self.plan.settings, self.clients.history.operations) if self.clients.successes else None
+        return violation(self.plan.settings, self.clients.history.operations) if self.clients.succeeded else None
 
     def _converge(self) -> Finding | None:
         """What is under way between servers is lost, if that is allowed. The pauses between reads double."""

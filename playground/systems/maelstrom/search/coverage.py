@@ -4,16 +4,20 @@ from __future__ import annotations
 
 import textwrap
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 
 from msgspec import Struct, field
+from msgspec.structs import replace
 
 from algorithms.machine import counted
+from algorithms.maelstrom.protocol import WORKLOADS
+from playground.checks.evidence import Evidence, Remark, Seen, answered, heard, leaders
 from playground.io.wording import listed
 from playground.systems.maelstrom.checks import NOTHING_SEEN, ONE_LEADER, SAME_STORE
 from playground.systems.maelstrom.consistency import CONSISTENCY
+from playground.systems.maelstrom.search.clients import CAS
 from playground.systems.maelstrom.search.cluster import ASK, FIRE, RESTART, STALL, Cluster
-from playground.systems.maelstrom.search.plan import Plan
+from playground.systems.maelstrom.search.plan import Plan, Tolerance
 from playground.systems.maelstrom.search.story import WIDTH
 from playground.systems.maelstrom.server import NO_CRASH, PROTOCOL
 from playground.systems.maelstrom.settings import SERVICES_NODE
@@ -27,24 +31,76 @@ class Tally(Struct):
 
     effort: int = 0
     counts: dict[str, int] = field(default_factory=dict)
+    made: dict[str, int] = field(default_factory=dict)
+    succeeded: dict[str, int] = field(default_factory=dict)
+    """Both count requests by type."""
+    broken_off: str = ""
+    """Why the first run that was given up had to be."""
     cpu_seconds: float = 0.0
 
     def count(self, cluster: Cluster) -> None:
         """Add a run."""
-        counts = Counter(each.kind for each in cluster.steps)
-        counts.update(runs=1, steps=len(cluster.steps), succeeded=cluster.clients.successes)
+        counts, clients = Counter(step.kind for step in cluster.steps), cluster.clients
+        counts.update(runs=1, steps=len(cluster.steps), succeeded=clients.succeeded.total())
         counts.update(leaders=len(cluster.agreement.leaders), stores=cluster.agreement.comparisons)
         links = (packets for link, packets in cluster.links.items() if SERVICES_NODE not in link)
         deliveries = Counter(each.deliveries for packets in links for each in packets)
         counts.update(lost=deliveries[0], copied=deliveries[2], overtaken=cluster.overtaken)
-        counts.update(abandoned=int(cluster.is_abandoned))
-        self.add(Tally(cluster.turns + BOOT * len(cluster.names), counts))
+        counts.update(sent=deliveries.total(), abandoned=int(bool(cluster.broken_off)))
+        effort = cluster.turns + BOOT * len(cluster.names)
+        self.add(Tally(effort, counts, clients.made, clients.succeeded, cluster.broken_off))
 
     def add(self, other: Tally) -> None:
         self.effort += other.effort
         self.cpu_seconds += other.cpu_seconds
-        for name, count in other.counts.items():
-            self.counts[name] = self.counts.get(name, 0) + count
+        self.broken_off = self.broken_off or other.broken_off
+        for sums, more in ((self.counts, other.counts), (self.made, other.made), (self.succeeded, other.succeeded)):
+            for name, count in more.items():
+                sums[name] = sums.get(name, 0) + count
+
+
+def evidence_of(plan: Plan, tally: Tally, doubts: Sequence[Remark]) -> Evidence:
+    """Every type of request that the workload has must have succeeded, even if the search ended before it made one."""
+    counts, workload = Counter(tally.counts), plan.settings.workload
+    types = (kind for kind in WORKLOADS[workload] if kind != CAS or plan.has_cas)
+    seen = [_answered(kind, tally) for kind in types]
+    if counts["leaders"] or workload == "election":
+        seen.append(leaders(counts["leaders"], is_needed=workload == "election"))
+    if counts["stores"]:
+        seen.append(Seen(SAME_STORE, "comparisons of stores", counts["stores"]))
+    if counts["sent"]:
+        seen.append(heard(counts["sent"] - counts["lost"], counts["sent"]))
+    given_up = Remark("broken-off", tally.broken_off, "look for messages that set each other off without end")
+    return Evidence(
+        faults=tuple((noun, counts[key]) for is_allowed, noun, key in _faults(plan.tolerance) if is_allowed),
+        requests=counts[ASK],
+        succeeded=counts["succeeded"],
+        wants_work=bool(WORKLOADS[workload]),
+        seen=tuple(seen),
+        runs=counts["runs"],
+        broken_off=counts["abandoned"],
+        steps=tally.effort,
+        doubts=tuple(doubts),
+        remarks=(given_up,) if tally.broken_off else (),
+    )
+
+
+def _answered(kind: str, tally: Tally) -> Seen:
+    seen = answered(kind, tally.succeeded.get(kind, 0), tally.made.get(kind, 0))
+    if kind != CAS or seen.if_never is None:
+        return seen
+    return replace(seen, if_never=replace(seen.if_never, advice="for a register without cas, add --with cas=0"))
+
+
+def _faults(allows: Tolerance) -> tuple[tuple[bool, str, str], ...]:
+    """For each kind: whether it is allowed, its name, and its key in the counts."""
+    return (
+        (allows.loses, "lost message", "lost"),
+        (allows.reorders, "reordered message", "overtaken"),
+        (allows.copies, "copied message", "copied"),
+        (allows.restarts, "restart", RESTART),
+        (allows.loses_power, "stalled disk", STALL),
+    )
 
 
 def is_empty(plan: Plan, counts: Mapping[str, int]) -> bool:
@@ -62,13 +118,7 @@ def _sentences(plan: Plan, counts: Counter[str]) -> Iterator[str]:
     allows, sizes = plan.tolerance, " or ".join(str(len(each)) for each in plan.clusters)
     logs = ", some with max_log from 1 to 3" if len(plan.inits) > 1 else ""
     yield f"{counted(counts['runs'], 'run')} on {sizes} servers{logs}"
-    faults = (
-        (allows.loses, "lost message", "lost"),
-        (allows.reorders, "reordered message", "overtaken"),
-        (allows.copies, "copied message", "copied"),
-        (allows.restarts, "restart", RESTART),
-        (allows.loses_power, "stalled disk", STALL),
-    )
+    faults = _faults(allows)
     tried = [counted(counts[key], noun) for is_allowed, noun, key in faults if is_allowed]
     yield f"tried: {listed([counted(counts[FIRE], 'timeout'), *tried])}"
     left_out = [f"{noun}s" for is_allowed, noun, _ in faults if not is_allowed]

@@ -116,7 +116,7 @@ class Rounds:
                 self._act(actor, choices)
                 if driver.chance(0.1):
                     self._act(actor, script[-1])
-        if self._cluster.clients.successes or self._theme is not NO_MAJORITIES:
+        if self._cluster.clients.succeeded or self._theme is not NO_MAJORITIES:
             first = self._actor(count) if self._theme is CONFLICT or driver.chance(0.3) else ""
             driver.audit(rng.choice((1, 2)), self._outside(self._audience), first)
 

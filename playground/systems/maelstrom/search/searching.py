@@ -12,6 +12,7 @@ import msgspec
 from msgspec.structs import replace
 
 from algorithms.maelstrom.protocol import MALFORMED, encode
+from playground.checks.evidence import Remark
 from playground.io.errors import BadInput
 from playground.io.escaping import visible, visible_sentence
 from playground.io.processes import processes, result_of
@@ -24,9 +25,10 @@ from playground.systems.maelstrom.hosting import CODE, CONFINED, class_file, for
 from playground.systems.maelstrom.options import kinds_named
 from playground.systems.maelstrom.search.batch import Lead, Result, Searcher, Task, run_batch
 from playground.systems.maelstrom.search.cluster import CALM
-from playground.systems.maelstrom.search.coverage import Tally, coverage, is_empty
+from playground.systems.maelstrom.search.coverage import Tally, coverage, evidence_of, is_empty
 from playground.systems.maelstrom.search.plan import Plan, Tolerance
 from playground.systems.maelstrom.search.realization import realized
+from playground.systems.maelstrom.search.unrepeated import unrepeated
 from playground.systems.maelstrom.settings import MaelstromSettings
 from playground.systems.maelstrom.specs import hosted, settings_of
 
@@ -36,7 +38,7 @@ SHRINKING, CONFINED_SHRINKING = 60_000, 30_000
 """Turns. A sandbox would end a batch that takes much longer than the second."""
 SMALL_LOGS = (1, 2, 3)
 """Values of `max_log`. A run is over long before a log reaches the usual ones."""
-MOST_TROUBLES = 3
+MOST_DOUBTS = 3
 TARGETS = ("availability", "messages_per_operation", "median_latency", "max_latency", "disk_bytes")
 
 
@@ -47,7 +49,7 @@ def search(
     node = class_file(scenario.spec)
     if not node:
         raise BadInput("only a Python class can be searched; for a program, use playground sweep")
-    code, tally, troubles = CODE[node], Tally(), list[str]()
+    code, tally, doubts = CODE[node], Tally(), list[Remark]()
     plan = plan_for(scenario, code, faults, sizes)
     shrinking = CONFINED_SHRINKING if node in CONFINED else SHRINKING
     tasks = (
@@ -56,16 +58,23 @@ def search(
     with closing(_confined(code, tasks) if node in CONFINED else _spread(code, tasks, jobs)) as results:
         for result in results:
             failure = None
-            try:
-                if isinstance(result, str):
-                    raise BadInput(result)
+            if isinstance(result, str):
+                doubts.append(Remark("search-ended", result, "look for what takes your code so much memory or time"))
+            else:
                 tally.add(result.tally)
-                failure = confirmed(scenario.spec, plan, result.lead) if result.lead else None
-            except BadInput as error:
-                troubles.append(str(error))
+                if result.unrepeated:
+                    fact = f"{visible(result.unrepeated)} failed, and passed when the same steps were taken again"
+                    doubts.append(unrepeated(fact, code.sources))
+                try:
+                    failure = confirmed(scenario.spec, plan, result.lead) if result.lead else None
+                except BadInput as error:
+                    doubts.append(unrepeated(str(error), code.sources))
             lines, saw_nothing = tuple(coverage(plan, tally.counts)), is_empty(plan, tally.counts)
-            yield Searched(tally.effort, failure, lines, tally.counts, saw_nothing, tuple(troubles), tally.cpu_seconds)
-            if len(troubles) >= MOST_TROUBLES:
+            troubles, evidence = tuple(doubt.fact for doubt in doubts), evidence_of(plan, tally, doubts[:1])
+            yield Searched(
+                tally.effort, failure, lines, tally.counts, saw_nothing, troubles, tally.cpu_seconds, evidence
+            )
+            if len(doubts) >= MOST_DOUBTS:
                 return
 
 
@@ -125,7 +134,7 @@ def confirmed(spec: Spec, plan: Plan, lead: Lead) -> Failure:
         if not run.is_broken(lead.check):
             raise BadInput("the check passed there")
     except (BadInput, ValueError) as error:
-        raise BadInput(f"the simulator did not repeat a failure of {visible(lead.check)}: {error}") from None
+        raise BadInput(f"the simulator did not repeat a failure of {visible(lead.check)} ({error})") from None
     story, unfolded = (tuple(map(visible, each)) for each in (lead.story, lead.unfolded))
     sentence, servers = visible_sentence(lead.sentence), len(lead.setting.nodes)
     whole = run.recording
