@@ -6,7 +6,7 @@ describes a partition completely, where KRaft's PartitionChangeRecord holds only
 
 from __future__ import annotations
 
-from algorithms.broker.topics import NO_TOPIC_ID, TopicConfig, TopicPartition
+from algorithms.broker.topics import NO_TOPIC_ID, ExternalTopicConfig, TopicConfig, TopicPartition
 from algorithms.machine import Record
 
 
@@ -31,7 +31,8 @@ class TopicRecord(Record, frozen=True):
     """A topic was created, or has new settings."""
 
     topic: str
-    config: TopicConfig = TopicConfig()
+    config: TopicConfig | ExternalTopicConfig = TopicConfig()
+    """A snapshot is decoded by these types, so they must name each subclass."""
     internal: bool = False
     topic_id: int = NO_TOPIC_ID
 

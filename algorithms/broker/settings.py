@@ -60,8 +60,7 @@ class BrokerSettings(Record, frozen=True):
     the leader's first answer alone (KIP-101), or at its own high watermark, as before Kafka 0.11. The last two lose
     data."""
     eligible_leader_replicas_enable: bool = False
-    """While the ISR is smaller than min.insync.replicas, nothing is committed, and replicas that leave the ISR stay
-    eligible as leaders (KIP-966)."""
+    """Replicas that leave an ISR which is too small stay eligible as leaders (KIP-966). Implies `strict_min_isr`."""
     replica_selector: Literal["leader", "rack_aware"] = "leader"
     """The replica that a consumer fetches from: the leader, or one in the consumer's own rack (KIP-392)."""
     racks: tuple[str, ...] = ()
@@ -137,3 +136,12 @@ class BrokerSettings(Record, frozen=True):
     full_commit_validation: bool = False
     """As in Kafka 4.3, an earlier member epoch may commit for a partition that the member has had since (KIP-1251), and
     a commit without a generation is checked if it names a member. On for real clients."""
+    strict_min_isr: bool = False
+    """The high watermark stands still while fewer than `min_insync_replicas` are in sync, as in Kafka. On for real
+    clients."""
+    exact_cleaning: bool = False
+    """Retention also deletes segments that compaction has emptied, and a real client's `retention.bytes=0` and
+    compaction lags have their effect. On for real clients."""
+    static_rejoin_ignores_topics: bool = False
+    """As in Kafka, a static classic member that returns with other topics starts no rebalance, and so does not get
+    them. On for real clients."""

@@ -29,6 +29,7 @@ from algorithms.machine import (
     TimerFired,
     counted,
 )
+from playground.checks.evidence import Remark
 from playground.serving.experience import UNNAMED, Admitted, Experience, Experiences, Progress
 from playground.session import editions
 from playground.session.events import common_sentences as sentences
@@ -192,6 +193,10 @@ class Gateway(ABC, Generic[C]):
         self.experiences = Experiences()
         self.unserved = Counter[tuple[str, bool]]()
         """The requests that the real system has and we lack, each with whether clients usually do without it."""
+        self.instead: dict[str, str] = {}
+        """For some of them: what a user can do, as a clause."""
+        self.without_effect: dict[str, None] = {}
+        """The commands and settings that clients have used, and that are accepted but do nothing here."""
         self._ready: deque[C] = deque()
         """The connections that may have a request to take before the turn ends."""
 
@@ -257,10 +262,12 @@ class Gateway(ABC, Generic[C]):
             self._abort(connection)
         return None
 
-    def lacks(self, request: str, is_optional: bool = False) -> None:
+    def lacks(self, request: str, is_optional: bool = False, instead: str = "") -> None:
         """Count a request that is refused only because the playground does not serve it."""
         if len(self.unserved) < MOST_UNSERVED or (request, is_optional) in self.unserved:
             self.unserved[request, is_optional] += 1
+            if instead:
+                self.instead[request] = instead
 
     def is_failure(self, reply: bytes) -> bool:
         """Whether a reply says that the cluster could not serve its request. An adapter may override this."""
@@ -400,6 +407,12 @@ class Gateway(ABC, Generic[C]):
             who = f"{first} and {counted(len(others), 'other client')} have" if others else f"{first} has"
             if what:
                 yield f"{who} {what}. With --real-timings that happens here, too."
+
+    def remarks(self) -> Iterator[Remark]:
+        """What a pass does not cover."""
+        if names := ", ".join(self.without_effect):
+            advice = "the manual's page Protocols says what happens instead"
+            yield Remark("without-effect", f"used, but without effect here: {names}", advice)
 
     def epoch_due(self, first: int, present: int) -> int:
         """The epoch that it must be told (Unix ms), or 0: that of the run's `first` client, or the `present` one.

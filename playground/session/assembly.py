@@ -73,11 +73,13 @@ def _server(spec: Spec, service: ServiceSpec, node: str, seed: int | str) -> Fac
 
 def _in_edition(settings: Record, adapter: Adapter, edition: int) -> Record:
     """The settings of servers whose gateways serve this edition."""
-    usual = {each.name: each.default for each in msgspec.structs.fields(settings) if each.name in adapter.third_edition}
+    usual = {field.name: field.default for field in msgspec.structs.fields(settings)}
     if edition > editions.SECOND:
-        changes = {name: adapter.third_edition[name] for name in usual if getattr(settings, name) == usual[name]}
+        rules = {**adapter.third_edition, **(adapter.fourth_edition if edition > editions.THIRD else {})}
+        changes = {name: value for name, value in rules.items() if getattr(settings, name) == usual[name]}
     else:
-        changes = {**usual, **(adapter.first_edition if edition == editions.FIRST else {})}
+        changes = {name: usual[name] for name in adapter.third_edition}
+        changes |= adapter.first_edition if edition == editions.FIRST else {}
     return msgspec.structs.replace(settings, **changes)
 
 

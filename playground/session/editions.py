@@ -13,7 +13,9 @@ FIRST = 1
 """The edition of every release up to 0.2.0, and so of each file that has gateways and names no edition."""
 SECOND = 2
 """The edition of release 0.3.0."""
-LATEST = 3
+THIRD = 3
+"""The edition of release 0.4.0."""
+LATEST = 4
 """What real clients get."""
 
 

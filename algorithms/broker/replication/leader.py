@@ -61,14 +61,15 @@ def delay(state: State, replica: Replica, offset: int, deadline: int, then: Comp
 def advance_high_watermark(state: State, replica: Replica) -> None:
     """Move the high watermark up to the end of the slowest in-sync replica; it never goes back.
 
-    With eligible leader replicas it stands still while fewer than min.insync.replicas are in sync. A replica that
-    leaves the ISR then still has everything that is committed, so it may be elected later without losing data
+    In Kafka it stands still while fewer than min.insync.replicas are in sync (Partition.maybeIncrementLeaderHW). A
+    replica that leaves the ISR then still has everything that is committed, on which eligible leader replicas rely
     (KIP-966).
     """
     leading, slowest = replica.leading, replica.log.end_offset
     if leading is None or slowest <= replica.high_watermark:
         return
-    if state.settings.eligible_leader_replicas_enable and not state.enough_in_sync(replica):
+    is_strict = state.settings.strict_min_isr or state.settings.eligible_leader_replicas_enable
+    if is_strict and not state.enough_in_sync(replica):
         return
     for name in leading.maximal_isr():
         following = leading.followers.get(name)

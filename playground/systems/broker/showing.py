@@ -16,6 +16,7 @@ SHOWING = Showing(
         "initial_topics": (TOPIC,),
         "num_partitions": PARTITIONS,
         "min_insync_replicas": 2,
+        "strict_min_isr": True,
         "auto_create_topics_enable": True,
         # With Kafka's retention of seven days, a screen that stays open would fill the memory.
         "retention_bytes": 65_536,

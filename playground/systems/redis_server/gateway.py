@@ -26,7 +26,7 @@ from playground.systems.redis_server.process import require_libraries
 from playground.systems.redis_server.server import RedisServer
 from playground.systems.redis_server.sockets import Sockets
 from playground.systems.redis_server.views import RedisClientView
-from playground.systems.store.redis.gateway import ERRORS, LONGEST_NOTE, PRELIMINARY, injected, request_name
+from playground.systems.store.redis.gateway import ERRORS, LONGEST_NOTE, PRELIMINARY, injected, note_unserved
 from playground.systems.store.redis.resp import Refusal, RequestReader, encoded
 
 
@@ -174,7 +174,7 @@ class RedisServerGateway(Gateway[ClientConnection]):
         if frame.written is not None:
             self.acknowledged.append(frame.written)
         if frame.data.startswith(b"-ERR unknown command"):
-            self.lacks(request_name(words), not connection.has_begun_work)
+            note_unserved(self, words, connection.has_begun_work)
         self.reply(connection, slot, frame.data)
 
 

@@ -96,6 +96,7 @@ CALLS = {each.key: each for each in sorted(chain(*PURPOSES.values()), key=lambda
 EDITIONS = {
     editions.FIRST: first_edition.edition(CALLS),
     editions.SECOND: Edition(CALLS, config_of, tells_old_commits=False),
+    editions.THIRD: Edition(CALLS, config_of),
     editions.LATEST: Edition(CALLS, config_of),
 }
 
@@ -190,6 +191,8 @@ class KafkaGateway(Gateway[KafkaConnection]):
             fields = {**_listed(EDITIONS[self.edition], self.kafka_version), "error_code": Error.UNSUPPORTED_VERSION}
             self.write(connection, _reply(key, 0, correlation_id, fields))
         else:
+            client = "a newer client" if version < oldest else "a client that asks for the versions"
+            self.lacks(f"{kind.__name__} version {version}", instead=f"use {client}, for versions {oldest} to {newest}")
             raise ProtocolError(f"{kind.__name__} is served in versions {oldest} to {newest}, not {version}")
         return True
 
@@ -387,6 +390,7 @@ ADAPTER = Adapter(
     witness=KafkaWitness,
     first_edition={"strict_sequences": "all"},
     third_edition={"retention_rolls_segment": True, "offsets_commit_timeout": 500_000, "full_commit_validation": True},
+    fourth_edition={"strict_min_isr": True, "exact_cleaning": True, "static_rejoin_ignores_topics": True},
     remedies={
         "duplicate": "set enable.idempotence=true in the producer",
         "nonmonotonic-send": "set enable.idempotence=true in the producer",

@@ -15,7 +15,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import partial
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
@@ -75,6 +75,7 @@ PRELIMINARY = (b"HELLO", b"CLIENT", b"COMMAND", b"CONFIG", b"INFO", b"AUTH", b"R
 WITH_SUBJECT = (b"CLIENT", b"COMMAND", b"CONFIG", b"INFO", b"SELECT", b"SCRIPT", b"XGROUP", b"XINFO")
 UNSERVED = ("unknown command", "unknown subcommand", "DB index", "the playground", "compare-and-set")
 """A refusal with one of these words is not one that Redis would give."""
+ONE_ADDRESS = "there is no Sentinel or cluster mode; connect to $REDIS_URL, which always leads to the primary"
 VOCABULARY = Vocabulary([each.decode() for each in (*COMMANDS, *OWN_COMMANDS)], ERRORS)
 
 
@@ -197,7 +198,7 @@ class RedisGateway(Gateway[RedisConnection], WallClock):
         if isinstance(meant, Refusal) and any(each in str(meant) for each in UNSERVED):
             request = [b"MULTI"] if connection.is_in_transaction else [verb, *arguments]
             if verb == request[0] != b"EXEC":  # The commands of a transaction are refused with it, and count once.
-                self.lacks(request_name(request), not connection.has_begun_work)
+                note_unserved(self, request, connection.has_begun_work)
         if isinstance(meant, Plan):
             self._advance(Job(connection, self.expect(connection), meant))
         elif isinstance(meant, Listing):
@@ -380,6 +381,15 @@ def request_name(words: list[bytes]) -> str:
     """What a message calls a request, as in `HSET` or `CLIENT LIST`."""
     shown = words[: 2 if words[0].upper() in WITH_SUBJECT else 1]
     return visible(brief(b" ".join(shown)[:LONGEST_NOTE].upper().decode("latin-1"), 40))
+
+
+def note_unserved(gateway: Gateway[Any], words: list[bytes], has_begun_work: bool) -> None:
+    """Count a command that Redis has and the gateway refuses. The client of a cluster cannot do without its map."""
+    verb, *rest = (word.upper() for word in words[:2])
+    if verb == b"SENTINEL" or (verb == b"CLUSTER" and rest in ([b"SLOTS"], [b"SHARDS"], [b"NODES"])):
+        gateway.lacks(request_name(words), instead=ONE_ADDRESS)
+    else:
+        gateway.lacks(request_name(words), not has_begun_work)
 
 
 def injected(error: str) -> bytes:
