@@ -48,11 +48,11 @@ from playground.systems.maelstrom.guests.guest import ADMITTED, MOST_LOG_LINES, 
 from playground.systems.maelstrom.guests.python_class import ClassGuest
 from playground.systems.maelstrom.guests.transcript import Transcript, known, next_key
 from playground.systems.maelstrom.local_services import Disk, Status, Timers, contents, timer_request
-from playground.systems.maelstrom.settings import Setup
+from playground.systems.maelstrom.settings import REPEATABLE, Setup
 
 NO_CRASH, PROTOCOL = "no-crash", "protocol"
-POLL, HANDSHAKE = "(poll)", "(handshake)"
-"""The server's own timers."""
+POLL, HANDSHAKE, WAKE = "(poll)", "(handshake)", "(wake)"
+"""The server's own timers. `WAKE` stands for the next timeout of a program in virtual time."""
 POLL_PER_SERVER = 200
 """Microseconds. The programs of a large cluster are asked less often, or asking would take all the real time."""
 LONGEST_POLL = 20 * MS
@@ -144,6 +144,10 @@ class Server:
         self.status = Status()
         self.end = ""
         """Why the guest takes no more turns; empty while it does."""
+        self.has_unread = False
+        """Whether the guest has yet to act on its last line, which it does when `WAKE` runs out."""
+        self._wake: int | None = None
+        """The local time to which `WAKE` is set."""
         self._inputs: list[Input] = []
         self._taken = 0
         """How many of the inputs the guest has had."""
@@ -182,6 +186,8 @@ class Server:
     def handle(self, event: Event, now: int) -> list[Effect]:
         """Take one turn. A dead guest is as silent as a node that is down, until its node is restarted."""
         self._effects = []
+        if self._wake is not None and type(event) is TimerFired and event.name == WAKE:
+            now, self._wake = max(now, self._wake), None  # A clock that drifts may round down.
         if not self.end:
             self._take(event, now)
         while self._inbox and not self.end:
@@ -200,7 +206,7 @@ class Server:
                 self.lives.sends += is_request and not alias and message.type_name == "send"
                 self._lines_in_second -= is_request and not alias  # Its reply is no part of a flood.
                 (self._waiting if is_request and self._greetings else self._inbox).append((alias or source, text))
-            case TimerFired(name) if name == POLL:
+            case TimerFired(name) if name in (POLL, WAKE):
                 self._inbox.append(("", ""))
             case TimerFired(name) if name == HANDSHAKE:
                 self._halt(PROTOCOL, f"did not answer {self._greetings[0]['type']} within 10 s")
@@ -243,7 +249,10 @@ class Server:
         line = body and f'{{"id":{self._received},"src":"{source}","dest":"{self.lives.name}","body":{body}}}'
         output = self._output(line, now)
         self._is_polled = output.real_time or output.may_wake
-        if self._settings.mode != "class":
+        self.has_unread = output.has_unread
+        if output.wake != self._wake:
+            self._set_wake(output.wake, now)
+        if self._is_polled:
             soon = max(MS, POLL_PER_SERVER * len(self.lives.nodes))
             self._poll = soon if line or output.lines else min(3 * self._poll, LONGEST_POLL)
             self._poll = self._poll if output.real_time or not output.may_wake else LOCKSTEP_POLL
@@ -252,6 +261,8 @@ class Server:
             self._effects += [Note(visible(each.expandtabs(2))) for each in output.log]
         if now // SECOND != self._second:
             self._second, self._lines_in_second = now // SECOND, 0
+        for error in output.errors:
+            self.lives.offences.append(Offence(NO_CRASH, self.lives.name, visible_lines(error)))
         for each in output.lines:
             self._lines_in_second += 1
             try:
@@ -261,13 +272,21 @@ class Server:
                 return self._halt(PROTOCOL, f"wrote {brief(each, 160)} ({error}){ending}")
         return self._halt(NO_CRASH, output.end) if output.end else None
 
+    def _set_wake(self, wake: int | None, now: int) -> None:
+        self._wake = wake
+        if wake is None:
+            self._effects.append(CancelTimer(WAKE))
+        else:
+            self._effects.append(SetTimer(WAKE, max(0, wake - now), max(0, wake - now)))
+
     def _output(self, line: str, now: int) -> Output:
         lives = self.lives
         before = self._inputs[-1].key if self._inputs else (lives.setup.seed, lives.name, lives.boots)
         key = next_key(before, line, now)
         self._inputs.append(Input(line, now, key))
-        # A program may act differently a second time, so going back in time must not ask it again.
-        shared = known(lives.setup) if self._settings.mode != "class" or self._settings.transcript else {}
+        # A real process may act differently a second time, so going back in time must not ask it again.
+        is_repeatable = self._settings.mode in REPEATABLE and not self._is_polled
+        shared = {} if is_repeatable and not self._settings.transcript else known(lives.setup)
         output = shared[key] = shared.get(key) or self._ask_guest()
         if self._settings.node:
             lives.transcript[key] = output
@@ -278,7 +297,7 @@ class Server:
         if self.guest is None:
             if node and node not in ADMITTED:
                 return Output(end="cannot go on: the recording ends here, and a recording never starts any code")
-            if self._settings.mode != "class" and self.lives.name == self.lives.nodes[0]:
+            if self._settings.mode not in REPEATABLE and self.lives.name == self.lives.nodes[0]:
                 gc.collect()  # Ends the programs of abandoned worlds, which are kept alive by cycles of references.
             try:
                 self.guest = ADMITTED[node]() if node else ClassGuest(EXAMPLES[self._settings.workload])

@@ -20,7 +20,9 @@ Workload = Literal[
     "echo", "unique-ids", "broadcast", "g-set", "g-counter", "pn-counter", "kafka", "lin-kv", "txn-list-append",
     "txn-rw-register", "lock", "election",
 ]  # fmt: skip
-Mode = Literal["class", "real-time", "lockstep"]
+Mode = Literal["class", "real-time", "lockstep", "virtual-time"]
+REPEATABLE = ("class", "virtual-time")
+"""The modes in which the same inputs give the same outputs."""
 
 
 class MaelstromSettings(Record, frozen=True):
@@ -61,7 +63,7 @@ class MaelstromSettings(Record, frozen=True):
     node: str = ""
     """Set by `--node`: the file or command of the servers. No scenario or recording can start it by itself."""
     mode: Mode = "class"
-    """Set by `--node` and `--lockstep`: how that code runs."""
+    """Set by `--node`, `--lockstep` and `--real-time`: how that code runs."""
     transcript: str = ""
     """Set in recordings: everything that the code wrote, so that a replay does not need it."""
 

@@ -66,6 +66,8 @@ class Launch(NamedTuple):
     is_for_trio: bool = False
     """Whether the service is a `trio_program`. Its requests run under Trio, whose clock starts at 0; it starts in the
     turn of the boot; its packets wait for its disk; and other nodes reach the ports of its loopback."""
+    is_piped: bool = False
+    """Whether its standard input and output are pipes to the machine, as `Piped`. Otherwise the input is empty."""
 
 
 def script_of(arguments: tuple[str, ...]) -> str:
@@ -166,6 +168,12 @@ class Sync(Message):
     number: int
 
 
+class Piped(Message):
+    """The next bytes of the standard input, or of the standard output, of a program that `is_piped`."""
+
+    data: bytes
+
+
 # ---------------------------------------------------------------- calls of the program
 
 
@@ -247,6 +255,38 @@ class Exit(Message):
     failure: str
 
 
+class Raised(Message):
+    """An exception has ended a thread, or a task whose result nobody reads. The program lives on.
+
+    `failure` is like that of `Exit`. It `is_own` if it has passed through the program's own code.
+    """
+
+    what: Literal["thread", "task"]
+    failure: str
+    is_own: bool
+
+
+class Timeout(Message):
+    """The program waits for so long at most, at a `place` like ` (server.py, line 5)`, or sleeps for so long.
+
+    Of all timeouts between two powers of two, only those are told that are longer than the earlier ones.
+    """
+
+    duration: int
+    place: str
+    is_own: bool
+
+
+class Unread(Message):
+    """The program polls, and will act on its latest input when it next wakes up."""
+
+
+class Waiting(Message):
+    """Answers `Where`: a place like `server.py, line 5` for each thread and task that waits in the program's code."""
+
+    places: tuple[str, ...]
+
+
 class Refuse(Message):
     """The program has tried something that cannot be simulated, which ends the run."""
 
@@ -297,9 +337,14 @@ class Terminated(Message):
     """The program gets SIGTERM."""
 
 
-Both = Bytes | End | Room | Packet | Sync
-Call = Both | Port | Hidden | Connect | Close | SetKeepAlive | Store | Print | Imported | Offer | Reply | Exit | Refuse
-News = Both | Accepted | Connected | Broken | Host | Request | Terminated
+class Where(Message):
+    """Asks where the program waits. It comes alone, and the program does not notice it."""
+
+
+Both = Bytes | End | Room | Packet | Sync | Piped
+Report = Print | Imported | Offer | Reply | Exit | Raised | Timeout | Unread | Waiting | Refuse
+Call = Both | Port | Hidden | Connect | Close | SetKeepAlive | Store | Report
+News = Both | Accepted | Connected | Broken | Host | Request | Terminated | Where
 
 Question = tuple[int, int, list[News]]
 """The time since the node's boot, its wall clock, and what has happened."""

@@ -6,7 +6,9 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 MOST_LOG_LINES = 15
-"""How many of the lines that a guest logs are kept of each turn, and as its last words."""
+"""How many of the lines that a guest logs are kept as its last words."""
+MOST_OF_A_TURN = 1_000
+"""How many are kept of one turn."""
 LONGEST_LOG_LINE = 300
 """Characters."""
 
@@ -32,11 +34,19 @@ class Output(NamedTuple):
     """Whether the guest may write at any moment, so that it must be asked again soon."""
     may_wake: bool = False
     """Whether the guest could have timers that nobody knows of, so that it must be asked now and then."""
+    wake: int | None = None
+    """For a program in virtual time: the local time (us) at which it wants a turn, if no line comes before."""
+    has_unread: bool = False
+    """Whether such a program polls, and has yet to act on its last line."""
+    errors: tuple[str, ...] = ()
+    """What has ended one of its threads or tasks, while it lives on. Each sentence follows the node's name."""
+    refusal: str = ""
+    """In the first turn in real time of a program in Python: why it does not run in virtual time."""
 
 
 def log_lines(text: str) -> tuple[str, ...]:
     """The last lines of what a guest has logged."""
-    return tuple(line[:LONGEST_LOG_LINE] for line in text.splitlines() if line.strip())[-MOST_LOG_LINES:]
+    return tuple(line[:LONGEST_LOG_LINE] for line in text.splitlines() if line.strip())[-MOST_OF_A_TURN:]
 
 
 class Guest:
@@ -57,6 +67,9 @@ class Guest:
 
     def pause(self) -> None:
         """Do nothing until the next turn."""
+
+    def close(self) -> None:
+        """End its process now, if it has one. It takes no more turns."""
 
     def facts(self) -> tuple[tuple[str, str], ...]:
         """What the screen can show of its state, by name."""
