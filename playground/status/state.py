@@ -74,6 +74,11 @@ class ServiceState:
         self.world, self.service = timeline.servers.world, timeline.servers.service
         self.settings: Any = timeline.spec.settings
 
+    @classmethod
+    def title_with(cls, settings: Any) -> str:
+        """The `title` of a service with these settings. One that runs a user's code is called after that."""
+        return cls.title
+
     # ------------------------------------------------------------ one machine
 
     @classmethod

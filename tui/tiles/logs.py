@@ -36,10 +36,11 @@ LEAST_ROOM = 44
 class Entry(NamedTuple):
     """An entry with the leader that made it. A final one can no longer be lost, whether its server knows it or not.
 
-    `is_final` is None if nothing tells: a snapshot has replaced the log that would, or no server runs.
+    `is_final` is None if nothing tells: a snapshot has replaced the log that would, or no server runs. A user's log
+    may have no terms.
     """
 
-    term: int
+    term: int | None
     author: str
     is_final: bool | None
     payload: object
@@ -56,7 +57,7 @@ class Log(NamedTuple):
 
 
 class Terms(NamedTuple):
-    """A system's words: `logs`, `term`, `committed`, `uncommitted`."""
+    """A system's words: `logs`, `term`, `committed`, `uncommitted`. `final` is empty if no server says what is."""
 
     title: str
     term: str
@@ -165,7 +166,8 @@ def _row(row: Canvas, scene: Scene, logs: Logs, name: str, cells: Sequence[Cell]
     """A log that ends before the cells of the others shows its own last entries."""
     log = logs.copies.get(name)
     if log is None or not (log.last and cells):
-        row.fitted(0, 0, "" if row.width < 12 else "not a member" if log is None else "empty")
+        absent = "not a member" if row.is_up(name) else "down"
+        row.fitted(0, 0, "" if row.width < 12 else absent if log is None else "empty")
         return
     if log.last < cells[0].index:
         # A deposed leader can have the longest log, and nobody is behind that.
@@ -181,7 +183,8 @@ def _row(row: Canvas, scene: Scene, logs: Logs, name: str, cells: Sequence[Cell]
         entry = log.entry(cell.index)
         if entry is not None:
             _entry(row, scene, logs, name, cell, entry)
-            if cell.mark and (cell is cells[0] or entry.term != _term(log, cell.index - 1)):
+            begins_term = cell is cells[0] or entry.term != _term(log, cell.index - 1)
+            if cell.mark and begins_term and entry.term is not None:
                 mark, color = f"{logs.terms.term[0]}{entry.term}", _color(row, entry.term, entry.author)
                 meaning = f"the {logs.terms.term} of the log entries after it, in the colour of its leader"
                 row.sign(cell.x - cell.mark, 0, mark, color, meaning)
@@ -209,6 +212,7 @@ def _entry(row: Canvas, scene: Scene, logs: Logs, name: str, cell: Cell, entry: 
         ends, style, meaning = "  ", ink(colors.text, row.ground), f"perhaps {terms.final}: no server runs to tell"
         if any(cell.index <= each.compacted for each in logs.copies.values()):
             meaning = "older than another server's snapshot"
+        meaning = meaning if terms.final else "in the log"
     elif entry.is_final and cell.index <= log.known:
         ends, style, meaning = "  ", _filled(row, color), terms.final
     elif entry.is_final:
@@ -221,9 +225,9 @@ def _entry(row: Canvas, scene: Scene, logs: Logs, name: str, cell: Cell, entry: 
     row.explain(text, style, f"a log entry, by its {'value' if cell.has_value else 'index'}, that is {meaning}")
 
 
-def _color(canvas: Canvas, term: int, author: str) -> str:
+def _color(canvas: Canvas, term: int | None, author: str) -> str:
     """The leader of a term is unknown if a scenario has put its entries on the disks."""
-    return canvas.color_of(author) if author else mix(canvas.colors.dim, canvas.look.node_hue(term), 0.6)
+    return canvas.color_of(author) if author else mix(canvas.colors.dim, canvas.look.node_hue(term or 0), 0.6)
 
 
 def _filled(canvas: Canvas, color: str) -> Style:

@@ -107,7 +107,8 @@ class Monitor:
     def title(self, service: str) -> str:
         """What sentences call the service: "Raft", "the ring", or the name that the user gave it."""
         watched = self.services[service]
-        return (watched.timeline.kind.title if service == watched.system.name else "") or service
+        title = watched.timeline.kind.title_with(watched.timeline.spec.settings)
+        return (title if service == watched.system.name else "") or service
 
     def episode_of(self, packet: Arrival, with_details: bool = True) -> str:
         """What a message under way is part of, such as "election"; empty for routine, or if it will be lost."""
