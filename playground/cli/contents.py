@@ -22,6 +22,8 @@ GROUPS = {
     "Other": ("grade", "completion"),
 }
 """Every command that is not hidden is in one group."""
+FIRST = ("play", "learn", "list", "lab", "run", "sweep", "test", "serve", "check", "open")
+"""The commands that `--help` shows. `--help-all` shows the others too."""
 
 ELSEWHERE = {
     "ask": "control:ask",
@@ -49,6 +51,9 @@ ELSEWHERE = {
     "why": "causes:why",
 }
 """The module of this package and the function of each command that `main` does not define itself."""
+
+SHOWS_ALL = "playground.shows_all"
+"""The key in a context's `meta` that makes its help list every command."""
 
 WHOLE_SENTENCE = 200
 """Click would cut off a summary at the edge of the terminal. With this limit it is wrapped instead."""
@@ -84,10 +89,12 @@ class MainCommands(Commands):
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """The commands come before the options, and the summaries of all groups line up."""
-        width = max(map(len, self.commands))
-        for heading, commands in self.grouped():
-            with formatter.section(heading):
-                formatter.write_dl([(name.ljust(width), summary(each)) for name, each in commands.items()])
+        shown = [name for name in self.commands if name in FIRST or ctx.meta.get(SHOWS_ALL)]
+        width = max(map(len, shown))
+        for heading, names in GROUPS.items():
+            if rows := [(name.ljust(width), summary(self.commands[name])) for name in names if name in shown]:
+                with formatter.section(heading):
+                    formatter.write_dl(rows)
         click.Command.format_options(self, ctx, formatter)
 
     def resolve_command(

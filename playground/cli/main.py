@@ -21,7 +21,7 @@ import click
 from nodes import is_compiled
 from playground.cli.commands import PROFILE, RUN, a_seed, plantable, profile_of, settings_option, unfair_option
 from playground.cli.completion import VARIABLE, offer_names
-from playground.cli.contents import MainCommands
+from playground.cli.contents import SHOWS_ALL, MainCommands
 from playground.cli.habits import json_option, scenarios_argument
 from playground.cli.node_options import node_options
 from playground.io.errors import BUG, DEBUG, BadInput, Recoverable, RunFailed
@@ -80,6 +80,13 @@ def _version(context: click.Context, option: click.Parameter, wanted: bool) -> N
         context.exit()
 
 
+def _help_all(context: click.Context, option: click.Parameter, wanted: bool) -> None:
+    if wanted and not context.resilient_parsing:
+        context.meta[SHOWS_ALL] = True
+        say(context.get_help())
+        context.exit()
+
+
 @click.group(
     cls=MainCommands,
     invoke_without_command=True,
@@ -89,6 +96,14 @@ def _version(context: click.Context, option: click.Parameter, wanted: bool) -> N
 @click.option(
     "--version", is_flag=True, expose_value=False, is_eager=True, callback=_version, help="Show the version and exit."
 )
+@click.option(
+    "--help-all",
+    is_flag=True,
+    expose_value=False,
+    is_eager=True,
+    callback=_help_all,
+    help="Show all commands and exit.",
+)
 @click.pass_context
 def app(context: click.Context) -> int:
     """A deterministic simulator of distributed systems: Raft, Paxos, and systems like Kafka, ZooKeeper and Dynamo.
@@ -97,7 +112,7 @@ def app(context: click.Context) -> int:
     Start with one of these:
       playground             watch three systems side by side, and break them
       playground learn       take a lesson
-      playground run kafka   crash a partition's leader, and check the result
+      playground test FILE   find the bug in your own code
     """
     if context.invoked_subcommand is not None:
         return 0

@@ -42,6 +42,19 @@ def test_the_help_begins_with_watching_and_learning(capsys) -> None:
     ]
 
 
+def test_the_help_shows_ten_commands_and_says_how_to_see_the_rest(capsys) -> None:
+    def commands(option):
+        assert _main([option]) == 0
+        text = capsys.readouterr().out
+        return re.findall(r"^  (\w+)  ", text.partition("Watch and learn:")[2], re.MULTILINE), text
+
+    few, text = commands("--help")
+    assert len(few) == 10
+    assert "test" in few
+    assert "--help-all" in text
+    assert commands("--help-all")[0] == [name for names in GROUPS.values() for name in names]
+
+
 def test_every_summary_is_a_sentence_that_fits_a_line_of_80_columns() -> None:
     summaries = [summary(each) for each in app.commands.values()]
     assert [each for each in summaries if len(each) > 64 or not each.endswith(".") or each.endswith("...")] == []
