@@ -81,11 +81,12 @@ def _first_gap(gateways: Iterable[Any]) -> str:
     return next((name for each in gateways for name, is_optional in each.unserved if not is_optional), "")
 
 
-def evidence_of(run: Run, result: RunResult, real_clients: Iterable[Any] = ()) -> Evidence:
+def evidence_of(run: Run, result: RunResult, real_clients: Iterable[Any] = (), wants_faults: bool = False) -> Evidence:
     """The evidence of a run that has ended. `real_clients` have counted their `requests` and `failures` at the wire.
 
     Where there are real clients or programs, only their requests count. Otherwise the probes of the settle phase
-    do not, unless the workload has hardly begun before that phase.
+    do not, unless the workload has hardly begun before that phase. `wants_faults` is for random faults that are
+    not the scenario's.
     """
     spec = run.scenario.spec
     real = _real_nodes(spec)
@@ -106,7 +107,7 @@ def evidence_of(run: Run, result: RunResult, real_clients: Iterable[Any] = ()) -
         succeeded = max(0, requests - sum(each.failures for each in clients))
     has_adapter = any(run.session.system(each.name).adapter for each in spec.services)
     wants_work = has_adapter if real else bool(busy_clients(spec))
-    wants_faults = run.scenario.chaos is not None
+    wants_faults = wants_faults or run.scenario.chaos is not None
     evidence = Evidence(tuple(counts.items()), requests, succeeded, wants_faults, wants_work, which, runs=1)
     for check in result.checks:
         if check.seen is not None:

@@ -11,6 +11,7 @@ from playground.checks.retired import successors
 from playground.debug.travel.comparison import with_settings
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief
+from playground.runs.result import EXERCISED
 from playground.runs.run import check_names
 from playground.runs.scenario import Scenario, built_in, load
 from playground.session.plugin.catalogue import names, other_names, system_called
@@ -69,7 +70,7 @@ def allowing(scenario: Scenario, checks: Sequence[str]) -> Scenario:
     """The scenario in which these checks may fail, too. Raises BadInput."""
     known = check_names(scenario.spec)
     allowed = successors(checks, known)
-    if unknown := [each for each in allowed if each not in known]:
+    if unknown := [each for each in allowed if each not in (*known, EXERCISED)]:
         hint = nearest(unknown[0], known) or f"; there are {', '.join(known)}"
         raise BadInput(f'there is no check "{brief(unknown[0])}" that could be allowed to fail{hint}')
     return replace(scenario, expect=replace(scenario.expect, may_fail=(*scenario.expect.may_fail, *allowed)))

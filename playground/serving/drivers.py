@@ -6,8 +6,6 @@ import time
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
 
-from msgspec.structs import replace
-
 from playground.checks.verdict import CheckResult
 from playground.runs.chaos.schedule import Chaos
 from playground.runs.measuring import decided, evidence_of
@@ -74,8 +72,7 @@ class Drivers:
         if program is not None and not ports.accepted:
             detail = f"no client connected; a program finds the addresses in {', '.join(ports.variables())}"
             result = with_checks(result, CheckResult("connected", "fail", detail, rule="connected"))
-        evidence = evidence_of(remote.run, own, own.clients)
-        evidence = replace(evidence, wants_faults=evidence.wants_faults or self._chaos is not None)
+        evidence = evidence_of(remote.run, own, own.clients, wants_faults=self._chaos is not None)
         remote.report.set_result(remote.as_json(decided(result, evidence)))
         if program is None:
             return own, decided(result, evidence)

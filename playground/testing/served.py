@@ -10,8 +10,11 @@ from typing import Any
 
 import pytest
 
+from playground.checks.evidence import Evidence
 from playground.io.errors import BadInput
+from playground.runs.measuring import decided, evidence_of
 from playground.runs.report import summary_lines
+from playground.runs.result import RunResult
 from playground.serving.background import Served, serving
 from playground.serving.remedies import ways_out
 from playground.session.failure import how_to_see
@@ -21,7 +24,7 @@ OPTIONS = ("nodes", "settings", "chaos", "seed", "real_timings", "may_fail", "al
 
 
 class UntestedWarning(UserWarning):
-    """A test has passed without a client, or without a fault that it asked for."""
+    """A test has passed without a client, or without one of the faults that it asked for."""
 
 
 def served_for(item: pytest.Item) -> Iterator[Served]:
@@ -57,6 +60,7 @@ def _checked(
             patch.setenv(name, value)
         yield served
         is_ours_to_check, result = served.result is None, served.finish()
+        result = decided(result, _evidence(served, result, bool(given.get("chaos"))))
         if is_ours_to_check and result.verdict != "pass":
             failed = [f"{each.name}: {each.printable}" for each in result.checks if each.verdict != "pass"]
             remedies = ways_out(result.checks, served.run.session.spec, lambda name: f'may_fail=["{name}"]')
@@ -64,6 +68,13 @@ def _checked(
             pytest.fail("\n".join((*lines, how_to_see(served.run.recording))), pytrace=False)
         for sentence in _untested(served):
             warn(UntestedWarning(sentence))
+
+
+def _evidence(served: Served, result: RunResult, wants_faults: bool) -> Evidence | None:
+    """None for a test that has left the cluster alone and asked for no faults, as under a fixture for all tests."""
+    if not served.server.ports.accepted and not wants_faults:
+        return None
+    return evidence_of(served.run, result, result.clients, wants_faults)
 
 
 def _options(given: Mapping[str, Any], config: pytest.Config) -> dict[str, Any]:

@@ -133,6 +133,14 @@ def test_stale(served_cluster):
     assert say(addresses[served_cluster.ask("leader(raft)")], b"SET x 1") == b"+OK\\r\\n"
     assert say(addresses[behind], b"GET x") == b"$-1\\r\\n"
 
+@pytest.mark.served_cluster("raft", chaos="leaders")
+def test_idle(served_cluster):
+    pass
+
+@pytest.mark.served_cluster("raft", chaos="leaders", may_fail=["exercised"])
+def test_idle_on_purpose(served_cluster):
+    pass
+
 @pytest.mark.served_cluster("rfat")
 def test_mistyped(served_cluster):
     pass
@@ -144,10 +152,12 @@ def test_the_fixture_checks_the_cluster_at_teardown(tmp_path: Path) -> None:
     (tmp_path / "test_it.py").write_text(TESTS)
     plugins = {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_PLUGINS": "cluster_playground.pytest_plugin"}
     output = run_python("-m", "pytest", "-q", cwd=tmp_path, env=os.environ | plugins).stdout
-    assert "2 passed, 2 warnings, 2 errors" in output, output
+    assert "4 passed, 3 warnings, 3 errors" in output, output
+    assert "ERROR at teardown of test_idle _" in output
+    assert "exercised: no request succeeded" in output
     assert "ERROR at teardown of test_stale" in output
     assert "linearizable: " in output
-    assert output.count("UntestedWarning: No client connected") == 1
+    assert output.count("UntestedWarning: No client connected") == 2
     assert 'UntestedWarning: "raft: fail-next SET" was still waiting for 1 request' in output
     assert 'did you mean "raft"' in output
 
