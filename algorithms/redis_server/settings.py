@@ -19,3 +19,5 @@ class RedisSettings(Record, frozen=True):
     """For how long a replica must hear nothing before it takes the primary for dead."""
     min_replicas_to_write: int = 0
     """The primary refuses writes while fewer replicas have answered within `down_after`."""
+    outbid_refused: bool = True
+    """Whether a candidate's epoch exceeds those that it has refused. If not, a stale replica can block a fail-over."""

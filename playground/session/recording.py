@@ -20,7 +20,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import brief, written
 from playground.io.input_file import RECORDING
 from playground.io.ranges import TIME_OR_NONE, WHOLE
-from playground.io.release import RELEASE_0BE8155, RELEASE_F575810, this_release
+from playground.io.release import RELEASE_0BE8155, RELEASE_F575810, Release, this_release
 from playground.io.tables import Table
 from playground.session import editions
 from playground.session.language import write_duration, write_latency
@@ -156,11 +156,12 @@ def read(content: bytes, where: str, size: int | None = None) -> StoredRun:
         found = msgspec.json.decode(content.removeprefix(BOM_UTF8))
         _must_be_readable(found, where)
         outline = msgspec.convert(found, _Outline).spec
-        services = outline.services
-        found["spec"]["services"] = [_decoded(each, where, bool(found["spec"].get("gateways"))) for each in services]
+        signed = msgspec.convert(found, _Signed).origin
+        origin = signed.corrected() if signed else Origin(RELEASE_0BE8155 if "format" in found else RELEASE_F575810)
+        has_gateways = bool(found["spec"].get("gateways"))
+        found["spec"]["services"] = [_decoded(each, where, has_gateways, origin.release) for each in outline.services]
         found["spec"] |= {"workload": None, "workloads": ()}
         recording = _with_workloads(msgspec.convert({"plant": ""} | found, Recording), outline, where)
-        origin = msgspec.convert(found, _Signed).origin
     except (msgspec.ValidationError, msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
         raise BadInput(f"{where} is not a recording of the playground: {error}") from None
     if is_hosted(recording.spec):
@@ -172,8 +173,7 @@ def read(content: bytes, where: str, size: int | None = None) -> StoredRun:
         raise BadInput(f"{where}: the times of what was done must go up from 0 to its end, {recording.until} us")
     if isinstance(recording.seed, int) and recording.seed not in WHOLE:
         raise BadInput(f"{where}: the seed does not fit in 64 bits")
-    unsigned = RELEASE_0BE8155 if "format" in found else RELEASE_F575810
-    run = StoredRun(recording, origin.corrected() if origin else Origin(unsigned))
+    run = StoredRun(recording, origin)
     if programs_of(recording.spec):
         try:
             must_be_possible(recording.spec, where)
@@ -236,7 +236,7 @@ class _Outline(msgspec.Struct, tag=Recording.__name__):
     spec: _Services
 
 
-def _decoded(raw: _Service, where: str, has_gateways: bool) -> ServiceSpec:
+def _decoded(raw: _Service, where: str, has_gateways: bool, release: Release) -> ServiceSpec:
     try:
         system = system_of(raw.kind)
         earlier = system.earlier_gateway if has_gateways else {}
@@ -245,9 +245,12 @@ def _decoded(raw: _Service, where: str, has_gateways: bool) -> ServiceSpec:
             ClientSpec(each.client, msgspec.convert({**earlier, **each.settings}, system.machines.client_settings))
             for each in raw.special
         )
-        return ServiceSpec(
-            raw.name, raw.kind, msgspec.convert(raw.settings, system.machines.settings), client, special, raw.members
-        )
+        values = raw.settings
+        for version, former in system.settings_before.items():
+            if release.is_before(version):
+                values = {**former, **values}
+        settings = msgspec.convert(values, system.machines.settings)
+        return ServiceSpec(raw.name, raw.kind, settings, client, special, raw.members)
     except BadInput as error:
         raise BadInput(f"{where}: {error}") from None
     except msgspec.ValidationError as error:

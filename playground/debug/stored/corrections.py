@@ -55,7 +55,6 @@ CORRECTIONS = (
     Correction("0.3.0", ("broker",), "topic names that collide"),
     Correction("0.3.0", ("keeper",), "the error for a simulated client's invalid ACL"),
     Correction("0.4.0", ("redis_server",), "scripts that reach their limit of memory or steps"),
-    Correction("0.4.0", ("redis_server",), "fail-overs after a refused candidate"),
     Correction("0.4.0", ("ring",), "refused changes of members whose outcome was unknown"),
     Correction("0.4.0", ("raft", "paxos"), "changes of members or of the leader that no server accepted in time"),
     Correction("0.4.0", ("broker",), "the check of a consumer whose fetches are held back, cut or throttled"),

@@ -72,6 +72,8 @@ class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKey
     """The timings of the real system, if its own are shorter."""
     earlier_gateway: Mapping[str, Any] = {}
     """Client settings with which its gateways act as they did before these settings existed, for stored runs."""
+    settings_before: Mapping[str, Mapping[str, Any]] = {}
+    """By a version of the playground: the settings with which its servers act as in runs stored before that version."""
 
     def message_name(self, message: Record) -> str:
         """What a message is called: the type of what it carries."""

@@ -24,6 +24,7 @@ from playground.teaching.lessons.attempt import GOAL_POINTS, Attempt, Move, read
 from playground.teaching.lessons.blocks import Written
 from playground.teaching.lessons.check import guarded
 from playground.teaching.lessons.lesson import Goal, Lesson
+from playground.teaching.lessons.library import released
 from playground.teaching.lessons.player import LessonPlayer, Stage, is_step
 from playground.teaching.lessons.scene import breach
 from playground.teaching.lessons.wording import lacking
@@ -90,11 +91,31 @@ class Grade(msgspec.Struct, frozen=True):
 def grade(lesson: Lesson, path: str) -> Grade:
     """Grade the file at `path`. Raises BadInput."""
     text, where = read_text(path, LARGEST), visible(path)
-    lesson = msgspec.structs.replace(lesson, is_trusted=False)
-    with suppress(msgspec.DecodeError, RecursionError):  # It is no record, or `verify` says what is wrong with it.
-        lesson = lesson.as_of(read_attempt(text, where).edition)
+    for edition in _editions(lesson, text, where):
+        result = _examine(msgspec.structs.replace(edition, is_trusted=False), text, path)
+        if result.verified:
+            break
+    return result
+
+
+def _editions(lesson: Lesson, text: str, where: str) -> list[Lesson]:
+    """The texts of the lesson under which a submission may have been made, the oldest first."""
+    try:
+        claimed = read_attempt(text, where)
+    except (msgspec.DecodeError, RecursionError):  # It is no record, or `verify` says what is wrong with it.
+        return [lesson]
+    edition, today = claimed.edition, lesson.as_of(claimed.edition)
+    is_ours = lesson.is_trusted or lesson.accepts(edition)
+    former = released(lesson.name, edition) if is_ours and edition != lesson.edition else None
+    if former is None:
+        return [today]
+    # An attempt that is resumed after an upgrade keeps its edition, and goes on under the newer text.
+    return [former, today] if len(claimed.releases) > 1 and lesson.accepts(edition) else [former]
+
+
+def _examine(lesson: Lesson, text: str, path: str) -> Grade:
     with guarded(lesson.setup_of(0)) as opener, closing(LessonPlayer(lesson, opener=opener)) as player:
-        examiner = _Examiner(player, where)
+        examiner = _Examiner(player, visible(path))
         if path.endswith(".py"):
             return examiner.try_code(text)
         return examiner.verify(text) if text.lstrip().startswith("{") else examiner.try_commands(text)
@@ -110,15 +131,19 @@ class _Comparison:
             self._why = "its random choices cannot be reproduced"
         elif not lesson.accepts(claimed.edition):
             self._why = "the lesson has changed since"
-        self._where = ""
+        self._where = self._other_text = ""
 
     @property
     def sentence(self) -> str:
         """Where and why the runs differ; empty if nothing shows that they do."""
         if not self.others or not (self._why or self._where):
-            return ""
+            return self._other_text
         why = self._why or "this one acts otherwise"
         return f"The record was made by another release ({self.others[0]}), and {why}{self._where}."
+
+    def suspect_the_text(self) -> None:
+        """Other marks prove no forgery if the moves were made under another text than the one that has graded them."""
+        self._other_text = "The record was begun under another edition of the lesson, whose goals may have differed."
 
     def suspect_corrections(self, spec: Spec) -> None:
         """Without digests, a goal that ends otherwise proves no forgery if a bug of its systems was corrected."""
@@ -181,6 +206,8 @@ class _Examiner:
         if not claimed.ending and any(earned.marks.get(at) != claimed.marks.get(at) for at in self.goals):
             comparison.suspect_corrections(self.player.scene.session.spec)
         is_earned = (earned.marks, earned.done) == (claimed.marks, claimed.done)
+        if not is_earned and claimed.edition != self.lesson.edition:
+            comparison.suspect_the_text()
         found = self._grade(self.goals + self.questions, is_earned)
         verified = None if comparison.sentence and not is_earned else is_earned
         points = claimed.score(self.lesson).points

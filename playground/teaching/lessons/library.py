@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import tarfile
 from collections.abc import Container
 from functools import cached_property
 from pathlib import Path
@@ -18,6 +19,8 @@ from playground.teaching.lessons.lesson import ENGLISH, Cover, Lesson
 from playground.teaching.lessons.parser import read_cover, read_lesson
 
 ENDING = ".md"
+RELEASED = HOME / "released.tar.gz"
+"""Every released edition of the built-in lessons, as NAME/EDITION.md. `tests/release_files.py` adds to it."""
 
 
 class Course:
@@ -120,6 +123,15 @@ class Course:
 
 def _shown(path: Path) -> str:
     return path.name if path.parent == HOME else visible(str(path))
+
+
+def released(name: str, edition: str) -> Lesson | None:
+    """A built-in lesson as some release had it; None if no release had that edition."""
+    with tarfile.open(RELEASED) as archive:
+        for member in archive:
+            if member.name == f"{name}/{edition}{ENDING}" and (file := archive.extractfile(member)):
+                return read_lesson(visible_lines(file.read().decode()), name, f"{name}{ENDING}")
+    return None
 
 
 def names() -> tuple[str, ...]:
