@@ -91,6 +91,7 @@ def describe_cluster(state: State, source: str, request: DescribeClusterRequest 
         moving=tuple(each for each in image.partitions.values() if each.adding or each.removing),
         defaults=TopicConfig(*(getattr(settings, name) for name in TopicConfig.__struct_fields__)),
         settings=tuple((name, getattr(settings, name)) for name in names),
+        broker_configs=tuple(image.broker_configs.values()),
     )
     state.send(source, response)
 

@@ -11,6 +11,7 @@ from typing import assert_never
 import msgspec
 
 from algorithms.broker.metadata import (
+    BrokerConfigRecord,
     BrokerRegistrationChangeRecord,
     MetadataRecord,
     PartitionRecord,
@@ -39,7 +40,7 @@ class RegisteredBroker(Record, frozen=True):
         return not (self.is_fenced or self.is_shutting_down)
 
 
-class Contents(Record, frozen=True):
+class Contents(Record, frozen=True, omit_defaults=True):
     """An image as a value, for snapshots."""
 
     offset: int
@@ -48,6 +49,7 @@ class Contents(Record, frozen=True):
     partitions: tuple[PartitionRecord, ...]
     next_producer_id: int
     next_topic_id: int
+    broker_configs: tuple[BrokerConfigRecord, ...] = ()
 
 
 class Image:
@@ -61,6 +63,7 @@ class Image:
         self.partitions: dict[TopicPartition, PartitionRecord] = {}
         self.next_producer_id = 0
         self.next_topic_id = 1
+        self.broker_configs: dict[str, BrokerConfigRecord] = {}
         self.changed: dict[TopicPartition, None] = {}
         self.deleted: dict[str, None] = {}
         """Names of deleted topics, which new topics may already have."""
@@ -70,7 +73,7 @@ class Image:
     def copy(self) -> Image:
         other = Image()
         other.offset, other.next_producer_id = self.offset, self.next_producer_id
-        other.next_topic_id = self.next_topic_id
+        other.next_topic_id, other.broker_configs = self.next_topic_id, dict(self.broker_configs)
         other.brokers, other.topics, other.partitions = dict(self.brokers), dict(self.topics), dict(self.partitions)
         other._of_topic = {topic: list(partitions) for topic, partitions in self._of_topic.items()}
         other._left = dict(self._left)
@@ -131,6 +134,8 @@ class Image:
                 self._remove(topic)
             case ProducerIdsRecord(_, next_producer_id):
                 self.next_producer_id = next_producer_id
+            case BrokerConfigRecord(broker_id):
+                self.broker_configs[broker_id] = record
             case _:
                 assert_never(record)
 
@@ -170,7 +175,9 @@ class Image:
     def contents(self) -> Contents:
         """The image as a value."""
         parts = tuple(self.brokers.values()), tuple(self.topics.values()), tuple(self.partitions.values())
-        return Contents(self.offset, *parts, self.next_producer_id, self.next_topic_id)
+        return Contents(
+            self.offset, *parts, self.next_producer_id, self.next_topic_id, (*self.broker_configs.values(),)
+        )
 
     def restore(self, contents: Contents) -> None:
         """Become the image that `contents` describes."""
@@ -178,6 +185,7 @@ class Image:
         before = {topic: each.topic_id for topic, each in self.topics.items()}
         self.offset, self.next_producer_id = contents.offset, contents.next_producer_id
         self.next_topic_id = contents.next_topic_id
+        self.broker_configs = {config.broker_id: config for config in contents.broker_configs}
         self.brokers = {each.name: each for each in contents.brokers}
         self.topics = {each.topic: each for each in contents.topics}
         self.deleted.update(dict.fromkeys(topic for topic, known in before.items() if self.topic_id(topic) != known))

@@ -71,6 +71,13 @@ class ProducerIdsRecord(Record, frozen=True):
     next_producer_id: int
 
 
+class BrokerConfigRecord(Record, frozen=True):
+    """All that real clients have set for a broker, by Kafka's names (KIP-226). An empty id stands for all brokers."""
+
+    broker_id: str
+    settings: tuple[tuple[str, str], ...]
+
+
 MetadataRecord = (
     RegisterBrokerRecord
     | BrokerRegistrationChangeRecord
@@ -78,6 +85,7 @@ MetadataRecord = (
     | RemoveTopicRecord
     | PartitionRecord
     | ProducerIdsRecord
+    | BrokerConfigRecord
 )
 
 

@@ -136,6 +136,8 @@ class BrokerSettings(Record, frozen=True):
     full_commit_validation: bool = False
     """As in Kafka 4.3, an earlier member epoch may commit for a partition that the member has had since (KIP-1251), and
     a commit without a generation is checked if it names a member. On for real clients."""
+    flush_on_roll: bool = True
+    """With `retention_rolls_segment`, a broker syncs its log when it closes a segment, as in Kafka."""
     strict_min_isr: bool = False
     """The high watermark stands still while fewer than `min_insync_replicas` are in sync, as in Kafka. On for real
     clients."""

@@ -8,14 +8,15 @@ leader-epoch-checkpoint.) Only the checkpoint knows where a log starts, so it is
 from __future__ import annotations
 
 from algorithms.broker import rules
-from algorithms.broker.log.cleaner import compacted, retention_start
+from algorithms.broker.log.cleaner import KEEP_NOTHING, compacted, first_recent_offset, retention_start
 from algorithms.broker.log.epochs import EpochStart
 from algorithms.broker.log.partition_log import PartitionLog, Roll
-from algorithms.broker.records import RecordBatch
+from algorithms.broker.records import RecordBatch, batch_size
 from algorithms.broker.replica import Replica
 from algorithms.broker.state import State
-from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
+from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition, unused_settings
 from algorithms.machine import Append, Erase, Journal, Record, Save, Saved, Torn, Trim, Words
+from algorithms.units import MS
 
 LOG = "log "
 """A partition's journal is called `log orders-0`."""
@@ -52,11 +53,22 @@ def new_log(state: State, partition: TopicPartition) -> PartitionLog:
 
 def roll_of(state: State, topic: str) -> Roll:
     """The topic's segment settings, as far as this broker knows them."""
-    return Roll(int(state.topic_setting(topic, "segment_bytes")), int(state.topic_setting(topic, "segment_time")))
+    times = [int(state.topic_setting(topic, "segment_time"))]
+    if "compact" in str(state.topic_setting(topic, "cleanup_policy")):  # LogConfig.maxSegmentMs
+        times.append(int(_cleaner_settings(state, topic).get("max.compaction.lag.ms", 0)) * MS)
+    return Roll(int(state.topic_setting(topic, "segment_bytes")), min(filter(None, times), default=0))
+
+
+def _cleaner_settings(state: State, topic: str) -> dict[str, str]:
+    """What a real client has set for the topic, in Kafka's names and units."""
+    record = state.image.topics.get(topic)
+    return unused_settings(record.config) if record is not None and state.settings.exact_cleaning else {}
 
 
 def write(state: State, replica: Replica, batch: RecordBatch) -> None:
     """Append a batch that has its offsets, on a leader or a follower. `flush.messages` decides whether it is synced."""
+    if _flushes_on_roll(state) and replica.log.roll.is_due(replica.log.segments[-1], batch, batch_size(batch)):
+        _flush(state, replica)
     replica.unflushed += len(batch.records)
     every = int(state.topic_setting(replica.partition.topic, "flush_messages"))
     sync = bool(every) and replica.unflushed >= every
@@ -65,6 +77,16 @@ def write(state: State, replica: Replica, batch: RecordBatch) -> None:
     state.effects.append(replica.log.append(batch, sync))
     replica.producers.take(batch, state.now)
     state.touched[replica.partition] = None
+
+
+def _flushes_on_roll(state: State) -> bool:
+    return state.settings.retention_rolls_segment and state.settings.flush_on_roll
+
+
+def _flush(state: State, replica: Replica) -> None:
+    """Sync the log, as UnifiedLog.roll does. Otherwise a power loss could bring back offsets of a deleted segment."""
+    replica.unflushed = 0
+    checkpoint(state, replica, sync=True)
 
 
 def truncate(state: State, replica: Replica, offset: int, why: Words) -> None:
@@ -97,15 +119,15 @@ def erase(state: State, replica: Replica) -> None:
 # ---------------------------------------------------------------- checkpoints
 
 
-def checkpoint(state: State, replica: Replica) -> None:
-    """Save the replica's checkpoint if it has changed."""
+def checkpoint(state: State, replica: Replica, sync: bool = False) -> None:
+    """Save the replica's checkpoint if it has changed, or to `sync` all that was written before it."""
     log = replica.log
     now = replica.high_watermark, log.start_offset, log.epochs.latest, log.purged_offset
-    if now != replica.checkpointed:
+    if sync or now != replica.checkpointed:
         replica.checkpointed = now
         offsets = replica.high_watermark, log.start_offset
         value = Checkpoint(replica.partition, *offsets, tuple(log.epochs.entries), replica.topic_id, log.purged_offset)
-        state.effects.append(Save(f"{CHECKPOINT}{replica.partition}", value, sync=False))
+        state.effects.append(Save(f"{CHECKPOINT}{replica.partition}", value, sync))
 
 
 def checkpoint_all(state: State) -> None:
@@ -185,14 +207,22 @@ def clean_logs(state: State) -> None:
     state.timer("retention", state.settings.log_retention_check_interval)
 
 
+def retained_bytes(state: State, topic: str) -> int:
+    """The topic's `retention_bytes`, or `KEEP_NOTHING`. A real client's 0 is stored as 1, beside its text."""
+    size = int(state.topic_setting(topic, "retention_bytes"))
+    return KEEP_NOTHING if size == 1 and _cleaner_settings(state, topic).get("retention.bytes") == "0" else size
+
+
 def _delete_segments(state: State, replica: Replica) -> None:
     topic, log = replica.partition.topic, replica.log
-    time, size = (int(state.topic_setting(topic, name)) for name in ("retention_time", "retention_bytes"))
+    time, size = int(state.topic_setting(topic, "retention_time")), retained_bytes(state, topic)
     rolls = state.settings.retention_rolls_segment
-    start = retention_start(log, state.clock, time, size, replica.high_watermark, rolls)
+    start = retention_start(log, state.clock, time, size, replica.high_watermark, rolls, state.settings.exact_cleaning)
     if start > log.start_offset:
         if rolls and start == log.end_offset:
             log.start_segment()  # A log always has a segment (UnifiedLog.deleteSegments).
+            if _flushes_on_roll(state):
+                _flush(state, replica)
         begin_at(state, replica, start)
         state.explain(rules.RETENTION, partition=replica.partition, offset=start)
 
@@ -209,7 +239,10 @@ def begin_at(state: State, replica: Replica, offset: int) -> None:
 def _compact(state: State, replica: Replica) -> None:
     keep = int(state.topic_setting(replica.partition.topic, "delete_retention_time"))
     log, before = replica.log, replica.log.size
-    found = compacted(log, replica.last_stable_offset, state.clock, keep, _replicated_offset(state, replica))
+    upto = replica.last_stable_offset
+    if lag := int(_cleaner_settings(state, replica.partition.topic).get("min.compaction.lag.ms", 0)) * MS:
+        upto = min(upto, first_recent_offset(log, state.clock - lag))
+    found = compacted(log, upto, state.clock, keep, _replicated_offset(state, replica))
     if found is None:
         return
     if found.purged_offset > log.purged_offset:

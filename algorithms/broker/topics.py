@@ -48,8 +48,8 @@ class TopicConfig(Record, frozen=True):
 
 
 class ExternalTopicConfig(TopicConfig, frozen=True):
-    """`unused` are settings that a real client has set, with Kafka's names and as text: those without a field here, of
-    which only the ones for timestamps have an effect, and those whose field cannot tell how they were written."""
+    """`unused` are settings that a real client has set, with Kafka's names and as text: those without a field here,
+    and those whose field cannot tell how they were written."""
 
     unused: tuple[tuple[str, str], ...] = ()
 

@@ -80,6 +80,7 @@ def _in_edition(settings: Record, adapter: Adapter, edition: int) -> Record:
     else:
         changes = {name: usual[name] for name in adapter.third_edition}
         changes |= adapter.first_edition if edition == editions.FIRST else {}
+    changes |= adapter.before_fourth_edition if edition <= editions.THIRD else {}
     return msgspec.structs.replace(settings, **changes)
 
 

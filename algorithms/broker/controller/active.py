@@ -22,6 +22,7 @@ from algorithms.broker.messages import (
     AdminRequest,
     AllocateProducerIdsRequest,
     AllocateProducerIdsResponse,
+    AlterBrokerRequest,
     AlterPartitionReassignmentsRequest,
     AlterPartitionRequest,
     AlterPartitionResponse,
@@ -268,6 +269,8 @@ def carry_out(draft: Draft, request: ControllerRequest) -> Response:
             return partitions.reassign(draft, request)
         case ElectLeadersRequest():
             return partitions.elect_leader(draft, request)
+        case AlterBrokerRequest():
+            return brokers.alter(draft, request)
         case _:
             assert_never(request)
 

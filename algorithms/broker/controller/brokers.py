@@ -12,14 +12,21 @@ from algorithms.broker.controller.elections import broker_is_down, broker_is_up
 from algorithms.broker.errors import Error
 from algorithms.broker.image import Image
 from algorithms.broker.messages import (
+    AdministrationResponse,
     AllocateProducerIdsRequest,
     AllocateProducerIdsResponse,
+    AlterBrokerRequest,
     BrokerHeartbeatRequest,
     BrokerHeartbeatResponse,
     BrokerRegistrationRequest,
     BrokerRegistrationResponse,
 )
-from algorithms.broker.metadata import BrokerRegistrationChangeRecord, ProducerIdsRecord, RegisterBrokerRecord
+from algorithms.broker.metadata import (
+    BrokerConfigRecord,
+    BrokerRegistrationChangeRecord,
+    ProducerIdsRecord,
+    RegisterBrokerRecord,
+)
 
 BLOCK = 1_000
 """Producer ids in the block that a broker receives (KIP-730)."""
@@ -107,3 +114,12 @@ def allocate(draft: Draft, request: AllocateProducerIdsRequest) -> AllocateProdu
     first = draft.image.next_producer_id
     draft.put(ProducerIdsRecord(request.broker, first + BLOCK))
     return AllocateProducerIdsResponse(*header, first=first, count=BLOCK)
+
+
+def alter(draft: Draft, request: AlterBrokerRequest) -> AdministrationResponse:
+    """Store the changed settings of a broker."""
+    before = draft.image.broker_configs.get(request.broker_id)
+    settings = dict((*(before.settings if before else ()), *request.changes))
+    kept = tuple((name, text) for name, text in settings.items() if text is not None)
+    draft.put(BrokerConfigRecord(request.broker_id, kept))
+    return AdministrationResponse(request.client_id, request.correlation_id)

@@ -113,6 +113,13 @@ class PendingOffset(NamedTuple):
     at: int
 
 
+def elected(preferences: list[list[str]]) -> str:
+    """Of the assignors that all members support, the one that most of them prefer; ties go by name."""
+    common = sorted({name for names in preferences for name in names if all(name in other for other in preferences)})
+    favourites = [next((name for name in names if name in common), "") for names in preferences]
+    return max(common, key=favourites.count, default="")
+
+
 class Group:
     def __init__(self, name: str) -> None:
         self.name = name
@@ -204,19 +211,8 @@ class Group:
         return tuple(partition for member in self.members.values() for partition in member.assignment)
 
     def vote(self) -> str:
-        """Of the assignors that all members support, the one most of them prefer; ties go by name. Empty: there is
-        none."""
-        common = [
-            name
-            for name in dict.fromkeys(each.name for member in self.members.values() for each in member.protocols)
-            if all(any(each.name == name for each in member.protocols) for member in self.members.values())
-        ]
-        votes = dict.fromkeys(sorted(common), 0)
-        for member in self.members.values():
-            favourite = next((each.name for each in member.protocols if each.name in votes), "")
-            if favourite:
-                votes[favourite] += 1
-        return max(votes, key=lambda name: votes[name]) if votes else ""
+        """The assignor for the next generation; empty if there is none."""
+        return elected([[protocol.name for protocol in member.protocols] for member in self.members.values()])
 
     def next_deadline(self) -> int:
         """The earliest end of a phase, a session or a revocation."""

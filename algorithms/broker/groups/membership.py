@@ -14,7 +14,18 @@ from __future__ import annotations
 from algorithms.broker import rules
 from algorithms.broker.discovery import GROUP, partition_of
 from algorithms.broker.errors import Error
-from algorithms.broker.groups.group import COMPLETING, EMPTY, NEVER, PREPARING, STABLE, Asker, Group, Member, stored
+from algorithms.broker.groups.group import (
+    COMPLETING,
+    EMPTY,
+    NEVER,
+    PREPARING,
+    STABLE,
+    Asker,
+    Group,
+    Member,
+    elected,
+    stored,
+)
 from algorithms.broker.messages import (
     HeartbeatRequest,
     HeartbeatResponse,
@@ -68,7 +79,7 @@ def join(state: State, group: Group, source: str, request: JoinGroupRequest) -> 
         return
     known, group.consumer = list(group.members), None
     member = group.members.get(request.member_id) or _admit(state, group, source, request)
-    stays = _may_stay(group, member, request, is_new=member.member_id not in known)
+    stays = _may_stay(state, group, member, request, is_new=member.member_id not in known)
     member.protocols = request.protocols
     member.session_timeout, member.rebalance_timeout = request.session_timeout, request.rebalance_timeout
     member.begin_session(state.now)
@@ -139,7 +150,7 @@ def dismiss(state: State, member: Member, error: Error) -> None:
     member.joining = member.syncing = None
 
 
-def _may_stay(group: Group, member: Member, request: JoinGroupRequest, is_new: bool) -> bool:
+def _may_stay(state: State, group: Group, member: Member, request: JoinGroupRequest, is_new: bool) -> bool:
     """Whether the join changes nothing: it is a second copy, or a static member that came back and wants the same.
 
     A member that comes back while the leader assigns cannot stay: the assignment would name its old member id. Nor can
@@ -150,8 +161,18 @@ def _may_stay(group: Group, member: Member, request: JoinGroupRequest, is_new: b
     if group.state != STABLE:
         return False
     if request.member_id == UNKNOWN_MEMBER:
-        return bool(member.instance_id) and _wants_the_same(member, request) and not _owes_a_rebalance(group, member)
+        ignores_topics = state.settings.static_rejoin_ignores_topics
+        fits = _keeps_the_assignor(group, member, request) if ignores_topics else _wants_the_same(member, request)
+        is_back = bool(member.instance_id and member.protocols)
+        return is_back and fits and not _owes_a_rebalance(group, member)
     return member.member_id != group.leader and member.protocols == request.protocols
+
+
+def _keeps_the_assignor(group: Group, member: Member, request: JoinGroupRequest) -> bool:
+    """Kafka asks no more (GroupMetadataManager.updateStaticMemberThenRebalanceOrCompleteJoin), so a member that is
+    deployed with another topic does not read it until something else starts a rebalance."""
+    offers = (request.protocols if other is member else other.protocols for other in group.members.values())
+    return elected([[protocol.name for protocol in offer] for offer in offers]) == group.protocol
 
 
 def _wants_the_same(member: Member, request: JoinGroupRequest) -> bool:

@@ -19,14 +19,24 @@ import msgspec
 from algorithms.broker.log.partition_log import PartitionLog
 from algorithms.broker.records import RecordBatch
 
+KEEP_NOTHING = -1
+"""Kafka's `retention.bytes=0`, because 0 is no limit here."""
+
 
 def retention_start(
-    log: PartitionLog, now: int, retention_time: int, retention_bytes: int, upto: int, with_active: bool = False
+    log: PartitionLog,
+    now: int,
+    retention_time: int,
+    retention_bytes: int,
+    upto: int,
+    with_active: bool = False,
+    with_empty: bool = False,
 ) -> int:
     """The new log start offset, after the whole segments that are too old or exceed the size; at most `upto`, the high
     watermark.
 
-    Times are in us; 0 switches a bound off. `with_active` lets the active segment go too, as Kafka does.
+    Times are in us; 0 switches a bound off. `with_active` lets the active segment go too, as Kafka does. A segment
+    that compaction has emptied has no age; `with_empty` lets it go with the next one.
     """
     start, size = log.start_offset, log.size
     ends = [each.base_offset for each in log.segments[1:]] + ([log.end_offset] if with_active else [])
@@ -34,10 +44,16 @@ def retention_start(
         newest = segment.max_timestamp
         old = retention_time and newest is not None and newest < now - retention_time
         large = retention_bytes and size - segment.size >= retention_bytes
-        if not (old or large) or end > upto:
+        if end > upto or not (old or large or (with_empty and newest is None)):
             break
-        start, size = end, size - segment.size
+        start, size = end if old or large else start, size - segment.size
     return start
+
+
+def first_recent_offset(log: PartitionLog, since: int) -> int:
+    """Where the first segment begins that has a record newer than `since`; the log's end if there is none."""
+    recent = (segment for segment in log.segments if (segment.max_timestamp or since) > since)
+    return next((segment.base_offset for segment in recent), log.end_offset)
 
 
 class Compacted(NamedTuple):

@@ -43,6 +43,7 @@ from algorithms.broker.messages.data import (
     ProduceResponse,
 )
 from algorithms.broker.messages.external import (
+    AlterBrokerRequest,
     DeleteGroupsRequest,
     DescribeClusterRequest,
     DescribeClusterResponse,
@@ -101,6 +102,7 @@ AdminRequest = (
     | ExternalAlterTopicRequest
     | AlterPartitionReassignmentsRequest
     | ElectLeadersRequest
+    | AlterBrokerRequest
 )
 """Requests of administrators to the active controller."""
 ControllerRequest = (

@@ -13,7 +13,7 @@ from algorithms.broker.messages.administration import AlterTopicRequest, CreateT
 from algorithms.broker.messages.data import FetchedPartition, FetchPartition, MetadataResponse, OffsetAsked
 from algorithms.broker.messages.group import CommittedOffset, PartitionError, Subscription, SyncGroupResponse
 from algorithms.broker.messages.header import Request, Response
-from algorithms.broker.metadata import PartitionRecord, TopicRecord
+from algorithms.broker.metadata import BrokerConfigRecord, PartitionRecord, TopicRecord
 from algorithms.broker.topics import TopicConfig, TopicPartition
 from algorithms.machine import Record
 
@@ -79,6 +79,13 @@ class ExternalAlterTopicRequest(AlterTopicRequest, frozen=True, kw_only=True):
     validate_only: bool = False
 
 
+class AlterBrokerRequest(Request, frozen=True):
+    """Change settings in a `BrokerConfigRecord`. The value None removes one."""
+
+    broker_id: str
+    changes: tuple[tuple[str, str | None], ...]
+
+
 class DescribeClusterRequest(Request, frozen=True):
     """Ask any broker for all that an administrator may know of the metadata."""
 
@@ -96,6 +103,7 @@ class DescribeClusterResponse(MetadataResponse, frozen=True):
     moving: tuple[PartitionRecord, ...] = ()
     defaults: TopicConfig = TopicConfig()
     settings: tuple[tuple[str, int | bool], ...] = ()
+    broker_configs: tuple[BrokerConfigRecord, ...] = ()
 
 
 class DescribeLogDirsRequest(Request, frozen=True):

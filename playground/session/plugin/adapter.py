@@ -84,6 +84,8 @@ class Adapter(NamedTuple):
     """Settings that the servers have behind gateways of the first edition, so that stored runs repeat."""
     third_edition: Mapping[str, Any] = {}
     """Settings that they have from the third edition on, in place of the defaults. Before it they have the defaults."""
+    before_fourth_edition: Mapping[str, Any] = {}
+    """Settings that they have before the fourth edition, so that stored runs repeat."""
     fourth_edition: Mapping[str, Any] = {}
     """Further settings that they have from the fourth edition on, in place of the defaults."""
 

@@ -255,6 +255,7 @@ SYSTEM = System(
     ),
     adapter="playground.systems.broker.kafka.adapter",
     real_timings=REAL_TIMINGS,
+    settings_before={"0.5.0": {"flush_on_roll": False}},
     client_libraries=("aiokafka", "kafka"),
     earlier_gateway={"kafka_version": "2.3"},
 )

@@ -10,6 +10,7 @@ from copy import copy
 
 from algorithms.broker.image import Image
 from algorithms.broker.log.producers import REMEMBERED
+from algorithms.broker.quorum import MetadataMachine
 from algorithms.broker.records import RecordBatch
 from algorithms.broker.replica import Replica
 from algorithms.broker.state import State
@@ -42,8 +43,8 @@ def roles(state: State) -> Iterator[Derived]:
 def snapshot(image: Image) -> Iterator[Derived]:
     """A snapshot of the metadata holds all of them."""
     spare = Image()
-    spare.restore(image.contents())
-    for name in ("offset", "brokers", "topics", "partitions", "next_producer_id", "next_topic_id"):
+    MetadataMachine(spare).restore(MetadataMachine(image).contents())
+    for name in ("offset", "brokers", "topics", "partitions", "next_producer_id", "next_topic_id", "broker_configs"):
         yield Derived(f"{name.replace('_', ' ')} in a snapshot", getattr(spare, name), getattr(image, name))
 
 

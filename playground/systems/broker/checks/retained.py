@@ -19,7 +19,7 @@ from algorithms.broker.messages import DeleteRecordsRequest
 from algorithms.broker.records import RecordBatch, Value
 from algorithms.broker.replica import Replica
 from algorithms.broker.state import State
-from algorithms.broker.storage import LOG
+from algorithms.broker.storage import LOG, retained_bytes
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Append, Note, Received, Started, TimerFired, Trim
 from nodes.observation import Turn
@@ -252,9 +252,9 @@ class RetainedLogs:
     def _retained(self, turn: Turn, state: State, replica: Replica, dropped: list[RecordBatch]) -> None:
         """Retention deletes only committed records, and only while they are too old or the log is too large."""
         topic, log = replica.partition.topic, replica.log
-        size, time = (int(state.topic_setting(topic, name)) for name in ("retention_bytes", "retention_time"))
+        size, time = retained_bytes(state, topic), int(state.topic_setting(topic, "retention_time"))
         times = [each.max_timestamp for each in dropped if each.max_timestamp is not None]
-        is_due = 0 < size <= log.size or (time and min(times, default=state.clock) < state.clock - time)
+        is_due = (size and size <= log.size) or (time and min(times, default=state.clock) < state.clock - time)
         if log.start_offset > replica.high_watermark or not is_due:
             why = "they are not committed" if is_due else "they are within the limits of age and size"
             what = f"the records of {replica.partition} before offset {log.start_offset}"

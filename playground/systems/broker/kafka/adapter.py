@@ -95,8 +95,8 @@ PURPOSES: dict[str, tuple[type[Call[Any]], ...]] = {
 CALLS = {each.key: each for each in sorted(chain(*PURPOSES.values()), key=lambda each: each.key)}
 EDITIONS = {
     editions.FIRST: first_edition.edition(CALLS),
-    editions.SECOND: Edition(CALLS, config_of, tells_old_commits=False),
-    editions.THIRD: Edition(CALLS, config_of),
+    editions.SECOND: Edition(CALLS, config_of, tells_old_commits=False, shares_broker_settings=False),
+    editions.THIRD: Edition(CALLS, config_of, shares_broker_settings=False),
     editions.LATEST: Edition(CALLS, config_of),
 }
 
@@ -308,6 +308,9 @@ class KafkaGateway(Gateway[KafkaConnection]):
             what = f"a session timeout of {own}, and Kafka would refuse less than {least} (INVALID_SESSION_TIMEOUT)"
             self.experiences[connection.client].unreal_timeout = what
         self.reply(connection, exchange.slot, _reply(call.key, call.version, exchange.correlation_id, fields))
+        self.without_effect |= dict.fromkeys(call.ignored)
+        if call.gap:
+            self.lacks(call.gap[0], instead=call.gap[1])
         if call.refusal:
             self.close(connection, call.refusal)
 
@@ -390,6 +393,7 @@ ADAPTER = Adapter(
     witness=KafkaWitness,
     first_edition={"strict_sequences": "all"},
     third_edition={"retention_rolls_segment": True, "offsets_commit_timeout": 500_000, "full_commit_validation": True},
+    before_fourth_edition={"flush_on_roll": False},
     fourth_edition={"strict_min_isr": True, "exact_cleaning": True, "static_rejoin_ignores_topics": True},
     remedies={
         "duplicate": "set enable.idempotence=true in the producer",

@@ -52,8 +52,8 @@ DYNAMIC = {
     "leader.replication.throttled.rate": None,
     "replica.alter.log.dirs.io.max.bytes.per.second": None,
 }
-"""The settings that clients can change, with their defaults. Only `FOLLOWER_RATE` has an effect. Accepting a setting
-such as min.insync.replicas without its effect would let a program pass for the wrong reason."""
+"""The settings that clients can change, with their defaults. Accepting a setting such as min.insync.replicas
+without its effect would let a program pass for the wrong reason."""
 ALL_BROKERS = ""
 """In place of a broker's id."""
 
@@ -69,9 +69,16 @@ def simulated(cluster: DescribeClusterResponse, broker_id: str) -> dict[str, str
     return texts | {"broker.id": broker_id, "node.id": broker_id}
 
 
+def set_by_clients(context: Context, cluster: DescribeClusterResponse) -> dict[str, dict[str, str]]:
+    """The altered settings, by the id of their broker."""
+    if context.edition.shares_broker_settings:
+        return {config.broker_id: dict(config.settings) for config in cluster.broker_configs}
+    return context.memory.broker_settings
+
+
 def described(context: Context, cluster: DescribeClusterResponse, broker_id: str) -> list[Fields]:
     """Every setting of one broker, or those that were set for all."""
-    changed = context.memory.broker_settings
+    changed = set_by_clients(context, cluster)
     sources: dict[int, Mapping[str, str]] = {OF_ALL_BROKERS: changed.get(ALL_BROKERS, {})}
     if broker_id != ALL_BROKERS:
         defaults = {name: text for name, text in DYNAMIC.items() if text is not None}

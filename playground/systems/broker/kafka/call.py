@@ -49,7 +49,7 @@ class Memory:
         self.producer_epochs: dict[int, int] = {}
         """By producer id: the newest epoch that a transactional producer was given."""
         self.broker_settings: dict[str, dict[str, str]] = {}
-        """What clients have set for a broker, by its id, or for all brokers."""
+        """What clients have set for a broker, by its id, or for all brokers, up to edition 3."""
 
     def note_topic(self, topic_id: int, name: str) -> None:
         """A client learns a topic's id."""
@@ -109,6 +109,8 @@ class Edition(NamedTuple):
     """See `OffsetCommitRequest`."""
     tells_old_commits: bool = True
     """Whether the coordinator learns that an OffsetCommit is older than version 9."""
+    shares_broker_settings: bool = True
+    """Whether the altered settings of brokers are in the metadata. Otherwise each gateway has its own."""
 
 
 class Context(NamedTuple):
@@ -157,6 +159,10 @@ class Call(ABC, Generic[R]):
     """The newest version that is served as Kafka 2.3; None if the request is not served then."""
     refusal = ""
     """If set, the connection ends after the reply, and the person who runs the cluster reads this reason."""
+    gap: tuple[str, str] | None = None
+    """Set if it is refused for something that Kafka has: the name of that, and what a user can do instead."""
+    ignored: tuple[str, ...] = ()
+    """The settings that it has set, and that have no effect here."""
     is_repeatable = True
     """Whether it does no harm if the broker gets it twice."""
     longest_wait = 0

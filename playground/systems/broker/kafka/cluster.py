@@ -9,7 +9,7 @@ from algorithms.broker.errors import Error
 from algorithms.broker.messages import DescribeClusterResponse, DescribeLogDirsResponse, Request, Response
 from algorithms.broker.topics import TopicPartition, unused_settings
 from playground.systems.broker.kafka.administration import Administration, Inquiry, outcome
-from playground.systems.broker.kafka.broker_settings import ALL_BROKERS, FOLLOWER_RATE, LOG_DIR
+from playground.systems.broker.kafka.broker_settings import ALL_BROKERS, FOLLOWER_RATE, LOG_DIR, set_by_clients
 from playground.systems.broker.kafka.call import BLANK, USUAL, Call, by_partition, by_topic
 from playground.systems.broker.kafka.codec import Fields
 from playground.systems.broker.kafka.configs import config_in
@@ -84,7 +84,7 @@ class AlterPartitionReassignments(Administration):
         self.moves = by_partition(self.body.topics, *USUAL)
         self.may_resize = getattr(self.body, "allow_replication_factor_change", True)
         has_rates = any(FOLLOWER_RATE in each for each in self.context.memory.broker_settings.values())
-        if self.moves and (has_rates or not self.may_resize):
+        if self.moves and (has_rates or self.context.edition.shares_broker_settings or not self.may_resize):
             return self.look_up()
         return self.decide(DescribeClusterResponse(*BLANK))
 
@@ -109,7 +109,7 @@ class AlterPartitionReassignments(Administration):
 
     def _rate(self, cluster: DescribeClusterResponse, partition: TopicPartition, broker_id: int) -> int:
         """The bytes a second at which a new replica may copy the partition; 0 for no limit (KIP-73)."""
-        config, changed = config_in(cluster, partition.topic), self.context.memory.broker_settings
+        config, changed = config_in(cluster, partition.topic), set_by_clients(self.context, cluster)
         throttled = unused_settings(config).get("follower.replication.throttled.replicas", "") if config else ""
         if throttled != "*" and f"{partition.partition}:{broker_id}" not in throttled.split(","):
             return 0

@@ -8,6 +8,7 @@ from types import SimpleNamespace
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
     AdministrationResponse,
+    AlterBrokerRequest,
     DescribeClusterResponse,
     DescribeSettingsRequest,
     ExternalAlterTopicRequest,
@@ -15,9 +16,10 @@ from algorithms.broker.messages import (
     Response,
 )
 from algorithms.broker.topics import TopicConfig, is_topic_name
+from playground.io.escaping import brief, visible
 from playground.systems.broker.kafka import broker_settings
 from playground.systems.broker.kafka.administration import Administration, Inquiry, limited, outcome
-from playground.systems.broker.kafka.broker_settings import ALL_BROKERS
+from playground.systems.broker.kafka.broker_settings import ALL_BROKERS, DYNAMIC
 from playground.systems.broker.kafka.call import BLANK, Context
 from playground.systems.broker.kafka.codec import Fields
 from playground.systems.broker.kafka.topic_settings import (
@@ -31,6 +33,7 @@ from playground.systems.broker.kafka.topic_settings import (
     texts_of,
     type_of,
 )
+from playground.systems.broker.kafka.without_effect import ignored
 
 TOPIC, BROKER, GROUP = 2, 4, 32
 """Types of resources."""
@@ -110,21 +113,29 @@ class IncrementalAlterConfigs(Administration):
             config = self.context.edition.config_of(each for each in values.items() if each[1] is not None)
         except ValueError as error:
             return AdministrationResponse(*BLANK, Error.INVALID_CONFIG, str(error))
+        self.ignored += ignored(values.items())
         reset = tuple(SETTINGS.get(name, name) for name, value in values.items() if value is None)
         return ExternalAlterTopicRequest(*BLANK, topic, config, reset=reset, validate_only=self.body.validate_only)
 
-    def alter_broker(self, cluster: DescribeClusterResponse, resource: SimpleNamespace) -> Response:
-        """The gateway keeps what clients have set for brokers."""
-        name, changed = resource.resource_name, self.context.memory.broker_settings
+    def alter_broker(self, cluster: DescribeClusterResponse, resource: SimpleNamespace) -> Request | Response:
+        """The request for the controller, or the response if it needs none."""
+        name, changed = resource.resource_name, broker_settings.set_by_clients(self.context, cluster)
         if resource.resource_type != BROKER or not is_broker(self.context, cluster, name):
             return Response(*BLANK, Error.INVALID_REQUEST, "only topics and running brokers can be altered")
         before = changed.get(name, {})
         try:
-            after = broker_settings.altered(before, self.broker_values(resource.configs, before))
+            values = self.broker_values(resource.configs, before)
+            if fixed := [key for key, text in values.items() if text is not None and key not in DYNAMIC]:
+                self.gap = f"a change of a broker's {visible(brief(fixed[0]))}", "set it for the topic, or at the start"
+            after = broker_settings.altered(before, values)
         except ValueError as error:
             return Response(*BLANK, Error.INVALID_REQUEST, str(error))
-        if not self.body.validate_only:
-            changed[name] = after
+        self.ignored += ignored(values.items())
+        if self.body.validate_only:
+            return Response(*BLANK)
+        if self.context.edition.shares_broker_settings:
+            return AlterBrokerRequest(*BLANK, name, tuple((key, after.get(key)) for key in values))
+        changed[name] = after
         return Response(*BLANK)
 
     def broker_values(self, configs: list[SimpleNamespace], before: Mapping[str, str]) -> dict[str, str | None]:

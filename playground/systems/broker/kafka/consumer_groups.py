@@ -34,6 +34,7 @@ class ConsumerGroupHeartbeat(Call[ConsumerGroupHeartbeatResponse]):
         body = self.body
         if body.subscribed_topic_regex:
             self.refusal = "subscribing by pattern is not served with group.protocol=consumer; name the topics"
+            self.gap = "a subscription by pattern with group.protocol=consumer", "name the topics"
         if wrong := self.refusal or _empty_field(body):
             return [ConsumerGroupHeartbeatResponse(*BLANK, Error.INVALID_REQUEST, wrong)]
         is_joining, topics = body.member_epoch == JOINING, body.subscribed_topic_names

@@ -235,4 +235,5 @@ def edition(today: Mapping[int, type[Call[Any]]]) -> Edition:
         tells_operations=False,
         reports_missing=False,
         tells_old_commits=False,
+        shares_broker_settings=False,
     )

@@ -25,6 +25,7 @@ from playground.systems.broker.kafka.administration import MOST_TOPICS, Administ
 from playground.systems.broker.kafka.call import BLANK, Call, Context, topic_id_of, uuid_of
 from playground.systems.broker.kafka.codec import Fields
 from playground.systems.broker.kafka.topic_settings import described
+from playground.systems.broker.kafka.without_effect import ignored
 from playground.systems.broker.settings import PARTITIONS
 
 METADATA_TOPIC = "__cluster_metadata"
@@ -212,6 +213,7 @@ class CreateTopics(ChangeOfTopics):
             config = self.context.edition.config_of((each.name, each.value) for each in topic.configs)
         except ValueError as error:
             return AdministrationResponse(*BLANK, Error.INVALID_CONFIG, str(error))
+        self.ignored += ignored((setting.name, setting.value) for setting in topic.configs)
         size = max(0, count), max(0, factor)
         return ExternalCreateTopicsRequest(
             *BLANK, topic.name, *size, config, assignments=assignments, validate_only=self.body.validate_only
