@@ -14,6 +14,8 @@ from playground.session.plugin.catalogue import OWN_CODE
 from playground.session.recording import Recording
 
 USUAL_STEPS = 200_000
+SIZES = (3, 3, 4, 5, 5)
+"""Each run draws its number of servers from these. A quorum of half only shows with an even number."""
 
 
 class Failure(NamedTuple):
@@ -58,7 +60,7 @@ def search_node(
     scenario: Scenario,
     steps: int = USUAL_STEPS,
     faults: str | None = None,
-    sizes: tuple[int, ...] = (3, 5),
+    sizes: tuple[int, ...] = SIZES,
     seed: int | str = 1,
     jobs: int = 1,
     goes_on: Callable[[Searched], bool] = lambda so_far: True,

@@ -115,7 +115,7 @@ def coverage(plan: Plan, counts: Mapping[str, int]) -> Iterator[str]:
 
 
 def _sentences(plan: Plan, counts: Counter[str]) -> Iterator[str]:
-    allows, sizes = plan.tolerance, " or ".join(str(len(each)) for each in plan.clusters)
+    allows, sizes = plan.tolerance, " or ".join(dict.fromkeys(str(len(each)) for each in plan.clusters))
     logs = ", some with max_log from 1 to 3" if len(plan.inits) > 1 else ""
     yield f"{counted(counts['runs'], 'run')} on {sizes} servers{logs}"
     faults = _faults(allows)
