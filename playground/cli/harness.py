@@ -9,6 +9,7 @@ import click
 
 from playground.cli.commands import Commands, a_seed
 from playground.cli.habits import json_option
+from playground.cli.node_options import lockstep_option, real_time_option
 from playground.io.ranges import NODES
 from playground.io.terminal import say
 from playground.session.plugin.catalogue import OWN_CODE
@@ -81,7 +82,8 @@ def _number(name: str, default: float | None, least: float, most: float, help: s
 @click.option("--log-net-send", is_flag=True, help="Print each message when it is sent.")
 @click.option("--log-net-recv", is_flag=True, help="Print each message when it arrives.")
 @click.option("--seed", type=a_seed, default=1, metavar="NUMBER", help="Decides requests, latencies and partitions.")
-@click.option("--lockstep", is_flag=True, help="Pause simulated time while your program works, so that runs repeat.")
+@real_time_option
+@lockstep_option
 @click.option("--with", "varied", multiple=True, metavar="KEY=VALUE,...", help="Further changes, such as cas=0.")
 @json_option("the report")
 @click.option("--junit", metavar="FILE", help="Write JUnit XML, with a test for each check.")

@@ -10,6 +10,13 @@ import click
 
 from playground.io.errors import BadInput
 
+lockstep_option = click.option(
+    "--lockstep", is_flag=True, help="Pause simulated time while a program in real time works, so that runs repeat."
+)
+real_time_option = click.option(
+    "--real-time", is_flag=True, help="Run a program in Python as an ordinary process, and not in virtual time."
+)
+
 
 def node_options(command: Callable[..., Any]) -> Callable[..., Any]:
     """Add them to a command. It gets no parameters for them: `scenario.load` applies them."""
@@ -17,9 +24,8 @@ def node_options(command: Callable[..., Any]) -> Callable[..., Any]:
     @click.option(
         "--node", metavar="COMMAND|FILE.py", help="Run your own servers: a Maelstrom program or a Python class."
     )
-    @click.option(
-        "--lockstep", is_flag=True, help="Pause simulated time while your program works, so that runs repeat."
-    )
+    @real_time_option
+    @lockstep_option
     @click.option(
         "--with",
         "varied",
@@ -28,14 +34,16 @@ def node_options(command: Callable[..., Any]) -> Callable[..., Any]:
         help="Change a Maelstrom workload: nodes, rate, time, latency, faults, cas and more.",
     )
     @wraps(command)
-    def with_options(*arguments: Any, node: str | None, lockstep: bool, varied: tuple[str, ...], **others: Any) -> Any:
-        if node is None and not lockstep and not varied:
+    def with_options(
+        *arguments: Any, node: str | None, lockstep: bool, real_time: bool, varied: tuple[str, ...], **others: Any
+    ) -> Any:
+        if node is None and not (lockstep or real_time or varied):
             return command(*arguments, **others)
         from playground.session.own_code import OPTIONS, NodeOptions
 
         if node == "" or (lockstep and node is None):
             raise BadInput('name your program with --node, as in --node "python3 my_node.py"')
-        before = OPTIONS.set(NodeOptions(node or "", lockstep, ",".join(varied)))
+        before = OPTIONS.set(NodeOptions(node or "", lockstep, ",".join(varied), real_time))
         try:
             return command(*arguments, **others)
         finally:

@@ -9,7 +9,7 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from contextvars import ContextVar
 from importlib import import_module
-from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Literal, NamedTuple, Protocol, TypeVar
 
 from playground.io.escaping import as_argument, visible
 from playground.session.plugin.catalogue import OWN_CODE
@@ -20,6 +20,9 @@ if TYPE_CHECKING:
 
 S = TypeVar("S")
 """A scenario, whose type belongs to a higher layer."""
+
+Kind = Literal["class", "machine", "python-program", ""]
+"""A `Node` or another class with `on_message`, a class with `handle`, a Maelstrom program in Python, or none."""
 
 SECRET = "PLAYGROUND_LAB_SECRET"
 """The environment variable from which labs derive their hidden seeds. Without it they are fixed."""
@@ -32,8 +35,17 @@ ONLY_READING = ContextVar("ONLY_READING", default=False)
 class Hosting(Protocol):
     """The module `hosting` in the package of that system. Its functions raise BadInput."""
 
-    def with_node(self, spec: Spec, node: str, source: str | None = None, lockstep: bool = False) -> Spec:
-        """The cluster with this command or Python file as its servers. The code may run in this process from now on."""
+    def recognise(self, node: str) -> Kind:
+        """What this file or command is. It may load a class, or start a program in the simulation."""
+
+    def with_node(
+        self, spec: Spec, node: str, source: str | None = None, lockstep: bool = False, real_time: bool = False
+    ) -> Spec:
+        """The cluster with this command or Python file as its servers. The code may run in this process from now on.
+
+        A program in Python runs in virtual time, unless `real_time` is asked for or the runtime refuses it. `lockstep`
+        applies to programs that run as ordinary processes.
+        """
 
     def confined(self, path: str) -> AbstractContextManager[Callable[[Spec], Spec]]:
         """Like `with_node`, for a class that is not trusted: it runs in a sandbox, until the end of the block."""
@@ -56,6 +68,9 @@ class Hosting(Protocol):
 
     def class_file(self, spec: Spec) -> str:
         """The file of the class that runs in this cluster; empty if none does."""
+
+    def simulated_node(self, spec: Spec) -> str:
+        """The class's file or the command of servers whose runs repeat, so that they can be searched; else empty."""
 
     def is_real_time(self, spec: Spec) -> bool:
         """Whether programs run in this cluster whose timers follow the wall clock."""
@@ -100,16 +115,18 @@ def with_node(spec: Spec, node: str, source: str | None = None) -> Spec:
 
 
 class NodeOptions(NamedTuple):
-    """`--node`, `--lockstep` and `--with`."""
+    """`--node`, `--lockstep`, `--with` and `--real-time`."""
 
     node: str = ""
     lockstep: bool = False
     changes: str = ""
+    real_time: bool = False
 
     def __str__(self) -> str:
         """As they are typed, with a space before each."""
         node = self.node and f" --node {as_argument(self.node)}"
-        return f"{node}{' --lockstep' * self.lockstep}{self.changes and f' --with {as_argument(self.changes)}'}"
+        timing = " --real-time" * self.real_time + " --lockstep" * self.lockstep
+        return f"{node}{timing}{self.changes and f' --with {as_argument(self.changes)}'}"
 
 
 NO_OPTIONS = NodeOptions()

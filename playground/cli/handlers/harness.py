@@ -152,7 +152,8 @@ def run_tests(
     log = Log(*(given.pop(each) for each in ("log_stderr", "log_net_send", "log_net_recv")))
     program = os.path.expanduser(program)
     command = shlex.join((program, *arguments)) if arguments else program
-    before = OPTIONS.set(NodeOptions(command, lockstep, ",".join((flags.changes(), *given.pop("varied")))))
+    changes = ",".join((flags.changes(), *given.pop("varied")))
+    before = OPTIONS.set(NodeOptions(command, lockstep, changes, given.pop("real_time", False)))
     try:
         for number in range(test_count):
             options = Options(seed + number, observers=(log.observe,) if any(log) else (), tells_effort=True, **given)

@@ -18,25 +18,29 @@ from playground.io.errors import BadInput, nearest
 from playground.io.escaping import visible, written
 from playground.io.input_file import read_text
 from playground.io.unpacking import room_for
+from playground.session.own_code import Kind
 from playground.session.spec import Spec
 from playground.systems.maelstrom.faults.survival import survivable
 from playground.systems.maelstrom.guests.guest import ADMITTED, INHERITED, Guest
 from playground.systems.maelstrom.guests.neighbours import forget_neighbours
 from playground.systems.maelstrom.guests.program import Command, Program
 from playground.systems.maelstrom.guests.python_class import ClassGuest, Code
+from playground.systems.maelstrom.guests.python_program import PythonProgram, invocation_of
 from playground.systems.maelstrom.guests.transcript import MOST, forget_transcripts, unpacked
 from playground.systems.maelstrom.options import varied
-from playground.systems.maelstrom.settings import NAME, MaelstromSettings, Mode
+from playground.systems.maelstrom.settings import NAME, REPEATABLE, MaelstromSettings, Mode
 from playground.systems.maelstrom.specs import settings_of, with_clients, with_settings
 
 __all__ = [
     "check_transcripts", "class_file", "cluster_for", "confined", "declared", "dismiss", "forget", "is_real_time",
-    "survivable", "varied", "with_defaults", "with_node", "without_transcript",
+    "recognise", "simulated_node", "survivable", "varied", "with_defaults", "with_node", "without_transcript",
 ]  # fmt: skip
 
 
 CODE: dict[str, Code] = {}
 """By the setting `node`: the class that was admitted last."""
+PROGRAMS: dict[str, PythonProgram] = {}
+"""By the setting `node`: the program in Python that was admitted last."""
 CONFINED: set[str] = set()
 """The settings `node` whose class may only run in a sandbox."""
 
@@ -48,7 +52,17 @@ def _admitted(spec: Spec, node: str, mode: Mode, guest: Callable[[], Guest]) -> 
     return spec
 
 
-def with_node(spec: Spec, node: str, source: str | None = None, lockstep: bool = False) -> Spec:
+def recognise(node: str) -> Kind:
+    if node.endswith(".py") and os.path.isfile(node) and (code := Code(node, read_text(node))).is_class:
+        kind = code.checked()
+        return "class" if hasattr(kind, "on_message") else "machine"
+    invocation = invocation_of(node)
+    return "python-program" if invocation and PythonProgram(node, invocation).speaks_maelstrom() else ""
+
+
+def with_node(
+    spec: Spec, node: str, source: str | None = None, lockstep: bool = False, real_time: bool = False
+) -> Spec:
     if source is None:
         os.environ[INHERITED] = "\n".join(dict.fromkeys((*os.environ.get(INHERITED, "").splitlines(), visible(node))))
     if source is not None or (node.endswith(".py") and os.path.isfile(node)):
@@ -57,8 +71,14 @@ def with_node(spec: Spec, node: str, source: str | None = None, lockstep: bool =
             code.checked()
             CODE[visible(node)] = code
             return _admitted(spec, node, "class", partial(ClassGuest, code))
-    was_lockstep = settings_of(spec).mode == "lockstep"  # As in a scenario that `shrink` wrote.
-    command = Command(node, lockstep or was_lockstep)
+    stated = settings_of(spec).mode  # A scenario that `shrink` wrote has the mode of its run.
+    keeps_to_real_time = real_time or stated == "lockstep" or (stated == "real-time" and not lockstep)
+    if not keeps_to_real_time and (invocation := invocation_of(node)):
+        program = PROGRAMS[visible(node)] = PythonProgram(node, invocation, lockstep)
+        program.try_out()
+        mode: Mode = "virtual-time" if not program.refusal else "lockstep" if lockstep else "real-time"
+        return _admitted(spec, node, mode, program.guest)
+    command = Command(node, lockstep or stated == "lockstep")
     return _admitted(spec, node, "lockstep" if command.lockstep else "real-time", partial(Program, command))
 
 
@@ -109,6 +129,11 @@ def cluster_for(node: str, stated: Mapping[str, Any]) -> dict[str, Any]:
 def class_file(spec: Spec) -> str:
     own = settings_of(spec)
     return own.node if own.mode == "class" and own.node in ADMITTED and not own.transcript else ""
+
+
+def simulated_node(spec: Spec) -> str:
+    own = settings_of(spec)
+    return own.node if own.mode in REPEATABLE and own.node in ADMITTED and not own.transcript else ""
 
 
 def is_real_time(spec: Spec) -> bool:

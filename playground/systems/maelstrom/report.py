@@ -159,6 +159,11 @@ def _timing(world: World, service: str, settings: MaelstromSettings) -> tuple[bo
         return True, "the built-in example ran; --node runs your own program or class"
     if settings.mode == "class":
         return True, f"the class in {node} ran"
+    outputs = (output for server in lives(world, service) for output in server.transcript.values())
+    if refusal := next((output.refusal for output in outputs if output.refusal), ""):
+        return False, f"{visible(refusal)}; so it ran in real time: not reproducible by seed; use --save"
+    if settings.mode == "virtual-time":
+        return True, f"{node} ran in virtual time: the seed repeats this run"
     if settings.mode == "real-time":
         return False, f"{node} ran in real time: not reproducible by seed; use --save or --lockstep"
     if any(output.real_time for each in lives(world, service) for output in each.transcript.values()):

@@ -68,6 +68,11 @@ class Launch(NamedTuple):
     turn of the boot; its packets wait for its disk; and other nodes reach the ports of its loopback."""
     is_piped: bool = False
     """Whether its standard input and output are pipes to the machine, as `Piped`. Otherwise the input is empty."""
+    compiled: Mapping[bytes, bytes] = {}
+    """By the content of one of the program's files: its code as `marshal` writes it."""
+    one_host: bool = False
+    """Whether all programs seem to share one computer, so that they reach each other at `localhost`. Each seems to have
+    a terminal at which nobody types, so reading the standard input waits for ever."""
 
 
 def script_of(arguments: tuple[str, ...]) -> str:
@@ -191,6 +196,15 @@ class Hidden(Message):
     port: int
 
 
+class Used(Message):
+    """The program has bound an address, or tried to reach one. Each is told once."""
+
+    host: str
+    port: int
+    is_tcp: bool
+    is_bound: bool
+
+
 class Connect(Message):
     """Opens a stream from the own `port`."""
 
@@ -258,12 +272,14 @@ class Exit(Message):
 class Raised(Message):
     """An exception has ended a thread, or a task whose result nobody reads. The program lives on.
 
-    `failure` is like that of `Exit`. It `is_own` if it has passed through the program's own code.
+    `failure` is like that of `Exit`. It `is_own` if it has passed through the program's own code. It
+    `is_network` if it, or what has caused it, is how a peer's absence shows: an OSError, a timeout or an EOFError.
     """
 
     what: Literal["thread", "task"]
     failure: str
     is_own: bool
+    is_network: bool
 
 
 class Timeout(Message):
@@ -325,6 +341,12 @@ class Host(Message):
     address: str
 
 
+class Neighbours(Message):
+    """With `one_host`: the addresses that programs have bound, each as host, port, whether it is for TCP, and node."""
+
+    ports: tuple[tuple[str, int, bool, str], ...]
+
+
 class Request(Message):
     """Asks to call a function of a client's script."""
 
@@ -343,8 +365,8 @@ class Where(Message):
 
 Both = Bytes | End | Room | Packet | Sync | Piped
 Report = Print | Imported | Offer | Reply | Exit | Raised | Timeout | Unread | Waiting | Refuse
-Call = Both | Port | Hidden | Connect | Close | SetKeepAlive | Store | Report
-News = Both | Accepted | Connected | Broken | Host | Request | Terminated | Where
+Call = Both | Port | Hidden | Used | Connect | Close | SetKeepAlive | Store | Report
+News = Both | Accepted | Connected | Broken | Host | Neighbours | Request | Terminated | Where
 
 Question = tuple[int, int, list[News]]
 """The time since the node's boot, its wall clock, and what has happened."""

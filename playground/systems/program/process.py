@@ -11,7 +11,7 @@ from typing import Any
 from nodes.world import Unsimulable
 from playground.io import fresh
 from playground.io.errors import BadInput
-from playground.systems.program.calls import Files, Launch, Question, Result, decode_result, encode, script_of
+from playground.systems.program.calls import Files, Launch, Question, Result, Where, decode_result, encode, script_of
 from playground.systems.program.failures import ALTERNATIVE, place
 
 START = "playground.systems.program.runtime.start"
@@ -21,6 +21,9 @@ FRAMES = 8
 
 class Refused(BadInput, Unsimulable):
     """Raised when a program does something that cannot be simulated. It ends the run."""
+
+    predicate = ""
+    """The sentence without the program's name and node."""
 
 
 class Process:
@@ -50,9 +53,26 @@ class Process:
             raise self.refusal(f"has ended in code that Python does not control {how}; {ALTERNATIVE}") from None
         return result
 
+    def where(self) -> tuple[str, ...]:
+        """A place like `server.py, line 5` for each thread and task that waits in the program's own code."""
+        try:
+            self._child = child = self._child or self.start(self._launch)
+            places: tuple[str, ...] = decode_result(child.ask_bytes(encode((0, 0, [Where()]))))[1][0].places
+        except fresh.Ended:
+            return ()
+        return places
+
+    def close(self) -> None:
+        """End the real process now. A further question would start a new one."""
+        if self._child is not None:
+            self._child.kill()
+        self._child = None
+
     def refusal(self, predicate: str) -> Refused:
         """The error whose sentence goes on with `predicate` after the program's name."""
-        return Refused(f"{script_of(self._launch.arguments)} on {self._launch.node} {predicate}")
+        refused = Refused(f"{script_of(self._launch.arguments)} on {self._launch.node} {predicate}")
+        refused.predicate = predicate
+        return refused
 
     def start(self, launch: Launch) -> fresh.Child:
         """A new real process that has been asked all questions so far."""

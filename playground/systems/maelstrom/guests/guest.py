@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import NamedTuple
 
+from playground.checks.evidence import Remark
+
 MOST_LOG_LINES = 15
 """How many of the lines that a guest logs are kept as its last words."""
 MOST_OF_A_TURN = 1_000
@@ -22,6 +24,8 @@ class Input(NamedTuple):
     line: str
     now: int
     key: int
+    wants_attributes: bool = False
+    """Whether the output should have the attributes of a class."""
 
 
 class Output(NamedTuple):
@@ -42,6 +46,12 @@ class Output(NamedTuple):
     """What has ended one of its threads or tasks, while it lives on. Each sentence follows the node's name."""
     refusal: str = ""
     """In the first turn in real time of a program in Python: why it does not run in virtual time."""
+    remarks: tuple[Remark, ...] = ()
+    """What the code did that its author should hear of, such as a message without a handler."""
+    attributes: tuple[tuple[str, str], ...] = ()
+    """Those that have changed, each with its copy from `attributes.py`; an empty one if it was deleted."""
+    is_assertion: bool = False
+    """Whether `end` is a failed `assert`."""
 
 
 def log_lines(text: str) -> tuple[str, ...]:

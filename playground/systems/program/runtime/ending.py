@@ -7,7 +7,7 @@ import traceback
 from typing import NoReturn
 
 from playground.systems.program.calls import Exit, Refuse
-from playground.systems.program.failures import ALTERNATIVE, Frame, first_of, is_own, place, sentence
+from playground.systems.program.failures import ALTERNATIVE, Frame, first_of, place, sentence
 from playground.systems.program.runtime import output
 from playground.systems.program.runtime.scheduler import SCHEDULER
 
@@ -53,11 +53,3 @@ def refuse_if_needed(error: BaseException) -> None:
     for each in (first, first.__cause__):
         if isinstance(each, NotSimulated):
             refuse(each.action, place(frames_of(first)))
-
-
-def note_uncaught(error: BaseException) -> None:
-    """Python only logs what ends a thread or a task. An `assert` of the program's own is a check, so it must fail."""
-    refuse_if_needed(error)
-    frames = frames_of(first := first_of(error))
-    if isinstance(first, AssertionError) and frames and is_own(frames[-1][0]):
-        end(described(first))

@@ -18,7 +18,7 @@ from typing import Any
 
 from playground.systems.program.runtime.clocks import UPTIME
 from playground.systems.program.runtime.polling import Selector
-from playground.systems.program.runtime.scheduler import SCHEDULER
+from playground.systems.program.runtime.scheduler import LONGEST_WAIT, SCHEDULER
 from playground.systems.program.runtime.stand_ins import replace
 
 NEWEST_PYTHON = (3, 13)
@@ -48,6 +48,8 @@ def _call_at(
 ) -> Any:
     if loop._debug or loop._closed or type(loop) is not _USUAL or when is None:
         return _of_caller(_real["call_at"](loop, when, callback, *args, context=context))
+    if 0 < (delay := when - (UPTIME + SCHEDULER.now) / 1e6) < LONGEST_WAIT:
+        SCHEDULER.note_timeout(round(delay * 1e6))
     timer: Any = _allocate(TimerHandle)
     timer._callback, timer._args, timer._loop = callback, args, loop
     timer._context = copy_context() if context is None else context
@@ -77,7 +79,7 @@ def _run_once(loop: Any) -> None:
     if ready or loop._stopping or (timers and (timeout := timers[0]._when - (UPTIME + SCHEDULER.now) / 1e6) <= 0):
         found = SCHEDULER.poll(loop._selector.ready)
     else:
-        found = SCHEDULER.wait(loop._selector.ready, min(timeout, LONGEST_SELECT) if timers else None)
+        found = SCHEDULER.wait(loop._selector.ready, min(timeout, LONGEST_SELECT) if timers else None, is_noted=True)
     for key, events in found:
         if events == EVENT_READ and (reader := key.data[0]) is not None and not reader._cancelled:
             ready.append(reader)

@@ -12,9 +12,9 @@ from typing import Any
 
 from playground.systems.program.calls import Launch
 from playground.systems.program.runtime.clocks import UPTIME
-from playground.systems.program.runtime.ending import note_uncaught
 from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.stand_ins import after_import, replace
+from playground.systems.program.runtime.uncaught import note_uncaught
 
 Job = Callable[[], Coroutine[Any, Any, None]]
 
@@ -47,7 +47,7 @@ def _run_forever(loop: asyncio.BaseEventLoop) -> None:
 def _call_exception_handler(loop: asyncio.BaseEventLoop, context: dict[str, Any]) -> None:
     _real_handler(loop, context)
     if isinstance(error := context.get("exception"), BaseException):
-        note_uncaught(error)
+        note_uncaught("task", error)
 
 
 async def _getaddrinfo(loop: asyncio.BaseEventLoop, host: Any, port: Any, **options: int) -> Any:

@@ -1,4 +1,4 @@
-"""The standard streams. Each line of output becomes a call, and the input is empty."""
+"""The standard streams. Each line of output becomes a call, and the input is empty, unless `pipes` takes over."""
 
 from __future__ import annotations
 
@@ -66,8 +66,13 @@ class Raw(io.RawIOBase):
     def writable(self) -> bool:
         return bool(self._number)
 
-    def readinto(self, buffer: Any) -> int:
-        return 0
+    def readinto(self, buffer: Any) -> int | None:
+        try:
+            data = find(self._number).read(len(buffer))
+        except BlockingIOError:
+            return None
+        buffer[: len(data)] = data
+        return len(data)
 
     def write(self, data: Any) -> int:
         return find(self._number).write(bytes(data))

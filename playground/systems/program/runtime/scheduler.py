@@ -19,7 +19,7 @@ from random import Random
 from typing import Any, NoReturn, TypeVar
 
 from playground.io.fresh.line import Line
-from playground.systems.program.calls import EPOCH, Call, Refuse, decode_question, encode
+from playground.systems.program.calls import EPOCH, Call, Question, Refuse, decode_question, encode
 from playground.systems.program.failures import ALTERNATIVE
 
 T = TypeVar("T")
@@ -75,10 +75,16 @@ class Scheduler:
         self.calls: list[Call] = []
         self.handlers: dict[type, Callable[[Any], None]] = {}
         """By the type of a piece of news. A handler must not wait."""
+        self.asides: dict[type, Callable[[Any], Call]] = {}
+        """By the type of a piece of news that comes alone, and is answered without a step of the program."""
         self.interrupts: deque[Callable[[], object]] = deque()
         """Signal handlers that the main thread has yet to run."""
         self.before_rest: list[Callable[[], None]] = []
         """Each of these is called once, when all threads wait the next time."""
+        self.at_each_rest: Callable[[], object] = never
+        self.on_longer_timeout: Callable[[int], object] = bool
+        self.next_turn: Callable[[int | None], int | None] | None = None
+        """Makes of the time of the next timeout a later one, which the machine is told instead."""
         self.gains = 0
         """How often a descriptor may have become ready. While this stays the same, a selector need not look again."""
         self.rng = Random(0)
@@ -86,9 +92,15 @@ class Scheduler:
         """None in the warm parent, where no program runs."""
         self._idents = count(1 << 12, 1 << 4)
         self.main = self.current = Strand(next(self._idents))
-        self._strands = [self.main]
+        self.strands = [self.main]
         self._steps, self._pause_at, self._pause, self._collect_at = 0, FREE_STEPS, SHORTEST_PAUSE, YOUNG_COLLECTION
         self._collections = 0
+        self._longest_timeouts = [0] * 64
+        """By the number of bits of a timeout (us)."""
+        self._told: int | None = None
+        """When the machine was asked for the current turn."""
+        self._question: Question | None = None
+        """The machine's question, while the program catches up with it."""
         self._is_busy = False
         """Whether the scheduler's own work is under way, from which a finalizer may be called."""
 
@@ -98,12 +110,15 @@ class Scheduler:
         self.rng.seed(f"{seed} threads")
         self.calls.clear()  # What libraries did while they were imported ahead belongs to no program.
         gc.disable()
-        self._listen(line)
+        self._take(self._receive(line))
 
     # ------------------------------------------------------------ waiting
 
-    def wait(self, is_ready: Callable[[], T], timeout: float | None = None) -> T:
-        """Let the others run until `is_ready()` is true or `timeout` (s) has passed. Returns its last result."""
+    def wait(self, is_ready: Callable[[], T], timeout: float | None = None, is_noted: bool = False) -> T:
+        """Let the others run until `is_ready()` is true or `timeout` (s) has passed. Returns its last result.
+
+        The timeout `is_noted` if it is what remains of one that was given to `note_timeout`.
+        """
         me = self.current
         if me.real_ident != get_ident():
             self.finish(
@@ -113,6 +128,8 @@ class Scheduler:
             due = None
         else:
             due = self.now + (max(1, ceil(timeout * 1e6 - 1e-3)) if timeout > 0 else 0)
+            if not is_noted:
+                self.note_timeout(due - self.now)
         if self._steps >= self._collect_at:
             self._collect()
         while True:
@@ -126,6 +143,12 @@ class Scheduler:
             if found or (due is not None and due <= self.now):
                 return found
 
+    def note_timeout(self, duration: int) -> None:
+        """Pass on a timeout (us) if it is the longest of its magnitude so far."""
+        if duration > self._longest_timeouts[bits := duration.bit_length()]:
+            self._longest_timeouts[bits] = duration
+            self.on_longer_timeout(duration)
+
     def wait_alone(self, is_ready: Callable[[], object]) -> None:
         """Wait for news from the machine, while no other thread and no signal handler runs."""
         self._is_busy = True
@@ -135,14 +158,14 @@ class Scheduler:
 
     def poll(self, is_ready: Callable[[], T]) -> T:
         """Like `wait` without any time, but faster where nothing else could run."""
-        if len(self._strands) > 1 or self._steps >= self._pause_at or self.interrupts:
+        if len(self.strands) > 1 or self._steps >= self._pause_at or self.interrupts:
             return self.wait(is_ready, 0)
         self._steps += 1
         return is_ready()
 
     def preempt(self) -> None:
         """Perhaps let another thread run, as the operating system could at any time."""
-        if len(self._strands) > 1 and not self._is_busy and self.rng.random() < PREEMPTION and not _imp.lock_held():
+        if len(self.strands) > 1 and not self._is_busy and self.rng.random() < PREEMPTION and not _imp.lock_held():
             self.wait(always)
 
     def pause(self) -> None:
@@ -157,7 +180,7 @@ class Scheduler:
         self._steps += 1
         if self._steps > self._pause_at:
             self._take_pause()
-        strands = self._strands
+        strands = self.strands
         while len(strands) == 1 and me is not None and not self.interrupts:  # There is nothing to choose.
             me.found = me.is_ready()
             if me.found or (me.due is not None and me.due <= self.now):
@@ -177,7 +200,7 @@ class Scheduler:
 
     def _able(self) -> list[Strand]:
         able, now = [], self.now
-        for each in self._strands:
+        for each in self.strands:
             each.found = found = each.is_ready()
             if found or (each.due is not None and each.due <= now) or (self.interrupts and each is self.main):
                 able.append(each)
@@ -185,7 +208,7 @@ class Scheduler:
 
     def _next_due(self) -> int | None:
         soonest = None
-        for each in self._strands:
+        for each in self.strands:
             if each.due is not None and each.due > self.now and (soonest is None or each.due < soonest):
                 soonest = each.due
         return soonest
@@ -207,14 +230,31 @@ class Scheduler:
             raise RuntimeError("a library that waits while it is imported cannot be imported ahead of a program")
         while self.before_rest:
             self.before_rest.pop()()
-        self.line.send_bytes(encode((due, self.calls)))
-        self.calls.clear()
-        self._listen(self.line)
+        if self._question is None:
+            self.at_each_rest()
+            self._told = due if self.next_turn is None else self.next_turn(due)
+            self.line.send_bytes(encode((self._told, self.calls)))
+            self.calls.clear()
+            self._question = self._receive(self.line)
+        now, wall, _ = question = self._question
+        # Timeouts that the machine was not told of run out on time. If the turn itself is late, the clock jumps.
+        if due is not None and self._told is not None and due < self._told and due < now:
+            self.now, self.wall = due, wall - (now - due)
+        else:
+            self._question = None
+            self._take(question)
 
-    def _listen(self, line: Line) -> None:
-        self.now, self.wall, news = decode_question(line.receive_bytes())
-        for each in news:
-            self.handlers[type(each)](each)
+    def _receive(self, line: Line) -> Question:
+        while True:
+            question: Question = decode_question(line.receive_bytes())
+            if len(news := question[2]) != 1 or (answer := self.asides.get(type(news[0]))) is None:
+                return question
+            line.send_bytes(encode((self._told, [answer(news[0])])))
+
+    def _take(self, question: Question) -> None:
+        self.now, self.wall, news = question
+        for piece in news:
+            self.handlers[type(piece)](piece)
 
     def finish(self, last: Call) -> NoReturn:
         """Send the last call. The machine then ends this process, so no `except` or `finally` of the program runs."""
@@ -231,7 +271,7 @@ class Scheduler:
             raise RuntimeError("a library that starts a thread cannot be imported ahead of a program")
         strand = Strand(next(self._idents))
         start_new_thread(self._escort, (strand, [function]))
-        self._strands.append(strand)
+        self.strands.append(strand)
         return strand
 
     def _escort(self, strand: Strand, function: list[Callable[[], object]]) -> None:
@@ -248,7 +288,7 @@ class Scheduler:
         else:
             _run_and_join(work)
         strand.has_ended = True
-        self._strands.remove(strand)
+        self.strands.remove(strand)
         self._pass_on(None)
 
 

@@ -23,6 +23,7 @@ from playground.systems.program.calls import Files, Launch, script_of
 from playground.systems.program.failures import first_of
 from playground.systems.program.runtime import (
     clocks,
+    compiled,
     descriptors,
     endpoints,
     entropy,
@@ -33,11 +34,14 @@ from playground.systems.program.runtime import (
     names,
     output,
     paths,
+    pipes,
     polling,
     signals,
     sockets,
     stand_ins,
     threads,
+    uncaught,
+    waits,
 )
 from playground.systems.program.runtime.ending import described, end, refuse_if_needed
 from playground.systems.program.runtime.requests import Requests
@@ -60,6 +64,8 @@ def prepare_with_real_files() -> None:
     for each in (clocks, entropy, threads, descriptors, polling, names, sockets, output, signals, guards, loops):
         each.install()
     event_loop.install()
+    uncaught.install()
+    waits.install()
     stand_ins.rebind()
 
 
@@ -76,6 +82,8 @@ def main(argument: tuple[Launch, str, Files], line: Line) -> None:
     _set_variables(launch)
     requests = Requests(launch, script_of(launch.arguments))
     guards.begin(launch)
+    compiled.begin(launch)
+    pipes.begin(launch)
     output.begin()
     failure = _guarded(lambda: _run_and_stay(launch, requests)) or _guarded(threads.join_all)
     atexit._run_exitfuncs()
@@ -128,7 +136,7 @@ def _run(launch: Launch, requests: Requests) -> None:
         return
     module.__file__ = os.path.abspath(target)
     with open(target, "rb") as script:
-        code = compile(script.read(), module.__file__, "exec", dont_inherit=True)
+        code = compiled.code_of(script.read(), module.__file__)
     exec(code, vars(module))
     if function and inspect.iscoroutine(result := getattr(module, function)()):
         asyncio.run(result)
@@ -142,17 +150,9 @@ def _guarded(function: Callable[[], object]) -> str:
         refuse_if_needed(error)
         first = first_of(error)
         if not isinstance(first, SystemExit):
-            _print_traceback(error)
+            traceback.print_exception(error)
         elif not isinstance(first.code, int | None):
             print(first.code, file=sys.stderr)
         if not isinstance(first, SystemExit) or first.code:
             return described(error)
     return ""
-
-
-def _print_traceback(error: BaseException) -> None:
-    """As Python prints it, so without the frames of this module."""
-    frames = error.__traceback__
-    while frames is not None and frames.tb_frame.f_code.co_filename == __file__:
-        frames = frames.tb_next
-    traceback.print_exception(type(error), error, frames)

@@ -12,9 +12,9 @@ import traceback
 from collections.abc import Callable
 from typing import Any
 
-from playground.systems.program.runtime.ending import note_uncaught
 from playground.systems.program.runtime.scheduler import SCHEDULER, Strand
 from playground.systems.program.runtime.stand_ins import OURS, replace
+from playground.systems.program.runtime.uncaught import note_uncaught
 
 # `threading` has no public way to tell it of a thread that it has not started itself.
 _threading: Any = threading
@@ -124,8 +124,9 @@ def start_new_thread(function: Callable[..., object], arguments: tuple[Any, ...]
             function(*arguments, **(options or {}))
         except SystemExit:
             pass
-        except BaseException:
+        except BaseException as error:
             traceback.print_exc()
+            note_uncaught("thread", error)
 
     return SCHEDULER.spawn(work).ident
 
@@ -150,7 +151,7 @@ def _run(thread: Any) -> None:
             context.run(thread.run)
     except BaseException as error:
         thread._invoke_excepthook(thread)
-        note_uncaught(error)
+        note_uncaught("thread", error)
     finally:
         del _threading._active[get_ident()]
 

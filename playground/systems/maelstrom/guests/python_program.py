@@ -1,0 +1,339 @@
+"""A Maelstrom program in Python, unchanged, on the runtime for programs: its threads and timers run in virtual time.
+
+Each life is a fresh process. If the runtime refuses the program, that life and all later ones run in real time.
+"""
+
+from __future__ import annotations
+
+import marshal
+import os
+import re
+import shlex
+import sys
+import warnings
+from contextlib import suppress
+from functools import cached_property
+from pathlib import Path
+from typing import NamedTuple
+
+import msgspec
+
+from algorithms.machine import Append, Journal, Saved
+from algorithms.maelstrom.protocol import DISK, MALFORMED, OPERATOR, encode
+from algorithms.units import SECOND
+from playground.checks.evidence import Remark
+from playground.io.errors import BadInput
+from playground.io.fresh.libraries import HARMLESS, has_unknown_imports
+from playground.io.input_file import written
+from playground.io.notices import inform
+from playground.io.python_sources import own_sources
+from playground.systems.maelstrom.guests.guest import Guest, Input, Output, log_lines
+from playground.systems.maelstrom.guests.program import MOST_BYTES, Command, Program
+from playground.systems.program import calls, disk
+from playground.systems.program.calls import EPOCH, Launch, Piped
+from playground.systems.program.failures import ALTERNATIVE
+from playground.systems.program.process import Process, Refused
+
+INTERPRETER = re.compile(r"python(3(\.\d+)?)?(\.exe)?")
+HARMLESS_OPTIONS = re.compile(r"-[uBq]+")
+"""The options of an interpreter that change nothing here."""
+COMPUTE_LIMIT = 5 * SECOND
+"""Processor time of one turn."""
+LATER_IMPORTS = ("concurrent.futures.thread", "json")
+FILES = "files of the program"
+"""The journal on the server's disk that holds the changes of the program's files."""
+
+
+class Invocation(NamedTuple):
+    """What follows the interpreter in a command. The script may be `-m` and a module."""
+
+    arguments: tuple[str, ...]
+    names_interpreter: bool
+    """Whether the command or the script's first line asks for a Python, which may have other libraries than ours."""
+
+
+def invocation_of(command: str) -> Invocation | None:
+    """None unless the command runs a script or a module of Python, with no option that matters."""
+    try:
+        words = [command] if os.path.isfile(command) else [os.path.expanduser(word) for word in shlex.split(command)]
+    except ValueError:
+        return None
+    if words and INTERPRETER.fullmatch(os.path.basename(words[0])):
+        del words[0]
+        while words and HARMLESS_OPTIONS.fullmatch(words[0]):
+            del words[0]
+        is_script = bool(words) and (os.path.isfile(words[0]) or (words[0] == "-m" and len(words) > 1))
+        return Invocation(tuple(words), True) if is_script else None
+    if not words or not os.path.isfile(words[0]):
+        return None
+    if words[0].endswith(".py"):
+        return Invocation(tuple(words), False)
+    with suppress(OSError), open(words[0], "rb") as file:
+        if re.match(rb"#!.*\bpython", file.readline(1_000)):
+            return Invocation(tuple(words), True)
+    return None
+
+
+class PythonProgram:
+    """How the lives of one command are started. Creating it runs nothing."""
+
+    def __init__(self, command: str, invocation: Invocation, lockstep: bool = False) -> None:
+        self._command, self._invocation, self._lockstep = command, invocation, lockstep
+        self.script = _script_of(invocation.arguments)
+        self._files = own_sources([Path(os.path.realpath(self.script))])
+        self.sources = tuple(file.content.decode(errors="replace") for file in self._files)
+        """The texts of the script, and of the modules beside it that it imports."""
+        self.refusal = ""
+        """Why it runs in real time; empty while it does not."""
+
+    @cached_property
+    def launch(self) -> Launch:
+        """A life may last only a few turns, so its libraries are imported ahead and its files are compiled."""
+        imported = {name for file in self._files for name in file.libraries}
+        ahead = (name for name in imported if name.partition(".")[0] in (*HARMLESS, *sys.stdlib_module_names))
+        with warnings.catch_warnings(action="ignore"):
+            compiled = {file.content: _compiled(file.content, file.path) for file in self._files}
+        return Launch(
+            "",
+            self._invocation.arguments,
+            variables=("PLAYGROUND_SIMULATED=1",),
+            libraries=tuple(sorted({*ahead, *LATER_IMPORTS})),
+            compute_limit=COMPUTE_LIMIT,
+            real_connections=True,
+            is_piped=True,
+            compiled={content: code for content, code in compiled.items() if code},
+        )
+
+    @cached_property
+    def real_command(self) -> Command:
+        """Raises BadInput."""
+        return Command(self._command, self._lockstep)
+
+    def guest(self) -> Guest:
+        """A life in virtual time, for as long as that is possible."""
+        return _WithFallback(self)
+
+    def simulated(self) -> SimulatedProgram:
+        """A life that never leaves virtual time."""
+        return SimulatedProgram(self.launch)
+
+    def speaks_maelstrom(self) -> bool:
+        """Whether it is a node, by its source. If a module that is elsewhere may do the talking, it is sent `init`."""
+        text = "\n".join(self.sources)
+        if "in_reply_to" in text and re.search(r"stdin\b|\b(input|read|open|dup)\((0\b|\))|\bfileinput\b", text):
+            return True
+        with suppress(Refused):
+            return has_unknown_imports(self.script) and any("init_ok" in line for line in self._greeting().lines)
+        return False
+
+    def try_out(self) -> None:
+        """Send it `init`, and fall back to real time if it cannot start in virtual time."""
+        try:
+            end = self._greeting().end
+        except Refused as refused:
+            self.fall_back(refused.predicate)
+        else:
+            if self._invocation.names_interpreter and re.match("raised (ModuleNotFound|Syntax)Error", end):
+                self.fall_back(f"{end} under the playground's Python")
+
+    def _greeting(self) -> Output:
+        """Its first turn with output, or else its last one within a second."""
+        body = {"type": "init", "msg_id": 1, "node_id": "n0", "node_ids": ["n0"]}
+        guest = self.simulated()
+        try:
+            output = guest.react(Input(encode({"id": 0, "src": OPERATOR, "dest": "n0", "body": body}), 0, 0))
+            while not output.lines and output.wake is not None and output.wake <= SECOND:
+                output = guest.react(Input("", output.wake, 0))
+        finally:
+            guest.close()
+        return output
+
+    def fall_back(self, predicate: str) -> None:
+        """Run in real time from now on. `predicate` follows the program's name."""
+        reason = predicate.partition("\n")[0].removesuffix(f"; {ALTERNATIVE}").partition("; if it needs longer")[0]
+        self.refusal = f"{calls.script_of(self._invocation.arguments)} {reason}"
+        inform(f"{self.refusal}. So it runs in real time, where runs do not repeat and cannot be searched.")
+
+
+def _script_of(arguments: tuple[str, ...]) -> str:
+    if arguments[0] != "-m":
+        return arguments[0]
+    module = os.path.join(*arguments[1].split("."))
+    return os.path.join(module, "__main__.py") if os.path.isdir(module) else f"{module}.py"
+
+
+def _compiled(content: bytes, path: Path) -> bytes:
+    """Empty if it does not compile, which the program's own process then reports."""
+    try:
+        return marshal.dumps(compile(content, path, "exec", dont_inherit=True))
+    except (SyntaxError, ValueError, RecursionError):
+        return b""
+
+
+class SimulatedProgram(Guest):
+    """One life. Unlike other guests it raises Refused, if the program does what cannot be simulated."""
+
+    def __init__(self, launch: Launch) -> None:
+        self._launch = launch
+        self._process: Process | None = None
+        self._booted_at = self._now = 0
+        self._written = bytearray()
+        """Standard output that is no whole line yet."""
+
+    def react(self, given: Input) -> Output:
+        line, turn = given.line, _Turn()
+        self._now = max(self._now, given.now)
+        if self._process is None:
+            self._process, line = self._boot(given, turn)
+            self._exchange(self._process, [], turn)
+        if not turn.end:
+            self._exchange(self._process, [Piped(f"{line}\n".encode())] if line else [], turn)
+        if self._journal.has_news:
+            turn.lines.append(_as_line(self._journal.write(sync=False)))
+        wake = None if turn.due is None or turn.end else self._booted_at + turn.due
+        log = log_lines("\n".join(turn.log)) if turn.log else ()
+        return Output(
+            tuple(turn.lines),
+            log,
+            turn.end,
+            wake=wake,
+            has_unread=turn.has_unread,
+            errors=turn.errors,
+            remarks=turn.remarks,
+        )
+
+    def _boot(self, given: Input, turn: _Turn) -> tuple[Process, str]:
+        """Also returns `init` without the program's files, which it finds in its file system instead."""
+        init = msgspec.json.decode(given.line)
+        journals = init["body"].get("journals", {})
+        stored = journals.pop(FILES, None)
+        if not journals:
+            init["body"].pop("journals", None)
+        self._journal, self._booted_at = disk.Journal(_saved(stored["values"]) if stored else Saved()), given.now
+        turn.lines += [_as_line(write) for write in self._journal.recover() if type(write) is Append]
+        process = Process(self._launch._replace(node=init["dest"]), str(given.key), self._journal.files())
+        return process, encode(init) if stored else given.line
+
+    def _exchange(self, process: Process, news: list[calls.News], turn: _Turn) -> None:
+        """A sync is answered at once: the server holds back what follows it until the disk has the data."""
+        while True:
+            turn.due, made = process.ask((self._now - self._booted_at, EPOCH + self._now, news))
+            for call in made:
+                self._carry_out(process, call, turn)
+            news = [call for call in made if type(call) is calls.Sync]
+            if not news or turn.end:
+                return
+
+    def _carry_out(self, process: Process, call: calls.Call, turn: _Turn) -> None:
+        match call:
+            case Piped(data):
+                self._take_output(data, turn)
+            case calls.Print(_, line):
+                turn.log.append(line)
+            case calls.Unread():
+                turn.has_unread = True
+            case calls.Raised():
+                turn.take_exception(call)
+            case calls.Store(change):
+                self._journal.add(change)
+            case calls.Sync():
+                turn.lines.append(_as_line(self._journal.write(sync=True)))
+            case calls.Exit(failure):
+                turn.end = _ending(failure)
+            case calls.Refuse(sentence):
+                raise process.refusal(sentence)
+            case calls.Port() | calls.Hidden() | calls.Connect() | calls.Packet():
+                raise process.refusal("opens a socket, although a node is reached only through its standard input")
+
+    def _take_output(self, data: bytes, turn: _Turn) -> None:
+        self._written += data
+        if b"\n" in data:
+            *lines, self._written = self._written.split(b"\n")
+            turn.lines += [line.decode(errors="replace") for line in lines if line.strip()]
+        if len(self._written) > MOST_BYTES:
+            turn.end = f"wrote more than {written(MOST_BYTES)} at once"
+
+    def close(self) -> None:
+        if self._process is not None:
+            self._process.close()
+
+
+class _Turn(msgspec.Struct):
+    """An `Output` while it is collected."""
+
+    lines: list[str] = []
+    log: list[str] = []
+    end: str = ""
+    due: int | None = None
+    has_unread: bool = False
+    errors: tuple[str, ...] = ()
+    remarks: tuple[Remark, ...] = ()
+
+    def take_exception(self, raised: calls.Raised) -> None:
+        """A handler that gives up when its call to a peer times out has done nothing wrong."""
+        sentence = f"a {raised.what}{'' if raised.is_own else ' of a library'} raised {raised.failure}"
+        if raised.is_own and not raised.is_network:
+            self.errors += (sentence,)
+        else:
+            self.remarks += (Remark(f"{raised.what}-ended", sentence),)
+
+
+def _ending(failure: str) -> str:
+    if not failure:
+        return "exited, although its input has not ended"
+    return f"raised {failure}" if re.match(r"\w+(:| \(|$)", failure) else f"has ended: {failure}"
+
+
+def _as_line(write: Append) -> str:
+    """A request to the service `disk`."""
+    body = {"type": "append", "name": FILES, "index": write.index, "values": write.records, "sync": write.sync}
+    return msgspec.json.encode({"dest": DISK, "body": body}).decode()
+
+
+def _saved(values: list[object]) -> Saved:
+    """The changes up to the first that a power loss has torn."""
+    changes: list[calls.Change] = []
+    with suppress(*MALFORMED):
+        for value in values:
+            changes.append(msgspec.convert(value, calls.Change))
+    return Saved(journals=(Journal(disk.JOURNAL, 0, tuple(changes)),))
+
+
+class _WithFallback(Guest):
+    def __init__(self, program: PythonProgram) -> None:
+        self._program = program
+        self._guest: Guest = program.simulated()
+        self._inputs: list[Input] = []
+        """The lines so far, which a real process would have to be given."""
+
+    def react(self, given: Input) -> Output:
+        if isinstance(self._guest, Program):
+            output = self._guest.react(given)
+            self.slowdown, self.has_own_timers = self._guest.slowdown, self._guest.has_own_timers
+            return output
+        if not self._program.refusal:
+            try:
+                output = self._guest.react(given)
+            except Refused as refused:
+                self._program.fall_back(refused.predicate)
+            else:
+                if given.line:
+                    self._inputs.append(given)
+                return output
+        return self._leave_virtual_time(given)
+
+    def _leave_virtual_time(self, given: Input) -> Output:
+        self._guest.close()
+        try:
+            self._guest = Program(self._program.real_command)
+        except BadInput as error:
+            return Output(end=str(error))
+        for earlier in self._inputs:
+            self._guest.recall(earlier)
+        return self.react(given)._replace(refusal=self._program.refusal)
+
+    def pause(self) -> None:
+        self._guest.pause()
+
+    def close(self) -> None:
+        self._guest.close()

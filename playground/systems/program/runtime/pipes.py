@@ -1,0 +1,101 @@
+"""Standard input and output as pipes to the machine, for a program that gets and sends its messages as lines."""
+
+from __future__ import annotations
+
+import _pyio
+import io
+import sys
+from typing import Any
+
+from playground.systems.program.calls import Launch, Piped, Unread
+from playground.systems.program.runtime.descriptors import READABLE, TABLE, WRITABLE, Description
+from playground.systems.program.runtime.output import Raw
+from playground.systems.program.runtime.scheduler import SCHEDULER
+
+SHORT_WAIT, IDLE_WAKE_UPS = 20_000, 8
+"""A program polls if it wakes up so many times in a row, after so many microseconds at most, and writes nothing."""
+SHORTEST_STRIDE, LONGEST_STRIDE = 5_000, 100_000
+"""Microseconds between two turns of an idle program that polls. In between, it is an eighth of the silence so far."""
+LONGEST_NAP = 200_000
+"""Microseconds. A program that leaves its input unread for longer is busy, and does not poll."""
+
+
+class Incoming(Description):
+    """As from a real pipe, a read takes all lines that have arrived. It never ends."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.unread = bytearray()
+        self.has_news = False
+
+    def take(self, news: Piped) -> None:
+        self.unread += news.data
+        self.events, self.has_news = READABLE, True
+        SCHEDULER.gains += 1
+
+    def read(self, size: int) -> bytes:
+        while size and not self.unread:  # Another thread may have taken what has woken this one.
+            self.until(READABLE, None if self.is_blocking else 0)
+        data = bytes(self.unread[:size])
+        del self.unread[:size]
+        self.events = READABLE if self.unread else 0
+        return data
+
+
+class Outgoing(Description):
+    """It is never full."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.events, self.has_news = WRITABLE, False
+
+    def write(self, data: bytes) -> int:
+        self.has_news = True
+        SCHEDULER.calls.append(Piped(data))
+        return len(data)
+
+
+class Pace:
+    """Spares the machine the wake-ups of a program that polls.
+
+    Nobody can know whether the next wake-up will be idle, and a process that has run ahead cannot go back for a line
+    that comes earlier. So the program lags instead: it asks for a later turn, and goes through its wake-ups in that
+    turn, each at its exact time. Only what it writes in them is late, by one stride at most.
+    """
+
+    def __init__(self, incoming: Incoming, outgoing: Outgoing) -> None:
+        self._incoming, self._outgoing = incoming, outgoing
+        self._active_at = self._idle_wake_ups = 0
+
+    def next_turn(self, due: int | None) -> int | None:
+        """When to ask for a turn, if the next timeout runs out at `due`. Called once at the end of each turn."""
+        now, has_heard, has_written = SCHEDULER.now, self._incoming.has_news, self._outgoing.has_news
+        self._incoming.has_news = self._outgoing.has_news = False
+        if has_heard or has_written:
+            self._active_at = now
+        if due is None:
+            return None
+        is_soon, polls = due - now <= SHORT_WAIT, self._idle_wake_ups >= IDLE_WAKE_UPS
+        if not polls and not has_heard:
+            self._idle_wake_ups = self._idle_wake_ups + 1 if is_soon and not has_written else 0
+        # One thread may have read the line, and put it into a queue that another one polls.
+        may_be_queued = polls and is_soon and has_heard and not has_written
+        if may_be_queued or (self._incoming.unread and due - now <= LONGEST_NAP):
+            SCHEDULER.calls.append(Unread())
+            return due
+        stride = min(max(SHORTEST_STRIDE, (now - self._active_at) // 8), LONGEST_STRIDE)
+        return max(due, now + stride) if polls and is_soon else due
+
+
+def begin(launch: Launch) -> None:
+    if not (launch.is_piped or launch.one_host):
+        return
+    incoming, outgoing = Incoming(), Outgoing()
+    TABLE[0], incoming.references = incoming, 1
+    # The buffer in C holds a real lock while it reads. A second thread would block on it, and keep the baton.
+    buffer: Any = vars(_pyio)["BufferedReader"](Raw(0, "<stdin>"))
+    sys.stdin = io.TextIOWrapper(buffer, "utf-8", "surrogateescape", "\n")
+    if launch.is_piped:
+        TABLE[1], outgoing.references = outgoing, 1
+        SCHEDULER.handlers[Piped] = incoming.take
+        SCHEDULER.next_turn = Pace(incoming, outgoing).next_turn

@@ -1,0 +1,145 @@
+"""Exceptions that do not end the program: those of its threads, and of tasks and futures that nobody asks.
+
+Python logs some of them, and drops the others. Here the machine hears of each, and no traceback shows the runtime.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import queue
+import sys
+import threading
+import traceback
+from collections.abc import Iterable
+from concurrent.futures import Future
+from typing import Any, Literal
+from weakref import ref
+
+from playground.systems.program.calls import Raised
+from playground.systems.program.failures import first_of, is_own
+from playground.systems.program.runtime.ending import described, end, frames_of, refuse_if_needed
+from playground.systems.program.runtime.scheduler import SCHEDULER
+from playground.systems.program.runtime.stand_ins import replace
+
+SLIPS = (NameError, AttributeError, TypeError, ImportError, ZeroDivisionError, AssertionError)
+"""No program expects these from a task that it will ask later."""
+ABSENCES = (OSError, EOFError, queue.Empty)
+"""What a program gets when a peer does not answer. A TimeoutError is an OSError."""
+GRACE = 2_000_000
+"""Microseconds in which a program may still ask a task or a future that it keeps for any other exception."""
+RUNTIME = ("playground.", "cluster_playground")
+TOLD, READ, FIRST_FRAME = "_playground_told", "_playground_read", "_playground_first_frame"
+"""Attributes: of an exception that the machine has heard of, and two of a future."""
+
+OWN_TASKS: list[ref[asyncio.Task[Any]]] = []
+"""The unfinished tasks whose coroutine is the program's. A callback in each would change the order of a run."""
+_failed: list[tuple[ref[Any], int]] = []
+"""Tasks and futures with an exception, each with the time at which it counts as unread."""
+
+_real_create_task = asyncio.BaseEventLoop.create_task
+_real_set_exception, _real_exception = Future.set_exception, Future.exception
+
+
+def note_uncaught(what: Literal["thread", "task"], error: BaseException) -> None:
+    """An `assert` of the program's own is a check, so it ends the program."""
+    refuse_if_needed(error)
+    frames = frames_of(first := first_of(error))
+    if isinstance(first, AssertionError) and frames and is_own(frames[-1][0]):
+        end(described(first))
+    _tell(what, error)
+
+
+def _tell(what: Literal["thread", "task"], error: BaseException) -> None:
+    first = first_of(error)
+    if not isinstance(first, SystemExit | asyncio.CancelledError) and TOLD not in vars(error):
+        vars(error)[TOLD] = True
+        has_own_frame = any(is_own(file) for file, _ in frames_of(first))
+        reasons = (first,) if isinstance(first, SLIPS) else (first, first.__cause__, first.__context__)
+        is_network = any(isinstance(reason, ABSENCES) for reason in reasons)
+        SCHEDULER.calls.append(Raised(what, described(first), has_own_frame, is_network))
+
+
+# ---------------------------------------------------------------- tasks and futures
+
+
+def _create_task(loop: asyncio.BaseEventLoop, coro: Any, **options: Any) -> asyncio.Task[Any]:
+    task: asyncio.Task[Any] = _real_create_task(loop, coro, **options)
+    if (code := getattr(coro, "cr_code", None)) is not None and is_own(code.co_filename):
+        OWN_TASKS.append(ref(task))
+    return task
+
+
+def _set_exception(future: Future[Any], error: BaseException | None) -> None:
+    _real_set_exception(future, error)
+    if error is not None and error.__traceback__ is not None:
+        vars(future)[FIRST_FRAME] = id(error.__traceback__)
+        _watch(future, error)
+
+
+def _exception(future: Future[Any], timeout: float | None = None) -> BaseException | None:
+    error = _real_exception(future, timeout)
+    vars(future)[READ] = True
+    return error
+
+
+def _watch(holder: object, error: BaseException) -> None:
+    _failed.append((ref(holder), SCHEDULER.now + (0 if isinstance(error, SLIPS) else GRACE)))
+
+
+def _tell_if_unread(holder: Any) -> None:
+    """Programs ask several peers and ignore those that fail, so only a mistake in the code counts here."""
+    error = holder._exception
+    if isinstance(holder, Future):  # `result` raises the exception again, which lengthens its traceback.
+        is_unread = error and READ not in vars(holder) and vars(holder).get(FIRST_FRAME) == id(error.__traceback__)
+    else:
+        is_unread = holder._log_traceback
+    if is_unread and type(error).__module__ == "builtins" and not isinstance(error, ABSENCES):
+        _tell("task", error)
+
+
+def _look() -> None:
+    """asyncio logs the exception of a task only when the task is dropped, and programs keep theirs."""
+    if OWN_TASKS:
+        running = []
+        for reference in OWN_TASKS:
+            task: Any = reference()
+            if task is not None and not task.done():
+                running.append(reference)
+            elif task is not None and task._log_traceback:
+                _watch(task, task._exception)
+        OWN_TASKS[:] = running
+    if _failed:
+        for reference, deadline in _failed:
+            if deadline <= SCHEDULER.now and (holder := reference()) is not None:
+                _tell_if_unread(holder)
+        _failed[:] = [entry for entry in _failed if entry[1] > SCHEDULER.now]
+
+
+# ---------------------------------------------------------------- tracebacks
+
+
+def _hide_the_runtime() -> None:
+    extract = vars(traceback.StackSummary)["_extract_from_extended_frame_gen"].__func__
+
+    def without_ours(kind: type, /, frames: Iterable[Any], **options: Any) -> Any:
+        shown = (pair for pair in frames if not str(pair[0].f_globals.get("__name__")).startswith(RUNTIME))
+        return extract(kind, shown, **options)
+
+    replace(traceback.StackSummary, "_extract_from_extended_frame_gen", classmethod(without_ours))
+
+
+def _print_end_of_thread(ended: threading.ExceptHookArgs) -> None:
+    """The usual hook is in C, and would show all frames."""
+    if ended.exc_type is not SystemExit:
+        print(f"Exception in thread {getattr(ended.thread, 'name', '')}:", file=sys.stderr)
+        traceback.print_exception(ended.exc_type, ended.exc_value, ended.exc_traceback)
+
+
+def install() -> None:
+    _hide_the_runtime()
+    replace(threading, "excepthook", _print_end_of_thread)
+    replace(asyncio.BaseEventLoop, "create_task", _create_task)
+    replace(Future, "set_exception", _set_exception)
+    replace(Future, "exception", _exception)
+    setattr(Future, "__del__", _tell_if_unread)  # noqa: B010 - The class has no such method.
+    SCHEDULER.at_each_rest = _look

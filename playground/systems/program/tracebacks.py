@@ -1,0 +1,45 @@
+"""Finds Python's tracebacks in what a program logs."""
+
+from __future__ import annotations
+
+import re
+
+from playground.systems.program.failures import Frame, place
+
+BEGINNING = "Traceback (most recent call last):"
+FRAME = re.compile(r'[\s|]+File "(.+)", line (\d+)')
+CHAINING = ("During handling of the above exception", "The above exception was the direct cause")
+MOST_LINES = 12
+"""How many of the last lines of the first traceback are kept."""
+
+
+class Tracebacks:
+    """Takes the lines of one program. A chain of exceptions counts once."""
+
+    def __init__(self) -> None:
+        self.count = 0
+        self.first = ""
+        """As in `KeyError: 'x' (server.py, line 5)`."""
+        self.first_lines: tuple[str, ...] = ()
+        self._lines: list[str] = []
+        """Those of the traceback that is under way."""
+        self._is_chained = False
+
+    def take(self, line: str) -> bool:
+        """Returns whether the line is part of a traceback."""
+        if line.endswith(BEGINNING):  # A logger may put the time before it.
+            self.count += not (self._is_chained or self._lines)
+            self._lines, self._is_chained = [BEGINNING], False
+        elif not self._lines:
+            self._is_chained = line.startswith(CHAINING)
+            return self._is_chained
+        elif line[:1].isspace():
+            self._lines.append(line)
+        else:
+            if not self.first:
+                self.first, self.first_lines = f"{line}{place(self._frames())}", (*self._lines, line)[-MOST_LINES:]
+            self._lines = []
+        return True
+
+    def _frames(self) -> list[Frame]:
+        return [(found[1], int(found[2])) for line in self._lines if (found := FRAME.match(line))]
