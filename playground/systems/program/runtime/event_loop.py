@@ -34,7 +34,7 @@ _allocate = object.__new__
 
 def _call_soon(loop: Any, callback: Callable[..., object], *args: object, context: Context | None = None) -> Any:
     if loop._debug or loop._closed or type(loop) is not _USUAL:
-        return _of_caller(_real["call_soon"](loop, callback, *args, context=context))
+        return _real["call_soon"](loop, callback, *args, context=context)
     handle: Any = _allocate(Handle)
     handle._callback, handle._args, handle._loop = callback, args, loop
     handle._context = copy_context() if context is None else context
@@ -47,7 +47,7 @@ def _call_at(
     loop: Any, when: float | None, callback: Callable[..., object], *args: object, context: Context | None = None
 ) -> Any:
     if loop._debug or loop._closed or type(loop) is not _USUAL or when is None:
-        return _of_caller(_real["call_at"](loop, when, callback, *args, context=context))
+        return _real["call_at"](loop, when, callback, *args, context=context)
     if 0 < (delay := when - (UPTIME + SCHEDULER.now) / 1e6) < LONGEST_WAIT:
         SCHEDULER.note_timeout(round(delay * 1e6))
     timer: Any = _allocate(TimerHandle)
@@ -57,13 +57,6 @@ def _call_at(
     timer._when, timer._scheduled = when, True
     heappush(loop._scheduled, timer)
     return timer
-
-
-def _of_caller(handle: Any) -> Any:
-    """In debug mode a handle tells who has made it, which is not this module."""
-    if handle._source_traceback:
-        del handle._source_traceback[-1]
-    return handle
 
 
 def _run_once(loop: Any) -> None:
