@@ -27,13 +27,16 @@ class Findings:
         at: int | None = None,
         lasting: bool = False,
         leads: tuple[Lead, ...] = (),
+        which: str = "",
+        is_minor: bool = False,
     ) -> None:
         """Add a finding. Its sentence need not repeat the time; `Finding` explains the other fields."""
         self._count[check] = self._count.get(check, 0) + 1
         kept = self._found.setdefault(check, [])
         if len(kept) < MOST:
             now = self._world.now if self._world is not None else None
-            kept.append(Finding(sentence, now if at is None else at, nodes, cause, lasting, leads=leads))
+            at = now if at is None else at
+            kept.append(Finding(sentence, at, nodes, cause, lasting, leads=leads, which=which, is_minor=is_minor))
 
     def count(self, check: str) -> int:
         """The number of findings, including those that were not kept."""

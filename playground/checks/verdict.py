@@ -52,6 +52,10 @@ class Finding(Record, frozen=True):
     """The operations that prove it, if the check knows them."""
     leads: tuple[Lead, ...] = ()
     """Where to look for the cause, newest first. `why` shows these turns."""
+    which: str = ""
+    """What tells this failure from others of its check, without times, nodes or values: `KeyError in a.py, line 5`."""
+    is_minor: bool = False
+    """Whether it may well be harmless, as a thread that dies of a lost connection. A search looks for worse first."""
 
     def __post_init__(self) -> None:
         """Checks put users' keys and values into their sentences, and such a text must never begin a line."""
