@@ -140,7 +140,7 @@ class ProtocolInvariants(Generic[S]):
 
     def broken(self, node: str, what: str, source: str) -> None:
         """Report a finding. `what` continues a sentence that begins with the node."""
-        self._findings.add(INVARIANTS, f"{node} {what} [{source}]", (node,))
+        self._findings.add(INVARIANTS, f"{node} {what} [{source}]", (node,), which=source)
 
     # ------------------------------------------------------------ as a checker
 

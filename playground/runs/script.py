@@ -445,7 +445,8 @@ def failed_steps(wrong: list[Claim], where: str) -> tuple[str, tuple[Finding, ..
     texts = [f"line {each.line}: {each.text} ({each.detail})" for each in wrong[:MOST_NAMED]]
     timed = [f"{text}, at {write_duration(each.at)}" for text, each in zip(texts, wrong, strict=False)]
     more = f"; and {len(wrong) - MOST_NAMED} more" if len(wrong) > MOST_NAMED else ""
-    findings = tuple(Finding(f"{where}, {text}", each.at) for text, each in zip(texts, wrong, strict=False))
+    pairs = zip(texts, wrong, strict=False)
+    findings = tuple(Finding(f"{where}, {text}", claim.at, which=f"line {claim.line}") for text, claim in pairs)
     return f"{where}, {'; '.join(timed)}{more}", findings
 
 

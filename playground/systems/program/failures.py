@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import sysconfig
 from collections.abc import Iterable
 from functools import cache
@@ -21,6 +22,13 @@ def first_of(error: BaseException) -> BaseException:
 def sentence(error: BaseException) -> str:
     """The exception's type, and the first line of its message."""
     return f"{type(error).__name__}: {error}".partition("\n")[0].removesuffix(": ")
+
+
+def which_exception(text: str) -> str:
+    """The exception and the last place that a failure or a traceback names, as in `KeyError in server.py, line 5`."""
+    exceptions = re.findall(r"\A([\w.]+)(?::| \()", text) or re.findall(r"\b[A-Z]\w*(?:Error|Exception)\b", text)
+    places = re.findall(r"([^\s(\"]+)\"?, (line \d+)", text)
+    return " in ".join((*exceptions[:1], *map(", ".join, places[-1:])))
 
 
 def place(frames: Iterable[Frame]) -> str:
