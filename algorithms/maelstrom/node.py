@@ -45,11 +45,15 @@ class Node:
         handler = getattr(self, f"on_{message['type']}", None)
         if handler is not None:
             handler(message)
-        elif "msg_id" in message and "in_reply_to" not in message:
-            self.fail(message, ErrorCode.NOT_SUPPORTED, f"there is no method on_{message['type']}")
+        elif "in_reply_to" not in message:  # A reply may be a copy, or nobody may have cared for it.
+            self.__missing = f"on_{message['type']}"
+            if "msg_id" in message:
+                self.fail(message, ErrorCode.NOT_SUPPORTED, f"there is no method {self.__missing}")
 
     def on_timer(self, name: str) -> None:
         """A timer has run out. It is no longer set."""
+        if type(self).on_timer is Node.on_timer:
+            self.__missing = "on_timer"
 
     # ------------------------------------------------------------ what a node can do
 
@@ -101,6 +105,7 @@ class Node:
         `init` comes first, to an object from `__new__`: the constructor runs once the node knows its name.
         """
         self.__lines: list[str] = []
+        self.__missing = ""
         self.now, message = now / 1e6, {**body, "src": source}
         if source == TIMER:
             self.on_timer(body["name"])
@@ -114,6 +119,11 @@ class Node:
         else:
             self.on_message(message)
         return self.__lines
+
+    @staticmethod
+    def _missing_handler(node: Node) -> str:
+        """The method that the last turn would have called if the class had it; usually empty."""
+        return node.__missing
 
     def __boot(self, init: Body, now: int) -> None:
         self.init, self.name, self.nodes = init, init["node_id"], init["node_ids"]

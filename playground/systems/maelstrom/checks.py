@@ -12,13 +12,15 @@ from algorithms.machine import counted
 from algorithms.maelstrom.protocol import encode
 from nodes.observation import Observation, Turn
 from nodes.world import World
+from playground.checks.evidence import Evidence, leaders
 from playground.checks.findings import Findings
 from playground.checks.histories.history import Operation
 from playground.checks.verdict import CheckResult, Finding, Lead, with_guarantees
 from playground.io.escaping import brief
 from playground.systems.maelstrom.consistency import CONSISTENCY, FAIR_TRIAL, consistency
+from playground.systems.maelstrom.evidence import has_succeeded, of_peers, of_requests, of_servers
 from playground.systems.maelstrom.local_services import Status
-from playground.systems.maelstrom.report import Ledger, overload, repeated_requests, rounded
+from playground.systems.maelstrom.report import Ledger, lives, overload, repeated_requests, rounded
 from playground.systems.maelstrom.server import FLOODED, NO_CRASH, PROTOCOL, Server
 
 BAD_LUCK = 1e-12
@@ -101,8 +103,8 @@ class Conduct:
             self._reported[node] = machine.status
             for check, each in self._agreement.compare(node, machine.status, self._world.now):
                 self._findings.add(check, each.sentence, each.nodes, leads=each.leads)
-        lives = getattr(getattr(machine, "client", machine), "lives", None)
-        for check, culprit, text in lives.offences[self._noticed[node] :] if lives is not None else ():
+        own = getattr(getattr(machine, "client", machine), "lives", None)
+        for check, culprit, text in own.offences[self._noticed[node] :] if own is not None else ():
             self._noticed[node] += 1
             sentence, *more = text.split("\n")
             self._findings.add(check, sentence, (culprit,))
@@ -130,7 +132,20 @@ class Conduct:
             idle.get(name) or self._findings.result(name, GUARANTEES[name].replace("`", "")) for name in self.names
         )
         fair = (_excused(each, overload(world, self._service)) if FLOODED in each.detail else each for each in found)
-        return tuple(each.quoting(self._last_words.get(each.name, ())) for each in fair)
+        seen = self._evidence()
+        return tuple(
+            replace(check.quoting(self._last_words.get(check.name, ())), seen=seen.get(check.name)) for check in fair
+        )
+
+    def _evidence(self) -> dict[str, Evidence]:
+        """By check."""
+        servers = lives(self._world, self._service)
+        is_election = servers[0].setup.settings.workload == "election"
+        return {
+            NO_CRASH: of_servers(servers),
+            PROTOCOL: Evidence(seen=(of_peers(servers),)),
+            ONE_LEADER: Evidence(seen=(leaders(len(self._agreement.leaders), is_needed=is_election),)),
+        }
 
 
 class Answers:
@@ -148,17 +163,21 @@ class Answers:
         """A slow computer can cost requests and messages, but it cannot make a right answer wrong."""
         service = self._ledger.history.service
         answers = consistency(self._settings, self._ledger.history.operations, expired)
+        availability, targets = (
+            _excused(check, overload(world, service)) for check in (self._availability(), self._targets())
+        )
         found = (
             _with_duplicates(answers, repeated_requests(world, service)),
-            *(_excused(each, overload(world, service)) for each in (self._availability(), self._targets())),
+            replace(availability, seen=Evidence(seen=of_requests(self._ledger.history.operations))),
+            targets,
         )
         return with_guarantees(found, GUARANTEES)
 
     def _availability(self) -> CheckResult:
         operations, least = self._ledger.operations, self._settings.availability
-        missed = [each for each in operations if not _has_succeeded(each)]
+        missed = [each for each in operations if not has_succeeded(each)]
         kinds = ([each for each in operations if each.f == kind] for kind in dict.fromkeys(each.f for each in missed))
-        failing = (each for each in kinds if not any(map(_has_succeeded, each)))
+        failing = (each for each in kinds if not any(map(has_succeeded, each)))
         in_vain = max((each for each in failing if not _is_bad_luck(each, operations)), key=len, default=[])
         if len(in_vain) >= FAIR_TRIAL:
             return _unavailable(f'none of {len(in_vain)} requests "{_type(in_vain[0])}" succeeded', in_vain[0])
@@ -167,7 +186,7 @@ class Answers:
         if 100 * good < least * len(operations):
             return _unavailable(f"{sentence}, and {least:g}% must", missed[0])
         everything = self._ledger.history.operations
-        if in_vain and not any(_has_succeeded(each) for each in everything if each.f == in_vain[0].f):
+        if in_vain and not any(has_succeeded(each) for each in everything if each.f == in_vain[0].f):
             few = f"{counted(len(in_vain), 'attempt')} cannot tell why; make the run longer"
             return CheckResult(AVAILABILITY, "unknown", f'no request "{_type(in_vain[0])}" succeeded, and {few}')
         return CheckResult(AVAILABILITY, "pass", sentence, saw_nothing=not operations)
@@ -187,17 +206,13 @@ class Answers:
         return CheckResult(TARGETS, "fail" if missed else "pass", "; ".join(missed or met))
 
 
-def _has_succeeded(operation: Operation) -> bool:
-    return operation.outcome in ("ok", "refused")
-
-
 def _is_bad_luck(in_vain: Sequence[Operation], operations: Sequence[Operation]) -> bool:
     """Whether the faults explain that no request of one type has succeeded, since those of others often failed too.
 
     Failures come in streaks, so the limit is far below what a sweep would meet if they were independent.
     """
     others = [each for each in operations if each.f != in_vain[0].f]
-    missed = sum(not _has_succeeded(each) for each in others)
+    missed = sum(not has_succeeded(each) for each in others)
     is_unsupported = any("supported" in str(dict(each.details).get("error", "")) for each in in_vain)
     return 0 < missed < len(others) and not is_unsupported and (missed / len(others)) ** len(in_vain) > BAD_LUCK
 

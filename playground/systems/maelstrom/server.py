@@ -41,10 +41,11 @@ from algorithms.maelstrom.protocol import (
     encode,
 )
 from algorithms.units import MS, SECOND
+from playground.checks.evidence import MOST_REMARKS, Remark
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible, visible_lines
 from playground.systems.maelstrom.delivery import Delivery
-from playground.systems.maelstrom.guests.guest import ADMITTED, MOST_LOG_LINES, Guest, Input, Output
+from playground.systems.maelstrom.guests.guest import ADMITTED, LONGEST_LOG_LINE, MOST_LOG_LINES, Guest, Input, Output
 from playground.systems.maelstrom.guests.python_class import ClassGuest
 from playground.systems.maelstrom.guests.transcript import Transcript, known, next_key
 from playground.systems.maelstrom.local_services import Disk, Status, Timers, contents, timer_request
@@ -121,12 +122,16 @@ class Lives:
         self.boots = 0
         self.messages = 0
         """The messages to servers and shared services, and the replies of the services."""
+        self.sent_to_peers = self.heard_from_peers = 0
         self.sends = 0
         """The requests of clients to append to a log."""
         self.slowdown = 1.0
         """The worst of its guests."""
         self.has_own_timers = False
         self.offences: list[Offence] = []
+        self.remarks: dict[str, Remark] = {}
+        """The first of each kind."""
+        self.wants_attributes = setup.settings.attributes
         self.delivery = Delivery(name, setup.settings)
         self.transcript: Transcript = {}
 
@@ -162,11 +167,20 @@ class Server:
         self._effects: list[Effect] = []
         self._last_facts: dict[str, str] = {}
         """What a copy shows until it has a guest again."""
+        self._copies: dict[str, str] = {}
+        """Of the attributes: as the turns have reported them, or as they were when the world was copied."""
         self._poll = MS
         self._second = self._lines_in_second = self._received = self._sent = 0
 
     def __getstate__(self) -> dict[str, Any]:
-        return {**vars(self), "guest": None, "_taken": 0, "_last_facts": self._facts()}
+        shown = {"_last_facts": self._facts(), "_copies": self.attributes()}
+        return {**vars(self), "guest": None, "_taken": 0, **shown}
+
+    def attributes(self) -> dict[str, str]:
+        """The copies of a class's attributes by name, for `attributes.value_of`."""
+        if isinstance(self.guest, ClassGuest) and not self.lives.wants_attributes:
+            return self.guest.copies()
+        return dict(self._copies)
 
     def _facts(self) -> dict[str, str]:
         return dict(self.guest.facts()) if self.guest is not None else self._last_facts
@@ -203,6 +217,7 @@ class Server:
                 if is_request and not self.lives.delivery.accepts(source, message):
                     return
                 self._received += 1
+                self.lives.heard_from_peers += source != self.lives.name and source in self.lives.nodes
                 self.lives.sends += is_request and not alias and message.type_name == "send"
                 self._lines_in_second -= is_request and not alias  # Its reply is no part of a flood.
                 (self._waiting if is_request and self._greetings else self._inbox).append((alias or source, text))
@@ -259,6 +274,8 @@ class Server:
         if output.log:
             self._log = (*self._log, *output.log)[-MOST_LOG_LINES:]
             self._effects += [Note(visible(each.expandtabs(2))) for each in output.log]
+        if output.remarks or output.attributes:
+            self._take_reports(output)
         if now // SECOND != self._second:
             self._second, self._lines_in_second = now // SECOND, 0
         for error in output.errors:
@@ -272,6 +289,16 @@ class Server:
                 return self._halt(PROTOCOL, f"wrote {brief(each, 160)} ({error}){ending}")
         return self._halt(NO_CRASH, output.end) if output.end else None
 
+    def _take_reports(self, output: Output) -> None:
+        for remark in output.remarks:
+            if remark.kind not in self.lives.remarks and len(self.lives.remarks) < MOST_REMARKS:
+                texts = (visible(text[:LONGEST_LOG_LINE]) for text in (remark.kind, remark.fact, remark.advice))
+                self.lives.remarks[remark.kind] = Remark(*texts)
+        for name, copy in output.attributes:
+            self._copies[name] = copy
+            if not copy:
+                del self._copies[name]
+
     def _set_wake(self, wake: int | None, now: int) -> None:
         self._wake = wake
         if wake is None:
@@ -283,7 +310,7 @@ class Server:
         lives = self.lives
         before = self._inputs[-1].key if self._inputs else (lives.setup.seed, lives.name, lives.boots)
         key = next_key(before, line, now)
-        self._inputs.append(Input(line, now, key))
+        self._inputs.append(Input(line, now, key, lives.wants_attributes))
         # A real process may act differently a second time, so going back in time must not ask it again.
         is_repeatable = self._settings.mode in REPEATABLE and not self._is_polled
         shared = {} if is_repeatable and not self._settings.transcript else known(lives.setup)
@@ -346,6 +373,7 @@ class Server:
             message = lives.delivery.outgoing(message)
         self._effects.append(Send(lives.setup.services_node if service else target, message))
         self._sent += 1
+        lives.sent_to_peers += target != lives.name and target in lives.nodes
         lives.messages += 2 if service else target in lives.nodes
 
     def _halt(self, check: str, sentence: str) -> None:

@@ -53,6 +53,9 @@ class MaelstromSettings(Record, frozen=True):
     means `never` in a scenario, and `possible` in a lesson or a recording."""
     recovery: Microseconds = 0
     """How long the healed cluster is left alone before its final reads. With 0, they are repeated until right."""
+    lasting: Microseconds = 0
+    """How long your own servers must go on answering every type of request once they have recovered, or twice their
+    longest timer if that is more. With 0, one answer is enough."""
     max_txn_length: int = 4
     """The most reads and writes of a transaction."""
     key_life: Microseconds = 0
@@ -66,6 +69,8 @@ class MaelstromSettings(Record, frozen=True):
     """Set by `--node`, `--lockstep` and `--real-time`: how that code runs."""
     transcript: str = ""
     """Set in recordings: everything that the code wrote, so that a replay does not need it."""
+    attributes: bool = False
+    """Whether a recording has the attributes of a class after every turn."""
 
 
 class MaelstromClientSettings(Record, frozen=True):
@@ -84,7 +89,7 @@ RANGES: Ranges = {
     "availability": PERCENT,
     "max_txn_length": Range(1, 1_000),
     "max_writes_per_key": Range(0, 1_000_000),
-    **dict.fromkeys(("median_latency", "max_latency", "recovery", "key_life"), TIME_OR_NONE),
+    **dict.fromkeys(("median_latency", "max_latency", "recovery", "lasting", "key_life"), TIME_OR_NONE),
 }
 
 

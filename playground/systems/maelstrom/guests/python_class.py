@@ -14,10 +14,11 @@ import re
 import reprlib
 import sys
 import traceback
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
+from difflib import get_close_matches
 from enum import Enum
-from functools import cached_property
+from functools import cached_property, lru_cache
 from io import StringIO
 from pathlib import Path
 from types import ModuleType
@@ -26,18 +27,22 @@ from typing import Any
 import msgspec
 
 from algorithms.maelstrom.node import Node
-from algorithms.maelstrom.protocol import STATUS, encode
+from algorithms.maelstrom.protocol import STATUS, WORKLOADS, Body, encode
 from cluster_playground.clashes import neighbours_first
+from playground.checks.evidence import Remark
 from playground.io.errors import BadInput
 from playground.io.input_file import read_text
 from playground.io.time_limit import TimeLimit
+from playground.systems.maelstrom.guests.attributes import Copier, attributes_of
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output, log_lines
 from playground.systems.maelstrom.guests.machine import MachineNode
 from playground.systems.maelstrom.guests.neighbours import neighbours
+from playground.systems.maelstrom.guests.surroundings import Misuse, Surroundings
 
 MODULE = "own_node"
 TURN = 3.0
 """Processor seconds of one turn."""
+ROLES = ("leader", "follower", "candidate", "pre_candidate")
 
 
 class Code:
@@ -83,6 +88,10 @@ class Code:
         """Whether `random` must be seeded for each turn, which takes longer than most turns."""
         return any(re.search(r"\bimport\b.*random|from random", each) for each in self.sources)
 
+    @cached_property
+    def surroundings(self) -> Surroundings:
+        return Surroundings(self.sources, self._is_own)
+
     def load(self) -> type:
         """Execute the file, and return the last class in it that can be a server. Raises what the file raises."""
         module = sys.modules[MODULE] = ModuleType(MODULE)
@@ -98,7 +107,7 @@ class Code:
     def checked(self) -> type:
         """The class. Raises BadInput if it cannot be loaded."""
         try:
-            with supervised():
+            with supervised(), self.surroundings.at(0, []):
                 return self.load()
         except (BadInput, KeyboardInterrupt):
             raise
@@ -136,7 +145,7 @@ class Code:
 
 
 def _imports_ours(source: str) -> bool:
-    return bool(re.search(r"^\s*(from|import) (algorithms\b|playground import .*\bNode\b)", source, re.MULTILINE))
+    return bool(re.search(r"^\s*(from|import) (algorithms\b|playground import (\([^)]*|.*)\bNode\b)", source, re.M))
 
 
 def _classes(source: str) -> list[ast.ClassDef]:
@@ -148,7 +157,10 @@ def _classes(source: str) -> list[ast.ClassDef]:
 
 
 def _raised(error: BaseException) -> str:
-    return f"raised {type(error).__name__}{': ' if str(error) else ''}{' '.join(str(error).split())[:300]}"
+    if isinstance(error, Misuse):
+        return str(error)
+    what = "failed an assertion" if isinstance(error, AssertionError) else f"raised {type(error).__name__}"
+    return f"{what}{': ' if str(error) else ''}{' '.join(str(error).split())[:300]}"
 
 
 class EndlessTurn(BaseException):
@@ -182,6 +194,7 @@ class ClassGuest(Guest):
         self._code = code
         self._node: Node | MachineNode | None = None
         self._status: list[Any] = [None, None, None]
+        self._copier = Copier()
 
     def react(self, given: Input) -> Output:
         with supervised() as printed:
@@ -191,17 +204,37 @@ class ClassGuest(Guest):
 
     def turn(self, given: Input) -> Output:
         """`react` for a caller that is `supervised`."""
-        code, message = self._code, msgspec.json.decode(given.line)
+        code, remarks = self._code, list[Remark]()
         if isinstance(code, Code) and code.imports_random:
             random.seed(given.key)
         try:
-            if self._node is None:
-                self._node = _node_of(code.load(), code.modules) if isinstance(code, Code) else _node_of(code)
-            return Output((*self._node(message["src"], message["body"], given.now), *self._report()))
+            if isinstance(code, Code) and code.surroundings.are_needed:
+                with code.surroundings.at(given.now, remarks):
+                    lines = self._call(given, remarks)
+            else:
+                lines = self._call(given, remarks)
+            changes = tuple(self._copier.changes(self.subject())) if given.wants_attributes else ()
+            return Output(lines, remarks=tuple(remarks), attributes=changes)
         except KeyboardInterrupt:
             raise
         except BaseException as error:
-            return Output(end=code.complaint(error) if isinstance(code, Code) else _raised(error))
+            end = code.complaint(error) if isinstance(code, Code) else _raised(error)
+            return Output(end=end, remarks=tuple(remarks), is_assertion=isinstance(error, AssertionError))
+
+    def _call(self, given: Input, remarks: list[Remark]) -> tuple[str, ...]:
+        code, message = self._code, msgspec.json.decode(given.line)
+        if self._node is None:
+            self._node = _node_of(code.load(), code.modules) if isinstance(code, Code) else _node_of(code)
+            remarks += code.surroundings.remarks if isinstance(code, Code) else ()
+        lines = self._node(message["src"], message["body"], given.now)
+        if isinstance(self._node, Node) and (method := Node._missing_handler(self._node)):
+            remarks.append(_no_handler(type(self._node), method, message["body"]))
+        return (*lines, *self._report())
+
+    def copies(self) -> dict[str, str]:
+        """Those of all attributes as they are now. Use it only if no turn `wants_attributes`."""
+        self._copier.changes(self.subject())
+        return dict(self._copier.copies)
 
     def subject(self) -> object:
         """What has the state: the node, or the machine's view."""
@@ -210,14 +243,16 @@ class ClassGuest(Guest):
     def _report(self) -> list[str]:
         """A message to the service `status`, if one of the attributes has changed that checks look at."""
         subject = self.subject()
-        role, term = getattr(subject, "role", None), getattr(subject, "term", getattr(subject, "current_term", None))
+        role, term = getattr(subject, "role", None) or _unnamed_role(subject), getattr(subject, "term", None)
+        if term is None:
+            term = getattr(subject, "current_term", getattr(subject, "currentTerm", None))
         status = [role, term, applied := getattr(subject, "last_applied", None)]
         if status == self._status:
             return []
         self._status = status
         body: dict[str, object] = {
             "type": "status",
-            "role": str(role.name if isinstance(role, Enum) else role or "").lower(),
+            "role": _word(role),
             "term": term if type(term) is int else None,
             "last_applied": applied if type(applied) is int else None,
         }
@@ -226,12 +261,36 @@ class ClassGuest(Guest):
         return [encode({"dest": STATUS, "body": body})]
 
     def facts(self) -> tuple[tuple[str, str], ...]:
-        subject = self.subject()
-        fields: Mapping[str, object] = (
-            msgspec.structs.asdict(subject) if isinstance(subject, msgspec.Struct) else getattr(subject, "__dict__", {})
-        )
-        shown = (name for name in fields if not name.startswith("_") and name not in Node.__annotations__)
-        return tuple((name, reprlib.repr(fields[name]).replace("'", "")) for name in shown)
+        shown = ((name, value) for name, value in attributes_of(self.subject()).items() if not name.startswith("_"))
+        return tuple((name, reprlib.repr(value).replace("'", "")) for name, value in shown)
+
+
+def _word(role: object) -> str:
+    return str(role.name if isinstance(role, Enum) else role or "").lower()
+
+
+def _unnamed_role(subject: object) -> str | None:
+    """The role of a class without the attribute `role`. Its `state` or `status` may also be something else."""
+    for name in ("state", "status"):
+        if isinstance(value := getattr(subject, name, None), str | Enum) and _word(value) in ROLES:
+            return _word(value)
+    leads = getattr(subject, "is_leader", None)
+    return "leader" if leads is True else "follower" if leads is False else None
+
+
+@lru_cache(maxsize=64)
+def _advice(kind: type, method: str) -> str:
+    """Suggests only a method that is no handler of a workload, since those are all in use."""
+    taken = {*vars(Node), *(f"on_{request}" for requests in WORKLOADS.values() for request in requests)}
+    methods = [name for name in dir(kind) if name not in taken and inspect.isfunction(getattr(kind, name))]
+    names = {name.removeprefix("on_"): name for name in methods}
+    close = get_close_matches(method.removeprefix("on_"), names, n=1)
+    return f"the nearest is {names[close[0]]}" if close else ""
+
+
+def _no_handler(kind: type, method: str, body: Body) -> Remark:
+    what = f'the timer "{body.get("name")}"' if method == "on_timer" else f'the message "{body["type"]}"'
+    return Remark(f"no-handler {method}", f"nothing handles {what}: there is no method {method}", _advice(kind, method))
 
 
 def _node_of(kind: type, modules: Sequence[ModuleType] = ()) -> Node | MachineNode:

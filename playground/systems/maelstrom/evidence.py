@@ -1,0 +1,44 @@
+"""What has been seen to work in a run of users' servers."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from playground.checks.evidence import Evidence, Seen, answered, heard
+from playground.checks.histories.history import Operation
+from playground.systems.maelstrom.server import Lives
+
+
+def of_servers(lives: Sequence[Lives]) -> Evidence:
+    """What the servers' author should hear of, whatever the verdict."""
+    return Evidence(remarks=tuple(remark for server in lives for remark in server.remarks.values()))
+
+
+def of_peers(lives: Sequence[Lives]) -> Seen:
+    return heard(sum(server.heard_from_peers for server in lives), sum(server.sent_to_peers for server in lives))
+
+
+def of_requests(operations: Sequence[Operation]) -> tuple[Seen, ...]:
+    """Each type of request that was made must have succeeded."""
+    found = []
+    for kind in dict.fromkeys(operation.f for operation in operations):
+        made = [operation for operation in operations if operation.f == kind]
+        errors = (str(dict(operation.details).get("error", "")) for operation in made)
+        name = {"get": "read", "put": "write"}.get(kind, kind)
+        found.append(of_type(name, sum(map(has_succeeded, made)), len(made), next(filter(None, errors), "")))
+    return tuple(found)
+
+
+def of_type(request: str, succeeded: int, made: int, first_error: str = "") -> Seen:
+    """The requests of one type, with the advice that fits it."""
+    seen = answered(request, succeeded, made)
+    assert seen.if_never is not None, "A pass needs an answer."
+    fact = f"{seen.if_never.fact}{first_error and f' (the first: {first_error})'}"
+    advice = "for a register without cas, add --with cas=0" if request == "cas" else seen.if_never.advice
+    return replace(seen, if_never=replace(seen.if_never, fact=fact, advice=advice))
+
+
+def has_succeeded(operation: Operation) -> bool:
+    return operation.outcome in ("ok", "refused")

@@ -1,0 +1,160 @@
+"""What a class gets from Python's library during its turn, in place of the real clock, threads and log handlers.
+
+Only the modules that its files import are changed, so most turns pay nothing. The changes last for one turn, and other
+threads never notice them.
+"""
+
+from __future__ import annotations
+
+import logging
+import re
+import sys
+import threading
+import time
+import traceback
+import warnings
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from typing import Any
+
+from playground.checks.evidence import Remark
+from playground.io.escaping import brief
+
+EPOCH = 1_700_000_000
+"""What `time.time()` returns when a run begins."""
+NO_WAITING = "a handler cannot wait, so use self.set_timer, or self.call with a function for the reply"
+
+
+class Misuse(BaseException):
+    """Ends a server that does what no class can. Its text follows the server's name."""
+
+
+class Turn:
+    """A turn at local time `now` (us). `is_own` tells the user's files from others."""
+
+    def __init__(self, now: int, is_own: Callable[[str], bool]) -> None:
+        self.now, self.is_own = now, is_own
+        self.remarks: list[Remark] = []
+
+    def caller(self) -> str:
+        """The file and line that have called a stand-in; empty if that was a library."""
+        frame = sys._getframe(3)
+        if frame.f_code.co_filename.startswith("<") and frame.f_back:  # The constructor of a dataclass.
+            frame = frame.f_back
+        file = frame.f_code.co_filename
+        return f"{file}, line {frame.f_lineno}" if self.is_own(file) else ""
+
+    def note_traceback(self, error: BaseException | None) -> None:
+        if error is not None:
+            places = [(frame.f_code.co_filename, line) for frame, line in traceback.walk_tb(error.__traceback__)]
+            place = next((f" ({file}, line {line})" for file, line in reversed(places) if self.is_own(file)), "")
+            fact = f"a server caught and logged {type(error).__name__}: {brief(str(error), 120)}{place}"
+            self.remarks.append(Remark("traceback", fact, "to see how it came about, let the handler raise it"))
+
+
+_current = threading.local()
+
+
+class Patch:
+    """During a turn, `owner.name(...)` becomes `stand_in(turn, real, ...)`."""
+
+    def __init__(self, owner: object, name: str, stand_in: Callable[..., Any]) -> None:
+        self.owner, self.name, self.real = owner, name, getattr(owner, name)
+
+        def patched(*arguments: Any, **keywords: Any) -> Any:
+            turn = getattr(_current, "turn", None)
+            if turn is None:
+                return self.real(*arguments, **keywords)
+            return stand_in(turn, self.real, *arguments, **keywords)
+
+        self.patched = patched
+
+
+def _clock(turn: Turn, real: Any) -> Any:
+    if not (place := turn.caller()):
+        return real()
+    fact = f"a class has no real clock, so time.{real.__name__}() ({place}) returns virtual time"
+    turn.remarks.append(Remark("real-clock", fact, "use self.now"))
+    microseconds = turn.now + (EPOCH * 10**6 if real.__name__.startswith("time") else 0)
+    return microseconds * 1_000 if real.__name__.endswith("_ns") else microseconds / 1e6
+
+
+def _sleep(turn: Turn, real: Any, seconds: float) -> None:
+    if place := turn.caller():
+        turn.remarks.append(Remark("sleep", f"time.sleep() ({place}) lets no time pass in a class", NO_WAITING))
+    else:
+        real(seconds)
+
+
+def _start_thread(turn: Turn, real: Any, thread: threading.Thread) -> None:
+    raise Misuse("started a thread, which a class cannot have; use self.set_timer for what must happen later")
+
+
+def _log(turn: Turn, real: Any, logger: logging.Logger, record: logging.LogRecord) -> None:
+    print(logging.Formatter("%(levelname)s %(message)s").format(record))
+
+
+def _show_exception(turn: Turn, real: Any, *arguments: Any, **keywords: Any) -> Any:
+    turn.note_traceback(next((given for given in arguments if isinstance(given, BaseException)), None))
+    return real(*arguments, **keywords)
+
+
+CLOCKS = [f"{name}{unit}" for name in ("time", "monotonic", "perf_counter") for unit in ("", "_ns")]
+TRACEBACKS = [Patch(traceback, name, _show_exception) for name in ("print_exception", "format_exception")]
+PATCHES = {
+    "time": [Patch(time, "sleep", _sleep), *(Patch(time, name, _clock) for name in CLOCKS)],
+    "threading|concurrent|asyncio": [Patch(threading.Thread, "start", _start_thread)],
+    # Loggers belong to the whole process. Their handlers would outlive the server, and write to another's turn.
+    "logging": [
+        Patch(logging.Logger, "handle", _log),
+        Patch(logging.Logger, "isEnabledFor", lambda *_: True),
+        Patch(logging.Logger, "addHandler", lambda *_: None),
+        Patch(logging, "basicConfig", lambda *_, **__: None),
+    ],
+    "logging|traceback": TRACEBACKS,
+}
+"""By the modules whose import calls for them."""
+
+
+class Surroundings:
+    """Those of the class that consists of these `sources`."""
+
+    def __init__(self, sources: Sequence[str], is_own: Callable[[str], bool]) -> None:
+        text, self._is_own = "\n".join(sources), is_own
+        needed = (patches for names, patches in PATCHES.items() if re.search(rf"(import .*|from +)\b({names})\b", text))
+        self._patches = [patch for patches in needed for patch in patches]
+        self._has_coroutines = bool(re.search(r"\basync +def\b", text))
+        self.are_needed = bool(self._patches) or self._has_coroutines
+        self.remarks: list[Remark] = []
+        """What the text alone shows."""
+        if found := re.search(r"^[^#\n]*\b(datetime\.(now|utcnow|today))\(", text, re.MULTILINE):
+            fact = f"{found[1]}() reads the real clock, so a run may not repeat"
+            self.remarks.append(Remark("real-clock", fact, "use self.now"))
+
+    @contextmanager
+    def at(self, now: int, remarks: list[Remark]) -> Iterator[None]:
+        """A turn at this local time (us), which adds to `remarks`. Raises `Misuse`."""
+        turn = _current.turn = Turn(now, self._is_own)
+        for patch in self._patches:
+            setattr(patch.owner, patch.name, patch.patched)
+        try:
+            if self._has_coroutines:
+                with _awaiting_all():
+                    yield
+            else:
+                yield
+        finally:
+            _current.turn = None
+            for patch in self._patches:
+                setattr(patch.owner, patch.name, patch.real)
+            remarks += turn.remarks
+
+
+@contextmanager
+def _awaiting_all() -> Iterator[None]:
+    """Python tells of a coroutine that never ran only by a warning."""
+    with warnings.catch_warnings(record=True, action="always", category=RuntimeWarning) as caught:
+        yield
+    for warning in caught:
+        if found := re.fullmatch(r"coroutine '(?:.*\.)?(.*)' was never awaited", str(warning.message)):
+            raise Misuse(f'never ran {found[1]}, because nothing awaits an "async def"; write "def": {NO_WAITING}')

@@ -1,0 +1,147 @@
+"""Nothing that goes wrong in a class is silent, and its attributes can be copied."""
+
+from __future__ import annotations
+
+import logging
+import time
+from collections import Counter, defaultdict, deque
+from dataclasses import dataclass
+from enum import Enum
+from typing import NamedTuple
+
+import pytest
+from helpers.own_nodes import failures, scenario, subclass
+
+from algorithms.machine import Note
+from nodes.observation import Turn
+from playground.runs.measuring import evidence_of
+from playground.runs.run import Run, run
+from playground.systems.maelstrom.guests.attributes import LEFT_OUT, Copier, Fields, copy_of, value_of
+
+
+def echo(body: str, imports: str = "", more: str = "") -> str:
+    """The handler is in line 3."""
+    return subclass("Echo", f"def on_echo(self, m): {body}; super().on_echo(m)\n{more}") + imports
+
+
+def evidence(source: str, workload: str = "echo"):
+    running = Run(scenario(workload, source)).play()
+    return evidence_of(running, running.result())
+
+
+@pytest.mark.parametrize(
+    ("source", "words"),
+    [
+        (echo("self.send('n0', 'store')", more="def on_stroe(self, m): pass"), "on_store; the nearest is on_stroe"),
+        (echo("self.set_timer('tick', 0.01)", more="def on_timers(self, name): pass"), "the nearest is on_timers"),
+        (echo("time.sleep(60)", "import time"), "time.sleep() (mine.py, line 3) lets no time pass"),
+        (echo("monotonic()", "from time import monotonic"), "returns virtual time; use self.now"),
+        (echo("datetime.now()", "from datetime import datetime"), "reads the real clock"),
+        (
+            echo("self.f()", "import logging", "def f(self):\n try: {}['k']\n except KeyError: logging.exception('o')"),
+            "logged KeyError: 'k' (mine.py, line 5)",
+        ),
+        (
+            echo("self.f()", "import traceback", "def f(self):\n try: 1/0\n except Exception: traceback.print_exc()"),
+            "logged ZeroDivisionError",
+        ),
+    ],
+)
+def test_what_a_class_gets_wrong_without_crashing_is_remarked(source: str, words: str) -> None:
+    (remark,) = evidence(source).remarks
+    assert words in remark.sentence
+
+
+def test_a_reply_that_nobody_awaits_is_no_mistake() -> None:
+    source = echo("self.send('n0', 'ping', msg_id=1)", more="def on_ping(self, m): self.reply(m)")
+    assert evidence(source).remarks == ()
+
+
+@pytest.mark.parametrize(
+    ("source", "words"),
+    [
+        (subclass("Echo", "async def on_echo(self, m): pass"), 'never ran on_echo, because nothing awaits an "async'),
+        (echo("self.later()", more="async def later(self): pass"), "never ran later"),
+        (echo("threading.Timer(1, print).start()", "import threading"), "started a thread"),
+    ],
+)
+def test_what_no_class_can_do_ends_the_server(source: str, words: str) -> None:
+    assert words in failures(run(scenario("echo", source)))["no-crash"]
+
+
+def test_the_clock_of_the_library_is_virtual_and_only_within_a_turn() -> None:
+    real = time.monotonic
+    source = echo("assert time.monotonic() == self.now", "import time")
+    assert failures(run(scenario("echo", source))) == {}
+    assert time.monotonic is real
+
+
+def test_every_line_that_is_printed_or_logged_arrives_once() -> None:
+    setup = "import logging\nlog = logging.getLogger('mine')\nlog.addHandler(logging.StreamHandler())"
+    notes, handlers = Counter(), list(logging.root.handlers)
+
+    def observe(seen) -> None:
+        notes.update(effect.text for effect in seen.effects if type(effect) is Note) if type(seen) is Turn else None
+
+    source = echo("print('a'); logging.warning('b %s', 1); log.debug('c')", setup)
+    answered = len(Run(scenario("echo", source), observers=(observe,)).play().operations)
+    assert notes["a"] == notes["WARNING b 1"] == notes["DEBUG c"] == answered > 1
+    assert logging.root.handlers == handlers
+
+
+def test_the_evidence_counts_requests_by_type() -> None:
+    source = subclass("Node", "def on_read(self, m): self.reply(m, value=None)")
+    seen = {part.name: part for part in evidence(source, "lin-kv").seen}
+    assert seen["read"].times == seen["read"].tried > 0
+    assert seen["write"].times == 0
+    assert "there is no method on_write" in seen["write"].if_never.fact
+
+
+class Colour(Enum):
+    RED = 1
+
+
+class Ballot(NamedTuple):
+    number: int
+    node: str
+
+
+@dataclass(frozen=True)
+class Entry:
+    ballot: Ballot
+    colour: Colour
+
+
+@pytest.mark.parametrize(
+    "value",
+    [
+        {1: {"b", "a"}, (2, "x"): [float("inf"), 2**128, b"\xff", None], "$": frozenset({(1,)})},
+        deque([{"$": "set"}]),
+        Counter(a=2),
+        defaultdict(set, a={1}),
+        {Entry(Ballot(1, "n0"), Colour.RED)},
+    ],
+)
+def test_a_copy_gives_an_equal_value_of_the_same_type(value) -> None:
+    found = value_of(copy_of(value), {"Colour": Colour, "Ballot": Ballot, "Entry": Entry})
+    assert (found, type(found)) == (value, type(value))
+
+
+def test_without_its_classes_a_copy_keeps_the_fields() -> None:
+    found = value_of(copy_of(Entry(Ballot(1, "n0"), Colour.RED)))
+    assert (found.ballot.number, found.ballot, found.colour) == (1, (1, "n0"), "RED")
+
+
+@pytest.mark.parametrize("text", ["{", '{"$": "eval"}', '{"$": "set", "items": [[]]}', "[" * 100_000])
+def test_a_damaged_copy_is_left_out(text: str) -> None:
+    assert value_of(text) == LEFT_OUT
+
+
+def test_only_changed_attributes_are_copied_again() -> None:
+    subject, copier = Fields(log=[1], term=1, gone=0), Copier()
+    subject.circle = [subject.log, subject.log]
+    subject.circle.append(subject.circle)
+    assert value_of(dict(copier.changes(subject))["circle"]) == [[1], [1], LEFT_OUT]
+    subject.term = 2
+    del subject.gone
+    assert copier.changes(subject) == [("gone", ""), ("term", "2")]
