@@ -143,7 +143,7 @@ def load(name: str) -> Scenario:
         found = _find(name)
     if changes:
         found = hosting().varied(found, changes)
-    spec = hosting().with_node(found.spec, node, lockstep=options.lockstep) if node else found.spec
+    spec = hosting().with_node(found.spec, node, None, options.lockstep, options.real_time) if node else found.spec
     return replace(found, spec=spec, typed=f"{found.typed}{options}")
 
 
