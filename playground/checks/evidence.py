@@ -144,9 +144,12 @@ class Evidence(Record, frozen=True):
 
     def lines(self) -> list[str]:
         """For a report."""
+        lines = [*self.fault_lines(), *self.work_lines(), *self.seen_lines()]
+        return [*lines, *(remark.sentence for remark in self.remarks)]
+
+    def work_lines(self) -> list[str]:
         work = f"work done: {self.succeeded:,} of {counted(self.requests, 'request')}{self.which} succeeded"
-        lines = [*self.fault_lines(), *([work] if self.requests or self.wants_work else [])]
-        return [*lines, *self.seen_lines(), *(remark.sentence for remark in self.remarks)]
+        return [work] if self.requests or self.wants_work else []
 
     def seen_lines(self) -> list[str]:
         """A line for the requests by type, and one for everything else that has worked."""

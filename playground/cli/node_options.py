@@ -13,6 +13,13 @@ from playground.io.errors import BadInput
 lockstep_option = click.option(
     "--lockstep", is_flag=True, help="Pause simulated time while a program in real time works, so that runs repeat."
 )
+with_option = click.option(
+    "--with",
+    "varied",
+    multiple=True,
+    metavar="KEY=VALUE,...",
+    help="Change a Maelstrom workload: nodes, rate, time, latency, faults, cas and more.",
+)
 real_time_option = click.option(
     "--real-time", is_flag=True, help="Run a program in Python as an ordinary process, and not in virtual time."
 )
@@ -26,13 +33,7 @@ def node_options(command: Callable[..., Any]) -> Callable[..., Any]:
     )
     @real_time_option
     @lockstep_option
-    @click.option(
-        "--with",
-        "varied",
-        multiple=True,
-        metavar="KEY=VALUE,...",
-        help="Change a Maelstrom workload: nodes, rate, time, latency, faults, cas and more.",
-    )
+    @with_option
     @wraps(command)
     def with_options(
         *arguments: Any, node: str | None, lockstep: bool, real_time: bool, varied: tuple[str, ...], **others: Any

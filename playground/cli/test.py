@@ -5,13 +5,17 @@ from __future__ import annotations
 from typing import Any
 
 import click
+from click.core import ParameterSource
 
 from playground.cli.commands import KNOWN, WithoutRepeats, a_seed
+from playground.cli.habits import json_option
+from playground.cli.node_options import real_time_option, with_option
 from playground.io.ranges import MOST_JOBS, NODES
 
 PATTERN = "PATTERN"
 EPILOG = """\b
 Examples:
+  playground test my_raft.py
   playground test consumer.py
   playground test "raft.py 0" "raft.py 1" "raft.py 2" --client client.py
   playground test producer.py "consumer.py --group g" --exactly-once \\
@@ -24,9 +28,25 @@ Its first group names the record, the lock or the term.
 
 @click.command("test", cls=WithoutRepeats, epilog=EPILOG)
 @click.argument("programs", nargs=-1, metavar="PROGRAM...")
-@click.option("--seeds", type=click.IntRange(1, 100_000), metavar="N", help="How many seeds to try; 100 by default.")
-@click.option("--seed", type=a_seed, metavar="NUMBER", help="Try only this seed, or begin with it.")
-@click.option("--time", metavar="TIME", help="Stop after this much real time, such as 5min.")
+@click.option(
+    "--as",
+    "kind",
+    type=click.Choice(("node", "programs")),
+    help="Take it for a node that speaks Maelstrom's protocol, or for plain programs, whatever it looks like.",
+)
+@click.option("--workload", metavar="NAME", help="For a node: what clients ask for; by default it is found by trying.")
+@with_option
+@real_time_option
+@click.option("--verbose", "-v", is_flag=True, help="Tell every step of a story, and all that a pass has tried.")
+@json_option("the result")
+@click.option("--junit", metavar="FILE", help="Write the result as JUnit XML.")
+@click.option(
+    "--seeds", type=click.IntRange(1, 100_000), metavar="N", help="Try this many seeds, however long it takes."
+)
+@click.option(
+    "--seed", type=a_seed, metavar="NUMBER", help="Begin with this seed. Alone, it is the only one for plain programs."
+)
+@click.option("--time", metavar="TIME", help="Search for this much real time, such as 5min, and not for 30s.")
 @click.option("--jobs", type=click.IntRange(1, MOST_JOBS), metavar="N", help="Processes; by default one for each core.")
 @click.option("--keep-going", is_flag=True, help="Try all seeds, and report the first failure of each cause.")
 @click.option("--known", multiple=True, metavar="TEXT", help=KNOWN)
@@ -35,7 +55,11 @@ Its first group names the record, the lock or the term.
     type=click.Choice(("blackouts", "programs")),
     help="programs hits one server at most. blackouts, the default, also hits several, and varies their settings.",
 )
-@click.option("--to", metavar="FILE", help="Where the shrunk failure goes; by default PROGRAM-failure.toml.")
+@click.option(
+    "--to",
+    metavar="FILE",
+    help="Where the shrunk failure goes; by default PROGRAM-failure.toml, or for a node to your own folder.",
+)
 @click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
 @click.option(
     "--service",
@@ -81,15 +105,21 @@ Its first group names the record, the lock or the term.
 @click.option("--progress", multiple=True, metavar=PATTERN, help="Must be printed again and again.")
 @click.option("--patience", metavar="TIME", help="How long recovery may take; by default the clients' timeouts decide.")
 def test(**options: Any) -> int:
-    """Test your unmodified Python programs under faults.
+    """Find the bug in your own code, as it is.
 
-    Each PROGRAM is a script or a Python command such as celery, in quotes if it has arguments. It runs in virtual time
-    on a node of its own, and reaches a simulated Kafka, ZooKeeper or Redis at localhost with its real client library.
-    The first failure is shrunk and saved.
+    PROGRAM is a file or a command, in quotes if it has arguments. It may be a node: a Python class, or a Maelstrom
+    program in any language. Or it is a plain Python program, which gets a machine of its own, and reaches the other
+    programs and a simulated Kafka, ZooKeeper or Redis at localhost. Python runs in virtual time. Faults are injected
+    for about half a minute, and the first failure is shrunk, told and saved.
 
-    Exit code 0 if all seeds pass, 1 if one fails or a `sometimes` never holds, 3 if no fault was injected or no request
-    succeeded, 130 after Ctrl-C.
+    Exit code 0 for a pass, 1 for a failure, 3 if too little was seen to work, 130 after Ctrl-C.
     """
-    from playground.cli.handlers.test import test_programs
+    from playground.cli.handlers.test import test_code
 
-    return test_programs(options)
+    context = click.get_current_context()
+    typed = (
+        (str(parameter.name), parameter.opts[0])
+        for parameter in context.command.params
+        if context.get_parameter_source(str(parameter.name)) is ParameterSource.COMMANDLINE
+    )
+    return test_code(options, dict(typed))

@@ -16,8 +16,8 @@ NARROWEST = 40
 class Report(Console):
     """A Rich console that escapes control characters."""
 
-    def __init__(self) -> None:
-        super().__init__()
+    def __init__(self, stderr: bool = False) -> None:
+        super().__init__(stderr=stderr)
         if self.width < NARROWEST:
             self.width = NARROWEST
 

@@ -62,6 +62,7 @@ def _shiviz_log(content: mmap.mmap) -> bool:
 
 _UNREAD = msgspec.Raw
 _SHRUNK = _scenario("A small run")
+_RECORDING = _json(type=Literal["Recording"], spec=_UNREAD)
 
 FORMATS: dict[str, tuple[Format, ...]] = {
     "--json": (
@@ -69,9 +70,10 @@ FORMATS: dict[str, tuple[Format, ...]] = {
         _json(nodes=int, least_moved=_UNREAD, strategies=_UNREAD),
         _json(museum=_UNREAD, first_seed=int),
         _json(sweep=int, scenarios=_UNREAD, runs=_UNREAD),
+        _json(code=str, verdict=str, tried=_UNREAD, failures=_UNREAD),
     ),
-    "--save": (_json(type=Literal["Recording"], spec=_UNREAD), _scenario("A shortest way")),
-    "--to": (_SHRUNK,),
+    "--save": (_RECORDING, _scenario("A shortest way")),
+    "--to": (_SHRUNK, _RECORDING),
     "--shrink": (_SHRUNK,),
     "--output": (_root("svg", "aria-label", "Space-time diagram"), _shiviz_log, _json(traceEvents=_UNREAD)),
     "--junit": (_root("testsuites", "name", "playground"),),

@@ -19,7 +19,7 @@ from playground.runs.chaos.tally import countable, injected
 from playground.runs.result import EXERCISED, RunResult
 from playground.runs.run import Run
 from playground.session.load import busy_clients
-from playground.session.own_code import is_hosted, programs_of
+from playground.session.own_code import node_of, programs_of
 from playground.session.spec import Spec
 
 FAILED = "the program has failed: "
@@ -141,9 +141,4 @@ def must_show_work(run: Run) -> bool:
     """
     scenario, spec = run.scenario, run.scenario.spec
     is_scripted = not scenario.chaos and not busy_clients(spec) and bool(run.recording_before_settling.interventions)
-    return _has_own_code(spec) and not is_scripted
-
-
-def _has_own_code(spec: Spec) -> bool:
-    hosts_a_node = is_hosted(spec) and any(getattr(service.settings, "node", "") for service in spec.services)
-    return hosts_a_node or bool(programs_of(spec))
+    return bool(node_of(spec) or programs_of(spec)) and not is_scripted

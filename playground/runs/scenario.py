@@ -127,7 +127,7 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
 
 
 def load(name: str) -> Scenario:
-    """Load a scenario by its built-in name, from a TOML file, or from a Python file whose class asks for one.
+    """Load a scenario by its built-in name, from a TOML file, or from a Python file with the code of a server.
 
     The current `NodeOptions` apply to it. Raises BadInput.
     """
@@ -136,7 +136,7 @@ def load(name: str) -> Scenario:
     if name.endswith(".py"):
         if node:
             raise BadInput(f"{visible(name)} and --node both name the servers; leave one out")
-        declared, own = hosting().declared(name)
+        declared, own = hosting().declared(name, changes)
         found = replace(_find(declared), name=visible(Path(name).name), typed=as_argument(name))
         node, changes = name, f"{own},{changes}"
     else:

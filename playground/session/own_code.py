@@ -5,8 +5,8 @@ One system hosts such code. This module is how the command line, lessons, labs a
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 from importlib import import_module
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple, Protocol, TypeVar
@@ -32,6 +32,19 @@ ONLY_READING = ContextVar("ONLY_READING", default=False)
 """Set while a cluster is read that will not run. Its programs then need not exist, and nobody has to trust them."""
 
 
+class Habits(NamedTuple):
+    """What a run without faults has shown of a user's servers."""
+
+    shares_data: bool
+    """Whether their workload needs them to talk, if there are several."""
+    talks: bool
+    """Whether one has sent a message to another, or to a shared service."""
+    serves: bool
+    """Whether they have answered more than reads."""
+    lacks_cas: bool
+    """Whether they are a register that was written without compare-and-set."""
+
+
 class Hosting(Protocol):
     """The module `hosting` in the package of that system. Its functions raise BadInput."""
 
@@ -50,8 +63,17 @@ class Hosting(Protocol):
     def confined(self, path: str) -> AbstractContextManager[Callable[[Spec], Spec]]:
         """Like `with_node`, for a class that is not trusted: it runs in a sandbox, until the end of the block."""
 
-    def declared(self, path: str) -> tuple[str, str]:
-        """The built-in scenario that the class in this file asks for, and its changes to it."""
+    def declared(self, node: str, changes: str = "") -> tuple[str, str]:
+        """The built-in scenario that this file or command asks for, and its changes to it.
+
+        The workload is the one in the user's `changes`, or the one that a class states, or else it is found by trying.
+        """
+
+    def habits(self, spec: Spec) -> Habits:
+        """What the user's servers in this cluster do in a run without faults."""
+
+    def workload_of(self, spec: Spec) -> str:
+        """The name of what the clients of those servers ask for."""
 
     def cluster_for(self, node: str, stated: Mapping[str, Any]) -> dict[str, Any]:
         """The table [cluster] for this command or Python file, with whatever `stated` leaves open."""
@@ -98,6 +120,11 @@ def is_hosted(spec: Spec) -> bool:
     return any(each.kind == OWN_CODE for each in spec.services)
 
 
+def node_of(spec: Spec) -> str:
+    """The file or command of the user's servers in this cluster; empty if it has none."""
+    return next((getattr(service.settings, "node", "") for service in spec.services if service.kind == OWN_CODE), "")
+
+
 def programs_of(spec: Spec) -> list[str]:
     """The command lines that this cluster starts by itself, outside the sandbox."""
     return [*dict.fromkeys(line for each in spec.services for line in system_of(each.kind).user_code.programs(each))]
@@ -132,3 +159,13 @@ class NodeOptions(NamedTuple):
 NO_OPTIONS = NodeOptions()
 OPTIONS = ContextVar("OPTIONS", default=NO_OPTIONS)
 """The options of the command that is running. They hold for every scenario that it loads."""
+
+
+@contextmanager
+def node_options(options: NodeOptions) -> Iterator[None]:
+    """Let these options hold for every scenario that the block loads."""
+    before = OPTIONS.set(options)
+    try:
+        yield
+    finally:
+        OPTIONS.reset(before)

@@ -20,8 +20,8 @@ from figures import Figure
 sys.path.append(str(Path(__file__).parents[1]))
 from helpers import own_bugs
 
-from playground.cli.handlers.node_search import with_all_faults
 from playground.search.own_nodes import Searched, search_node
+from playground.testing.own_code.rehearsal import plan_of_scenario
 
 CORRECT = Path(__file__).with_name("scripts") / "mini_raft.py"
 
@@ -68,7 +68,7 @@ def hunt(source: str, seed: int, limit: float) -> tuple[Searched, float]:
     with tempfile.TemporaryDirectory() as folder:
         (file := Path(folder, "node.py")).write_text(source, encoding="utf-8")
         began = process_time()
-        scenario = with_all_faults(str(file), None, str)
+        scenario = plan_of_scenario(str(file)).scenario
         found = search_node(scenario, 10**12, seed=seed, goes_on=lambda so_far: process_time() - began < limit)
         return found, process_time() - began
 

@@ -7,10 +7,10 @@ import math
 import sys
 import time
 from dataclasses import replace
+from typing import Any
 
 import msgspec
 
-from playground.cli.handlers.node_search import NodeSearch, content_of, verdict_of, with_all_faults
 from playground.debug.stored.saving import origin_of
 from playground.debug.travel.sharing import as_scenario
 from playground.io.errors import BadInput
@@ -21,13 +21,17 @@ from playground.io.processes import cores
 from playground.io.ranges import WHOLE
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import say, say_json, tell
-from playground.search.model_checking.catalogue import UNDECIDED, SearchReport, model_named, progress_text
+from playground.search.model_checking.catalogue import SearchReport, model_named, progress_text
 from playground.search.model_checking.model import Model
 from playground.search.model_checking.search import Search
 from playground.search.own_nodes import USUAL_STEPS, can_search
 from playground.session.language import read_duration
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.recording import save
+from playground.testing.own_code.examination import Examination, Limits
+from playground.testing.own_code.rehearsal import plan_of_scenario
+from playground.testing.own_code.report import search_text
+from playground.testing.own_code.saving import how_to_look, saved
 
 
 class Options(msgspec.Struct, frozen=True):
@@ -48,26 +52,44 @@ class Options(msgspec.Struct, frozen=True):
 
 
 def explore_class(name: str, options: Options) -> int:
-    """Search the class in this file, or that of `--node` in this scenario. Returns the exit code."""
+    """Only the fast search of `playground test`, for a file or for `--node` in a scenario. Returns the exit code."""
     output = Output("--save", options.save, options.force, (name,)) if options.save is not None else None
-    scenario = with_all_faults(name, None, lambda sentence: None)
-    if not can_search(scenario):
-        raise BadInput("only a Python class can be searched; for a program, use playground sweep")
-    search = NodeSearch(name, scenario, 1 if options.seed is None else options.seed)
-    steps = options.steps or (int(WHOLE.most) if options.limit else USUAL_STEPS)
-    found = search.run(options.jobs or cores(), steps, cpu=options.limit or math.inf)
+    plan = plan_of_scenario(name)
+    if not can_search(plan.scenario):
+        raise BadInput(f"only Python in virtual time can be searched; run: playground test {as_argument(plan.name)}")
+    limits = Limits(
+        jobs=options.jobs or cores(),
+        seed=1 if options.seed is None else options.seed,
+        steps=options.steps or (int(WHOLE.most) if options.limit else USUAL_STEPS),
+        search_cpu=options.limit or math.inf,
+    )
+    examination = Examination(plan, limits).run()
     if options.json:
-        say_json(json.dumps(search.facts(found), ensure_ascii=False))
+        say_json(json.dumps(_facts(examination), ensure_ascii=False))
     else:
-        say("\n".join(search.lines(found, options.verbose)))
-    if found.failure is None:
-        if output is not None:
-            tell("Nothing was saved: there is no failure.")
-        return 130 if search.is_interrupted else 0 if verdict_of(found) == "pass" else UNDECIDED
-    if output is not None:
-        output.write(content_of(found.failure, output.path))
-    tell(search.advice(output.path if output else search.keep(found.failure, ".json")))
-    return 1
+        say(search_text(examination, options.verbose))
+    if examination.failure is not None:
+        tell(how_to_look(saved(examination.failure, output, plan.name), plan.name))
+    elif output is not None:
+        tell("Nothing was saved: there is no failure.")
+    return examination.exit_code
+
+
+def _facts(examination: Examination) -> dict[str, Any]:
+    searched, failure = examination.searched, examination.failure
+    return {
+        "node": examination.plan.name,
+        "seed": examination.limits.seed,
+        **examination.decision.facts(),
+        "searched": searched.steps if searched else 0,
+        "seconds": round(searched.cpu_seconds, 3) if searched else 0,
+        "tried": dict(searched.counts) if searched else {},
+        "evidence": examination.evidence.facts(),
+        "troubles": [doubt.fact for doubt in examination.evidence.doubts],
+        "check": failure and failure.check,
+        "violation": failure and failure.sentence,
+        "story": failure.unfolded if failure else (),
+    }
 
 
 def explore_model(name: str, options: Options) -> int:

@@ -13,7 +13,6 @@ from typing import NamedTuple
 import tomli_w
 
 from algorithms.machine import counted
-from playground.cli.handlers.node_search import NodeSearch, content_of, with_all_faults
 from playground.debug.travel.sharing import as_scenario, named, tidied
 from playground.debug.violations import checked, expectations_of, violation
 from playground.io.errors import BadInput
@@ -30,9 +29,13 @@ from playground.search.shrinking.best import Player
 from playground.search.shrinking.edits import REQUESTS
 from playground.search.shrinking.shrinker import Shrinker
 from playground.session.failure import EXCEPTION, Crash, crash_handler
-from playground.session.own_code import hosting, is_hosted
+from playground.session.own_code import node_of
 from playground.session.planted_bugs.catalogue import planted_bug, with_bug
 from playground.session.recording import Recording
+from playground.testing.own_code.examination import Examination, Limits
+from playground.testing.own_code.rehearsal import plan_of_scenario
+from playground.testing.own_code.report import search_text
+from playground.testing.own_code.saving import content_of, how_to_look
 
 OTHER_SEEDS = range(900_000, 900_020)
 """The seeds under which a shrunk scenario is tried."""
@@ -84,28 +87,26 @@ def shrink_class(
     written. With `any_run`, the user has named no seed, and the run itself need not fail."""
     if isinstance(run, Recording) or run.chaos is None or run.expect.fails or not can_search(run):
         return False
-    asked = check
-    if any_run and "@" not in name:
-        run = with_all_faults(name, None, lambda sentence: None)
-    else:
+    asked, plan = check, plan_of_scenario(name.partition("@")[0])
+    if not any_run or "@" in name:
+        plan = plan._replace(scenario=run, alone=None)
         with crash_handler(run.spec, run.seed):
             check = violation(checked(run), check, expectations_of(run)).name
     if check and check not in SAFETY:
         return False
-    search = NodeSearch(name.partition("@")[0], run)
-    found = search.run(cores(), real=seconds / 2)
-    if search.is_interrupted:
+    found = Examination(plan, Limits(cores(), search_time=seconds / 2)).run()
+    if found.is_interrupted:
         raise KeyboardInterrupt
     if found.failure is None or asked not in ("", found.failure.check):
         return False
     if check and SAFETY[check] != SAFETY[found.failure.check]:
         return False
-    tell("\n".join(("The search of `playground explore` has found this run:", *search.lines(found))))
+    tell(f"The search of `playground test` has found this run:\n{search_text(found)}")
     if output is None:
         say_file(content_of(found.failure, ".toml").decode().rstrip())
     else:
         output.write(content_of(found.failure, ".toml"))
-        tell(search.advice(output.path, is_scenario=True))
+        tell(how_to_look(output.path, plan.name, is_scenario=True))
     return True
 
 
@@ -145,7 +146,7 @@ def _write(shrinker: Shrinker, seeds: str, output: Output | None, plant: str | N
     tell(seeds)
     if output is not None and check.name != EXCEPTION:
         file, spec = as_argument(output.path), shrinker.best.spec
-        node = hosting().class_file(spec) if is_hosted(spec) else ""
+        node = node_of(spec)
         # The screen cannot be opened with a user's class, and a scenario may not run one by itself.
         command = f"why {file} {check.name} --node {as_argument(node)}" if node else f"open {file} --check {check.name}"
         tell(f"To see why: playground {command}{planting}")

@@ -12,9 +12,9 @@ from importlib.util import find_spec
 from typing import Any, NamedTuple
 
 from playground.checks.decision import decide
+from playground.checks.evidence import Evidence
 from playground.cli.habits import UNITS as UNITS  # A release offers it here.
 from playground.cli.habits import read_seconds
-from playground.cli.handlers.node_search import NodeSearch, with_all_faults
 from playground.cli.handlers.sweep_files import Files, as_case
 from playground.debug.reports.cases import annotate
 from playground.io.errors import BUG, BadInput, how_to_install
@@ -34,7 +34,11 @@ from playground.search.sweeps.outcomes import Outcomes
 from playground.search.sweeps.progress import SweepProgress
 from playground.search.sweeps.store import Store, Summary, open_store, usual_path
 from playground.search.sweeps.sweep import Sweep
-from playground.session.own_code import OPTIONS, SECRET, NodeOptions
+from playground.session.own_code import SECRET, NodeOptions, node_options
+from playground.testing.own_code.examination import Examination, Limits
+from playground.testing.own_code.rehearsal import Plan, plan_of_scenario
+from playground.testing.own_code.report import search_text
+from playground.testing.own_code.saving import how_to_look, saved
 
 USUAL_SEEDS = 100
 MOST_ANNOTATIONS = 10
@@ -99,16 +103,19 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
     seeds = range(seeds.start, int(WHOLE.most) + 1) if options.is_endless else seeds
     limit = math.inf if options.time is None else read_seconds(options.time)
     refuse_empty(options.known)
-    scenarios = [
-        edited(with_all_faults(name, options.profile, files.speak), options.settings) for name in dict.fromkeys(names)
-    ]
+    plans = [plan_of_scenario(name, options.profile) for name in dict.fromkeys(names)]
+    for sentence in (sentence for plan in plans for sentence in plan.opening):
+        files.speak(sentence)
+    scenarios = [edited(plan.scenario, options.settings) for plan in plans]
+    evidence = [plan.evidence for plan in plans]
     for each in scenarios:
         refuse_unknown_checks(each)
     is_endless, failing = options.is_endless, None
     if options.is_default and len(scenarios) == 1 and can_search(scenarios[0]):
         began = time.monotonic()
         with _without_secret():
-            failing = _searched(names[0], scenarios[0], options, limit, files)
+            failing, doubts = _searched(plans[0], options, limit, files)
+        evidence = [evidence[0].plus(doubts)]
         if failing is not None:
             scenarios, seeds, is_endless = [failing], range(failing.seed, failing.seed + 1), False
         limit = math.inf if failing else max(limit / 2, limit - (time.monotonic() - began))
@@ -118,6 +125,8 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
         with _hire(options, total) as workers:
             store.begin(scenarios, str(workers))
             follower = Follower(scenarios, store, SweepProgress(total, limit), files.speak, options.known)
+            for outcomes, before in zip(follower.outcomes.values(), evidence, strict=False):
+                outcomes.evidence = before
             sweep = Sweep(scenarios, seeds, workers, mixes=options.profile is None)
             try:
                 state = follower.follow(sweep, workers, options.until_failure)
@@ -136,24 +145,20 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
     return _exit_code(summary, follower.outcomes.values())
 
 
-def _searched(name: str, scenario: Scenario, options: Options, limit: float, files: Files) -> Scenario | None:
-    """Search a user's class first. Returns the scenario of the failure, if there is one; the sweep then runs only that.
+def _searched(plan: Plan, options: Options, limit: float, files: Files) -> tuple[Scenario | None, Evidence]:
+    """Give a user's node the fast search first, with half of a time limit at most. Raises KeyboardInterrupt.
 
-    The search gets half of a time limit at most. Raises KeyboardInterrupt.
+    Returns the scenario of its failure, if there is one; the sweep then runs only that. Its doubts are the sweep's too.
     """
-    search = NodeSearch(name, scenario)
-    found = search.run(options.jobs or cores(), real=limit / 2)
-    files.speak("\n".join(search.lines(found)))
-    if found.failure is None:
-        if search.is_interrupted:
+    examination = Examination(plan, Limits(options.jobs or cores(), search_time=limit / 2)).run()
+    files.speak(search_text(examination))
+    if (failure := examination.failure) is None:
+        if examination.is_interrupted:
             raise KeyboardInterrupt
-        return None
-    files.speak(search.advice(search.keep(found.failure, ".json")))
-    before = OPTIONS.set(NodeOptions(search.node))
-    try:
-        return load(search.keep(found.failure, ".toml"))
-    finally:
-        OPTIONS.reset(before)
+        return None, Evidence(doubts=examination.decision.gaps)
+    files.speak(how_to_look(saved(failure, None, plan.name), plan.name))
+    with node_options(NodeOptions(plan.name)):
+        return load(saved(failure, None, plan.name, ".toml")), Evidence()
 
 
 @contextmanager

@@ -1,81 +1,116 @@
-"""The work of `playground test`."""
+"""The work of `playground test`: it reads the options, walks the path in `testing.own_code`, and prints the result."""
 
 from __future__ import annotations
 
+import json
 import math
 import os
 import shlex
-from collections.abc import Callable
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 from rich.text import Text
 
-from algorithms.machine import counted
-from playground.cli.habits import read_seconds
+from playground.cli.habits import STANDARD_OUTPUT, read_seconds
+from playground.debug.reports.cases import junit
 from playground.io.console import Report
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief, visible
-from playground.io.output_file import Output
+from playground.io.output_file import Output, outputs
 from playground.io.processes import cores
-from playground.io.terminal import tell
-from playground.runs.chaos.profiles import profile_of
-from playground.runs.chaos.subject import survives_full_restart
-from playground.runs.scenario import Scenario
+from playground.io.ranges import WHOLE
+from playground.io.terminal import say_json, tell
 from playground.search.causes import refuse_empty
-from playground.search.sweeps.progress import SweepProgress, span
 from playground.serving.remedies import remedy_for
 from playground.session.language import read_duration
+from playground.session.own_code import NodeOptions
 from playground.session.plugin.catalogue import PROGRAM
-from playground.session.plugin.registry import system_of
-from playground.session.spec import Spec
-from playground.testing.programs.rehearsal import Plan, plan_of
-from playground.testing.programs.report import Row, as_toml, cause_rows, failure_rows, passed_rows
-from playground.testing.programs.search import Found, Search
+from playground.testing.own_code import report
+from playground.testing.own_code.examination import Examination, Limits
+from playground.testing.own_code.recognition import IN_WORDS, Kind, recognise
+from playground.testing.own_code.rehearsal import Plan, plan_for_node, plan_for_programs
+from playground.testing.own_code.saving import how_to_look, saved, written
+from playground.testing.programs.report import Row, as_toml
+from playground.testing.programs.search import SHRINK_TIME, Found
 from playground.testing.programs.setup import PROMISES, RECORD, Setup, stem_of
 
 SEEDS, ENDLESS = 100, 100_000
+STEPS = 600_000
+SEARCH_TIME, SWEEP_TIME, SHORT_SHRINK_TIME = 18.0, 28.0, 10.0
+"""Real seconds. Unless the user sets a limit, the fast search ends at the first and the sweep at the second."""
 STYLES = {"heading": "bold", "failure": "bold red", "fault": "yellow", "faint": "dim", "success": "bold green", "": ""}
 
+OF_A_NODE = ("workload", "varied", "real_time")
+FOR_ALL = ("programs", "kind", "seeds", "seed", "time", "jobs", "to", "force", "nodes", "json", "junit", "verbose")
+"""The options that are in neither tuple are for plain programs."""
 
-def test_programs(options: dict[str, Any]) -> int:
-    """Returns the exit code. Raises BadInput."""
-    setup = _setup(options)
-    stem = stem_of(setup.lines[0])
-    output = Output("--to", options["to"] or f"{stem}-failure.toml", options["force"], (setup.scenario,))
-    limit = read_seconds(options["time"]) if options["time"] else math.inf
-    count = options["seeds"] or (ENDLESS if options["time"] else SEEDS if options["seed"] is None else 1)
-    first = 1 if options["seed"] is None else options["seed"]
-    progress = SweepProgress(math.inf if options["time"] and not options["seeds"] else count, limit)
+
+def test_code(options: dict[str, Any], given: dict[str, str]) -> int:
+    """Returns the exit code. `given` has the spelling of each option that the user has typed. Raises BadInput."""
+    if not options["programs"] and not options["servers"]:
+        raise BadInput('name the code to test, as in "playground test raft.py"')
+    kind = recognise(options["programs"], options["kind"])
+    _refuse_useless_options(kind, options["programs"], given)
     refuse_empty(options["known"])
-    plan = plan_of(setup)
-    plan = plan._replace(scenario=plan.scenario.with_profile(options["profile"]))
-    _print(_opening(setup, plan))
-    search, is_interrupted = Search(plan.scenario, options["known"], options["keep_going"]), False
+    prints_json = options["json"] == STANDARD_OUTPUT
+    paths = {"--json": None if prints_json else options["json"], "--junit": options["junit"], "--to": options["to"]}
+    if kind == "programs":
+        setup = _setup(options)
+        paths["--to"] = options["to"] or f"{stem_of(setup.lines[0])}-failure.toml"
+    files = outputs(paths, options["force"], (*options["programs"], options["scenario"]))
+    limits = _limits(options, kind)
+    plan = plan_for_programs(setup, options["profile"]) if kind == "programs" else _node_plan(options, kind)
 
-    def goes_on() -> bool:
-        progress.done, progress.failed = search.tried, sum(each.runs for each in search.outcomes.groups.values())
-        progress.show()
-        return progress.elapsed < limit
+    console = Report(stderr=prints_json)
+    _print(report.opening_rows(plan.opening), console)
+    examination = Examination(plan, limits).run()
+    rows, saved_at = _told(examination, files.get("--to"), options)
+    _print(rows, console)
+    _write(examination, rows, saved_at, files, prints_json)
+    return examination.exit_code
 
-    def on_failure(seed: int) -> None:
-        progress.hide()
-        tell(f"Seed {seed} fails after {span(progress.elapsed)}. Shrinking it...")
 
-    try:
-        search.run(range(first, first + count), options["jobs"] or cores(), goes_on=goes_on, on_failure=on_failure)
-    except KeyboardInterrupt:
-        is_interrupted = True
-    finally:
-        progress.hide()
-    for number, found in enumerate(search.found):
-        _report(found, plan.scenario.spec, _numbered(output, number, options["force"]), setup.restart is not None)
-    code = _conclude(search, plan, progress.elapsed, options["keep_going"])
-    return 130 if is_interrupted else code
+# ---------------------------------------------------------------- options
+
+
+def _refuse_useless_options(kind: Kind, programs: Sequence[str], given: dict[str, str]) -> None:
+    """An option that is dropped in silence would make a pass say more than it does."""
+    for name, option in given.items():
+        if name in FOR_ALL or (name in OF_A_NODE) == (kind != "programs"):
+            continue
+        if kind == "programs":
+            raise BadInput(f"{option} is for a class or a Maelstrom program; if this is one, add --as node")
+        what = f"{visible(programs[0])} is {IN_WORDS[kind]}"
+        raise BadInput(f"{option} is for plain programs, and {what}; if it is a plain program, add --as programs")
+
+
+def _limits(options: dict[str, Any], kind: Kind) -> Limits:
+    """Without --time and --seeds, the whole test takes about 40 s."""
+    first = 1 if options["seed"] is None else options["seed"]
+    seconds = read_seconds(options["time"]) if options["time"] else 0
+    is_one_run = options["seed"] is not None and kind == "programs"
+    count = options["seeds"] or (ENDLESS if seconds else 1 if is_one_run else SEEDS)
+    is_usual = not (seconds or options["seeds"] or options["keep_going"] or is_one_run)
+    return Limits(
+        jobs=options["jobs"] or cores(),
+        seed=first,
+        steps=int(WHOLE.most) if seconds else STEPS,
+        search_time=seconds / 2 if seconds else SEARCH_TIME,
+        seeds=range(first, first + count),
+        sweep_time=seconds or (SWEEP_TIME if is_usual else math.inf),
+        shrink_time=SHORT_SHRINK_TIME if is_usual else SHRINK_TIME,
+        known=options["known"],
+        keeps_going=options["keep_going"],
+    )
+
+
+def _node_plan(options: dict[str, Any], kind: Kind) -> Plan:
+    named = (f"{key}={options[key]}" for key in ("workload", "nodes") if options[key])
+    changes = ",".join((*options["varied"], *named))
+    return plan_for_node(options["programs"][0], kind, NodeOptions(changes=changes, real_time=options["real_time"]))
 
 
 def _setup(options: dict[str, Any]) -> Setup:
-    if not options["programs"] and not options["servers"]:
-        raise BadInput('name the program to test, as in "playground test consumer.py"')
     same = ("scenario", "services", "nodes", "topics", "input", "env", "restart", "allow", "spare", "lossy")
     return Setup(
         programs=tuple(map(_command_line, options["programs"])),
@@ -100,70 +135,72 @@ def _time(option: str, text: str) -> int:
     return time
 
 
-def _opening(setup: Setup, plan: Plan) -> list[Row]:
-    return [
-        Row(visible(f"Testing {setup.in_words()}{_cluster_words(plan.scenario)}, in virtual time."), "heading"),
-        *(Row(f"  {visible(each)}") for each in (*plan.conclusions, *_wide_faults(plan.scenario))),
-    ]
+# ---------------------------------------------------------------- the result
 
 
-def _wide_faults(scenario: Scenario) -> list[str]:
-    chaos, spec = scenario.chaos, scenario.spec
-    if chaos is None or not profile_of(chaos).wide_runs or len(spec.nodes) < 2 or not survives_full_restart(spec):
-        return []
-    races = ", stage races among them" if len(spec.nodes) > 2 else ""
-    return [f"Some seeds take down several servers{races} or vary their settings; --profile programs does not."]
+def _told(examination: Examination, output: Output | None, options: dict[str, Any]) -> tuple[list[Row], list[str]]:
+    """The report, and the path of each failure. That is empty if it could not be saved: the report still counts."""
+    plan, failure = examination.plan, examination.failure
+    if failure is None and not examination.sweep.found:
+        return report.verdict_rows(examination, options["verbose"], len(plan.opening)), []
+    rows, paths = list[Row](), list[str]()
+    if failure is not None:
+        rows += report.story_rows(examination, failure, options["verbose"])
+        try:
+            paths.append(saved(failure, output, plan.name))
+            rows.append(Row(how_to_look(paths[0], plan.name)))
+        except BadInput as error:
+            paths.append("")
+            tell(f"playground: {error}")
+        return rows, paths
+    for number, found in enumerate(examination.sweep.found):
+        try:
+            file = _numbered(output, number, options["force"])
+            paths.append(written(as_toml(found.smallest).encode(), file, plan.name, ".toml"))
+        except BadInput as error:
+            paths.append("")
+            tell(f"playground: {error}")
+        rows += [Row(""), *report.seed_rows(examination, found, paths[-1])]
+        rows += _hints(found, plan, options["restart"] is not None)
+    return [*rows, *report.closing_rows(examination)], paths
 
 
-def _cluster_words(scenario: Scenario) -> str:
-    systems = (system_of(each.kind) for each in scenario.spec.services)
-    protocols = " and ".join(each.load_adapter().protocol for each in systems if each.adapter)
-    return protocols and f" against {protocols} on {counted(len(scenario.spec.nodes), 'server')}"
-
-
-def _conclude(search: Search, plan: Plan, seconds: float, keeps_going: bool) -> int:
-    if not search.found:
-        _print([Row(""), *passed_rows(search, plan, seconds)])
-        if search.has_failed or search.never_true:
-            return 1
-        return search.outcomes.decision.exit_code
-    if keeps_going:
-        _print([Row(""), *cause_rows(search)])
-    else:
-        known = as_argument(search.found[0].cause)
-        _print([Row(f"To look for other failures, add --keep-going or --known {visible(known)}.", "faint")])
-    return 1
-
-
-def _numbered(first: Output, number: int, force: bool) -> Callable[[], Output]:
-    """Further causes get files like `consumer-failure-2.toml`. One that is in the way is refused when it is written."""
+def _numbered(first: Output | None, number: int, force: bool) -> Output | None:
+    """Further causes get files like `consumer-failure-2.toml`. Raises BadInput if such a file is in the way."""
+    if first is None or not number:
+        return first
     stem, suffix = os.path.splitext(first.path)
-    return lambda: Output("--to", f"{stem}-{number + 1}{suffix}", force, ()) if number else first
+    return Output("--to", f"{stem}-{number + 1}{suffix}", force, ())
 
 
-def _report(found: Found, spec: Spec, output: Callable[[], Output], knows_restart: bool) -> None:
-    smallest, check = found.smallest, found.smallest.check
-    try:
-        file = output()
-        file.write(as_toml(smallest).encode())
-        path = file.path
-    except BadInput as error:  # The failure is worth more than its file.
-        path = ""
-        tell(f"playground: {error}")
-    rows = [Row(""), *failure_rows(found.first, smallest, path)]
+def _hints(found: Found, plan: Plan, knows_restart: bool) -> Iterator[Row]:
+    """The options that take a test of programs past this failure."""
+    check = found.smallest.check
+    if plan.programs is None:
+        return
     is_assertion = AssertionError.__name__ in check.detail
-    if check.name == "no-crash" and smallest.faults and not knows_restart and not is_assertion:
-        rows.append(
-            Row("If a supervisor restarts this program, add --restart to look for worse than a crash.", "faint")
-        )
+    if check.name == "no-crash" and found.smallest.faults and not knows_restart and not is_assertion:
+        yield Row("If a supervisor restarts this program, add --restart to look for worse than a crash.", "faint")
     elif check.service not in ("", PROGRAM):
-        if remedy := remedy_for(check, spec):
-            rows.append(Row(f"To prevent {check.name}, {remedy}.", "faint"))
-        rows.append(Row(f"If your programs can bear this, add --allow {check.name}.", "faint"))
-    _print(rows)
+        if remedy := remedy_for(check, plan.scenario.spec):
+            yield Row(f"To prevent {check.name}, {remedy}.", "faint")
+        yield Row(f"If your programs can bear this, add --allow {check.name}.", "faint")
 
 
-def _print(rows: list[Row]) -> None:
-    console = Report()
+def _write(
+    examination: Examination, rows: list[Row], saved_at: list[str], files: dict[str, Output], prints_json: bool
+) -> None:
+    if prints_json or "--json" in files:
+        text = json.dumps(report.facts(examination, saved_at), ensure_ascii=False)
+        if prints_json:
+            say_json(text)
+        else:
+            files["--json"].write(f"{text}\n".encode())
+    if "--junit" in files:
+        again = f"playground test {as_argument(examination.plan.name)}"
+        files["--junit"].write(junit([report.suite(examination, rows, again)]))
+
+
+def _print(rows: Sequence[Row], console: Report) -> None:
     for text, style in rows:
         console.print(Text(text, STYLES[style]), soft_wrap=True)

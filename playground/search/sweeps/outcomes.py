@@ -34,7 +34,8 @@ class Outcomes:
     def __init__(self, known: Sequence[str] = ()) -> None:
         self._known = known
         self.evidence = Evidence()
-        self._verdicts: set[Verdict] = set()
+        self.verdicts: set[Verdict] = set()
+        """Those of the runs that have not passed."""
         self.virtual_time = 0
         self.groups: dict[str, Group] = {}
         """By cause."""
@@ -65,7 +66,7 @@ class Outcomes:
         if cause := self.cause(result):
             is_listed = cause in self.groups or len(self.groups) < MOST_CAUSES
             group = self.groups.setdefault(cause if is_listed else "other causes", Group(result))
-            self._verdicts.add("unknown" if details.is_undecided else "fail")
+            self.verdicts.add("unknown" if details.is_undecided else "fail")
             group.first, group.runs = min(group.first, result, key=lambda each: each.seed), group.runs + 1
             return result
         if result.verdict != "pass":
@@ -78,7 +79,7 @@ class Outcomes:
     @property
     def decision(self) -> Decision:
         """The decision on all runs so far. A condition that should hold sometimes is the caller's to look at."""
-        return decide(self._verdicts, self.evidence)
+        return decide(self.verdicts, self.evidence)
 
     def lines(self) -> Iterator[str]:
         """For a report, below its headline."""

@@ -64,6 +64,11 @@ class SweepProgress:
             self._logged = elapsed
             tell(self.words(elapsed))
 
+    def show_words(self, words: str) -> None:
+        """Show something else in the live line, such as the progress of what comes before the sweep."""
+        if sys.stderr.isatty():
+            self._draw(words)
+
     def hide(self) -> None:
         """Clear the live line, before anything else is printed."""
         if self._width:

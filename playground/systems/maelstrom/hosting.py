@@ -6,7 +6,7 @@ import importlib
 import os
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import closing, contextmanager
-from functools import partial
+from functools import lru_cache, partial
 from pathlib import Path
 from typing import Any
 
@@ -15,11 +15,13 @@ from msgspec.structs import replace
 from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import WORKLOADS
 from playground.io.errors import BadInput, nearest
-from playground.io.escaping import visible, written
+from playground.io.escaping import as_argument, visible, written
 from playground.io.input_file import read_text
 from playground.io.unpacking import room_for
-from playground.session.own_code import Kind
+from playground.runs.scenario import load
+from playground.session.own_code import OPTIONS, Habits, Kind, NodeOptions, node_options
 from playground.session.spec import Spec
+from playground.systems.maelstrom import rehearsal
 from playground.systems.maelstrom.faults.survival import survivable
 from playground.systems.maelstrom.guests.guest import ADMITTED, INHERITED, Guest
 from playground.systems.maelstrom.guests.neighbours import forget_neighbours
@@ -27,13 +29,14 @@ from playground.systems.maelstrom.guests.program import Command, Program
 from playground.systems.maelstrom.guests.python_class import ClassGuest, Code
 from playground.systems.maelstrom.guests.python_program import PythonProgram, invocation_of
 from playground.systems.maelstrom.guests.transcript import MOST, forget_transcripts, unpacked
-from playground.systems.maelstrom.options import varied
+from playground.systems.maelstrom.options import read_changes, varied
 from playground.systems.maelstrom.settings import NAME, REPEATABLE, MaelstromSettings, Mode
 from playground.systems.maelstrom.specs import settings_of, with_clients, with_settings
 
 __all__ = [
-    "check_transcripts", "class_file", "cluster_for", "confined", "declared", "dismiss", "forget", "is_real_time",
-    "recognise", "simulated_node", "survivable", "varied", "with_defaults", "with_node", "without_transcript",
+    "check_transcripts", "class_file", "cluster_for", "confined", "declared", "dismiss", "forget", "habits",
+    "is_real_time", "recognise", "simulated_node", "survivable", "varied", "with_defaults", "with_node",
+    "without_transcript", "workload_of",
 ]  # fmt: skip
 
 
@@ -96,20 +99,67 @@ def confined(path: str) -> Iterator[Callable[[Spec], Spec]]:
             CONFINED.discard(visible(path))
 
 
-def declared(path: str) -> tuple[str, str]:
-    code = Code(path, read_text(path))
-    if not code.is_class:
-        raise BadInput(f"{path} has no class for the playground; a program runs like this: {NAME}-echo --node {path}")
-    kind = code.checked()
-    return f"{NAME}-{_workload_of(kind, path)}", f"faults={getattr(kind, 'faults', Node.faults) or 'none'}"
+def declared(node: str, changes: str = "") -> tuple[str, str]:
+    is_file = node.endswith(".py") and (os.path.isfile(node) or invocation_of(node) is None)
+    code = Code(node, read_text(node)) if is_file else None
+    kind = code.checked() if code is not None and code.is_class else None
+    workload = read_changes(changes).get("workload", "")
+    if workload:
+        _refuse_unknown(workload, "")
+    elif kind is not None and _states_workload(kind):
+        workload = _workload_of(kind, node)
+    else:
+        workload = _found_by_trying(node, _sources(node), OPTIONS.get().real_time, kind is not None)
+    return f"{NAME}-{workload}", "" if kind is None else f"faults={getattr(kind, 'faults', Node.faults) or 'none'}"
+
+
+def _states_workload(kind: type) -> bool:
+    return any("workload" in vars(base) for base in kind.__mro__ if base is not Node)
+
+
+@lru_cache(maxsize=16)
+def _found_by_trying(node: str, sources: tuple[str, ...], real_time: bool, is_class: bool) -> str:
+    """A command loads its scenario several times, and the trials are made once."""
+
+    def cluster(workload: str) -> Spec:
+        with node_options(NodeOptions(node, real_time=real_time)):
+            return load(f"{NAME}-{workload}").spec
+
+    if workload := rehearsal.find_workload(node, sources, cluster):
+        return workload
+    if is_class:
+        return Node.workload
+    example = f"playground test {as_argument(node)} --workload echo"
+    raise BadInput(f"{visible(node)} names the requests of no workload of Maelstrom; to choose one, run: {example}")
+
+
+def _sources(node: str) -> tuple[str, ...]:
+    """The texts of the code, the main file first. A compiled program has its words among its bytes."""
+    if invocation := invocation_of(node):
+        return PythonProgram(node, invocation).sources
+    files = [word for word in Command(node, lockstep=False).arguments if os.path.isfile(word)]
+    is_interpreted = len(files) > 1
+    return tuple(Path(file).read_bytes().decode("latin-1") for file in files[is_interpreted:])
+
+
+def habits(spec: Spec) -> Habits:
+    return rehearsal.habits(spec, _sources(settings_of(spec).node))
+
+
+def workload_of(spec: Spec) -> str:
+    return settings_of(spec).workload
 
 
 def _workload_of(kind: type, path: str) -> str:
     workload = getattr(kind, "workload", Node.workload)
+    _refuse_unknown(workload, f"{path}: ")
+    return workload
+
+
+def _refuse_unknown(workload: object, where: str) -> None:
     if workload not in tuple(WORKLOADS):
         hint = nearest(str(workload), WORKLOADS) or f"; there are {', '.join(WORKLOADS)}"
-        raise BadInput(f"{path}: there is no workload {written(workload)}{hint}")
-    return workload
+        raise BadInput(f"{where}there is no workload {written(workload)}{hint}")
 
 
 def cluster_for(node: str, stated: Mapping[str, Any]) -> dict[str, Any]:

@@ -14,7 +14,6 @@ from helpers.own_bugs import BUGS, CORRECT, source_of
 from helpers.own_nodes import subclass
 from msgspec.structs import replace
 
-from playground.cli.handlers.node_search import with_all_faults
 from playground.cli.main import _main
 from playground.runs.run import played
 from playground.runs.scenario import load
@@ -28,6 +27,7 @@ from playground.systems.maelstrom.search.moves import moves_of
 from playground.systems.maelstrom.search.plan import Plan, Setting, Tolerance
 from playground.systems.maelstrom.search.realization import realized
 from playground.systems.maelstrom.settings import MaelstromSettings
+from playground.testing.own_code.rehearsal import plan_of_scenario
 
 RELAY = """
 from algorithms.maelstrom import Node
@@ -83,7 +83,7 @@ def written(source: str, name: str = "node.py") -> str:
 
 
 def searched(source: str, steps: int = 20_000, **options) -> Searched:
-    return search_node(with_all_faults(written(source), None, str), steps, **options)
+    return search_node(plan_of_scenario(written(source)).scenario, steps, **options)
 
 
 def cluster_of(source: str, *kinds: str) -> Cluster:
@@ -227,7 +227,7 @@ def test_a_machine_may_take_its_records_from_a_neighbouring_file() -> None:
 @pytest.mark.slow
 def test_a_sandbox_and_other_processes_find_the_same() -> None:
     here, spread = searched(STALE), searched(STALE, jobs=2)
-    scenario = with_all_faults("node.py", None, str)
+    scenario = plan_of_scenario("node.py").scenario
     with hosting().confined("node.py") as admit:
         confined = search_node(replace(scenario, spec=admit(scenario.spec)))
     assert here.failure.story == spread.failure.story == confined.failure.story

@@ -1,0 +1,180 @@
+"""Runs a user's servers without faults, to learn what the user has not said: above all, which workload they serve.
+
+The words in the source choose the workloads that are worth a trial, and the trials choose among them. A workload that
+works only in part still counts, or a broken log would pass as the echo server that its file also has.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Callable, Sequence
+from typing import NamedTuple
+
+from algorithms.machine import Send
+from algorithms.maelstrom.protocol import SHARED_SERVICES, WORKLOADS, ErrorCode, Message
+from algorithms.units import SECOND
+from nodes.observation import Observation, Turn, Watch
+from playground.runs.run import Run
+from playground.session.own_code import Habits
+from playground.session.spec import Spec
+from playground.systems.maelstrom.specs import settings_of
+
+BY_DEMAND = (
+    "txn-list-append", "txn-rw-register", "kafka", "lock", "g-counter", "g-set", "broadcast", "lin-kv", "unique-ids",
+    "echo",
+)  # fmt: skip
+"""Learners add each exercise to the file of the one before, so the most demanding workload is the one that they mean.
+`lin-kv` stands low, because any client of the shared stores has its words."""
+TRIVIAL = ("unique-ids", "echo")
+NAMES = {
+    "txn-list-append": "list.?append|datomic",
+    "txn-rw-register": "rw.?register",
+    "kafka": "kafka",
+    "lock": "lock|mutex",
+    "g-counter": "counter",
+    "g-set": "g.?set",
+    "broadcast": "broadcast",
+    "lin-kv": "raft|paxos|lin.?kv",
+    "unique-ids": "unique",
+    "echo": "echo",
+}
+"""How people name the file or the folder of each."""
+OPERATIONS = {"txn-list-append": "append", "txn-rw-register": "w"}
+"""Both have one type of request, and differ in what a transaction does."""
+
+STEP = SECOND // 10
+SHORTEST = SECOND
+"""By then reads have followed writes, so a reply of the wrong form has shown."""
+TRIAL, REHEARSAL = 3 * SECOND, 20 * SECOND
+"""The most virtual time for one of several workloads, and for the chosen one, whose first election may be slow."""
+REAL_REHEARSAL = 5 * SECOND
+
+
+def mentions(text: str, request: str) -> bool:
+    """Whether the code has the type of a request as a text, as a handler, or in the type of its reply."""
+    return bool(re.search(rf"""(?i)["']{request}["']|def (\w*_)?{request}(_handler)?\(|{request}_ok""", text))
+
+
+def find_workload(command: str, texts: Sequence[str], cluster: Callable[[str], Spec]) -> str:
+    """The workload that the code most likely serves; empty if nothing hints at any.
+
+    `texts` are its sources, the main file first. `cluster` puts the code into the cluster of a workload.
+    """
+    whole = "\n".join(texts)
+    hinted = [name for name in BY_DEMAND if not texts or 2 * _mentioned(whole, name) >= len(WORKLOADS[name])]
+    hinted = [name for name in hinted if not texts or _has_own_words(whole, name)]
+    # A stable sort: a workload that the path names comes first.
+    hinted.sort(key=lambda name: not re.search(rf"(?<![a-z])({NAMES[name]})", command.lower()))
+    found = hinted[0] if len(hinted) == 1 else _by_trying(hinted, texts[0] if texts else "", cluster)
+    if found == "g-counter" and re.search(r"(?i)(?<![a-z])pn.?counter", f"{command}\n{texts[0] if texts else ''}"):
+        return "pn-counter"  # A trial cannot tell: a counter that only grows often adds a negative number rightly.
+    return found
+
+
+def _by_trying(hinted: Sequence[str], main: str, cluster: Callable[[str], Spec]) -> str:
+    meant = [name for name in hinted if name not in TRIVIAL and _is_written_for(main, name)]
+    for name in hinted:
+        if name in TRIVIAL and meant:
+            break
+        trial = Trial(cluster(name))
+        trial.play(TRIAL, trial.serves_all)
+        if trial.serves_all() or (name in meant and trial.serves_some() and not trial.has_offended()):
+            return name
+    return next(iter((*meant, *hinted)), "")
+
+
+def _mentioned(text: str, workload: str) -> int:
+    return sum(mentions(text, request) for request in WORKLOADS[workload])
+
+
+def _has_own_words(text: str, workload: str) -> bool:
+    """Whether the text has what tells this workload from its neighbours. Many have a `read`, and two have an `add`."""
+    if workload in OPERATIONS:
+        return mentions(text, OPERATIONS[workload]) or not any(mentions(text, word) for word in OPERATIONS.values())
+    special = (rpc.fields or (rpc.result,) for request, rpc in WORKLOADS[workload].items() if request != "read")
+    requests = [request for request in WORKLOADS[workload] if request != "read"]
+    return any(mentions(text, request) for request in requests) and any(field in text for field in next(special))
+
+
+def _is_written_for(main: str, workload: str) -> bool:
+    """Whether the main file has the workload's requests, and not only as a client of a shared store."""
+    if workload == "lin-kv":
+        is_client = any(service in main for service in SHARED_SERVICES)
+        return mentions(main, "read") and mentions(main, "write") and not is_client
+    return _mentioned(main, workload) == len(WORKLOADS[workload])
+
+
+def habits(spec: Spec, texts: Sequence[str]) -> Habits:
+    """What the servers do in their own workload."""
+    trial, settings = Trial(spec), settings_of(spec)
+    is_alone = len(spec.nodes) == 1 or settings.workload in TRIVIAL
+    longest = REAL_REHEARSAL if settings.mode == "real-time" else REHEARSAL
+    trial.play(longest, lambda: (trial.talks or is_alone) and trial.serves_some())
+    whole, sent = "\n".join(texts), trial.requests().made["cas"]
+    # A handler whose name is misspelt must still get its requests, so that the mistake shows.
+    is_unknown = bool(texts) and not re.search(r"(?i)(?<![a-z])(cas(?![etc])|compare.?and)", whole)
+    is_refused = mentions(whole, "cas") and 0 < sent == trial.unsupported
+    lacks_cas = settings.workload == "lin-kv" and (is_unknown or is_refused) and not trial.requests().succeeded["cas"]
+    return Habits(settings.workload not in TRIVIAL, trial.talks, trial.serves_some(), lacks_cas)
+
+
+class Requests(NamedTuple):
+    """By type: those that have ended, and those of them that succeeded."""
+
+    made: Counter[str]
+    succeeded: Counter[str]
+
+
+class Trial:
+    """One run without faults, which is not checked."""
+
+    def __init__(self, spec: Spec) -> None:
+        self._spec, self._types = spec, WORKLOADS.get(settings_of(spec).workload, {})
+        self.talks = False
+        """Whether a server has sent a message to another, or to a shared service."""
+        self.unsupported = 0
+        """How many requests of clients were answered with the error for an unknown type."""
+        self._run: Run | None = None
+
+    def play(self, longest: int, is_done: Callable[[], bool]) -> None:
+        # A seed that no sweep has: what the servers write under a seed is remembered for its replays.
+        watch = Watch(self._observe, nodes=self._spec.nodes)
+        with Run.guarded(self._spec, "rehearsal", observers=(watch,)) as self._run:
+            while (now := self._run.session.world.now) < longest and not self.has_offended():
+                if now >= SHORTEST and is_done():
+                    return
+                self._run.play_to(now + STEP)
+
+    def _observe(self, seen: Observation) -> None:
+        if type(seen) is not Turn:
+            return
+        for effect in seen.effects:
+            if type(effect) is Send and isinstance(message := effect.message, Message):
+                is_for_peer = effect.target in self._spec.nodes and effect.target != seen.node
+                self.talks |= is_for_peer or message.dest in SHARED_SERVICES
+                if message.type_name == "error" and effect.target not in self._spec.nodes:
+                    self.unsupported += message.body.get("code") == ErrorCode.NOT_SUPPORTED
+
+    def requests(self) -> Requests:
+        found = Requests(Counter(), Counter())
+        for operation in self._run.operations if self._run else ():
+            request = {"get": "read", "put": "write"}.get(operation.f, operation.f)
+            found.made[request] += operation.ended is not None
+            found.succeeded[request] += operation.outcome in ("ok", "refused")
+        return found
+
+    def serves_some(self) -> bool:
+        """Whether a request has succeeded that is more than a `read`, which most workloads have."""
+        return any(count for request, count in self.requests().succeeded.items() if request != "read")
+
+    def serves_all(self) -> bool:
+        succeeded = self.requests().succeeded
+        return all(succeeded[request] for request in self._types if request != "cas") and not self.has_offended()
+
+    def has_offended(self) -> bool:
+        """Whether a server has crashed, or has given a reply of the wrong form."""
+        world = self._run.session.world if self._run else None
+        machines = (machine for node in world.nodes.values() for machine in node.machines.values()) if world else ()
+        lives = (getattr(getattr(machine, "client", machine), "lives", None) for machine in machines)
+        return any(life.offences for life in lives if life is not None)
