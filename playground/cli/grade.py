@@ -19,6 +19,13 @@ from playground.cli.node_options import node_options
 @click.option("--gradescope", metavar="FILE", help="Write a lab's marks as Gradescope's results.json.")
 @click.option("--csv", is_flag=True, help="Grade a class's folder or zip, and print a row for each student.")
 @click.option("--reports", metavar="FOLDER", help="With --csv: write the students' reports here, not to NAME-reports.")
+@click.option(
+    "--layout",
+    type=click.Choice(["moodle", "canvas", "blackboard", "gradescope", "classroom", "plain"], case_sensitive=False),
+    help="With --csv: how the download names its students; by default its files decide.",
+)
+@click.option("--gradebook", metavar="FILE", help="With --csv: fill in a copy of this export of Canvas or Moodle.")
+@click.option("--column", metavar="NAME", help="With --gradebook: the assignment, if Canvas's export has several.")
 @node_options
 def grade(**options: Any) -> int:
     """Grade a learner's solution to a lesson or a lab.
@@ -28,8 +35,8 @@ def grade(**options: Any) -> int:
     record, and this one cannot repeat its run.
 
     For a lab, SOLUTION is the folder with the learner's Python file, which runs in a sandbox; or give a program with
-    --node. Exit code 1 if a test fails. With --csv, it is the submissions of a whole class, as Moodle, Canvas or GitHub
-    Classroom deliver them, and the exit code is 0 whatever the marks are.
+    --node. Exit code 1 if a test fails. With --csv, it is the submissions of a whole class, as Moodle, Canvas,
+    Blackboard, Gradescope or GitHub Classroom deliver them, and the exit code is 0 whatever the marks are.
     """
     from playground.cli.handlers.grade import grade_work
 

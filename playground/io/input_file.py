@@ -1,19 +1,21 @@
 """Reads the files that people name: scenarios, recordings, histories, lessons, settings.
 
 Only files and pipes are read, and only up to a limit. Text is UTF-8, or the UTF-16 that Windows PowerShell writes. A
-file that cannot be read raises BadInput.
+Python file may declare another coding. A file that cannot be read raises BadInput.
 """
 
 from __future__ import annotations
 
+import io
 import os
 import re
 import select
 import stat
 import sys
+import tokenize
 from codecs import BOM_UTF8
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from typing import BinaryIO
 
 from playground.io.errors import BadInput
@@ -49,8 +51,13 @@ def read_text(path: str | os.PathLike[str], most: int = TEXT) -> str:
     """The text of a file. Raises BadInput."""
     content = read_bytes(path, most)
     encoding = encoding_of(content)
+    if encoding == "utf-8" and str(path).lower().endswith(".py"):
+        with suppress(SyntaxError):  # It declares no coding, or one that Python will complain about.
+            encoding = tokenize.detect_encoding(io.BytesIO(content).readline)[0].removesuffix("-sig")
     try:
         text = content.decode(encoding)
+    except LookupError:
+        raise BadInput(f"{visible(str(path))} cannot be read: {encoding} is not a coding for text") from None
     except UnicodeDecodeError as error:
         line = content[: error.start].decode(encoding, "replace").count("\n") + 1
         raise BadInput(f"{visible(str(path))} cannot be read: line {line} is not {encoding.upper()} text") from None

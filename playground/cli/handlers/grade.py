@@ -16,12 +16,18 @@ from playground.io.processes import cores
 from playground.io.terminal import confirm, say, say_file, say_json, tell
 from playground.session.own_code import OPTIONS
 from playground.teaching.labs import reports
+from playground.teaching.labs.archives import ARCHIVE
+from playground.teaching.labs.exported_gradebook import Export, read_export
 from playground.teaching.labs.gradebook import Gradebook, Row, as_csv, report_of
 from playground.teaching.labs.grading import Mark, grade
 from playground.teaching.labs.lab import find, is_lab
+from playground.teaching.labs.layouts import LAYOUTS
 from playground.teaching.lessons import grading
 from playground.teaching.lessons.consent import ask_about_programs
 from playground.teaching.lessons.library import Course
+
+FILLED = "gradebook.csv"
+"""The name of the filled-in export, among the reports."""
 
 
 def grade_work(
@@ -34,15 +40,22 @@ def grade_work(
     gradescope: str | None,
     csv: bool = False,
     reports: str | None = None,
+    layout: str | None = None,
+    gradebook: str | None = None,
+    column: str | None = None,
 ) -> int:
     """Print the marks. Returns the exit code."""
-    if reports is not None and not csv:
-        raise BadInput("--reports goes with --csv")
+    for option, value in (("--reports", reports), ("--layout", layout), ("--gradebook", gradebook)):
+        if value is not None and not csv:
+            raise BadInput(f"{option} goes with --csv")
+    if column is not None and gradebook is None:
+        raise BadInput("--column goes with --gradebook")
     if csv:
         options = OPTIONS.get()
         if solution is None or course or json or junit or gradescope or options.node or options.changes:
-            raise BadInput("a class is graded like this: grade LAB FOLDER --csv, with --part and --reports only")
-        return _grade_class(name, solution, part, reports)
+            raise BadInput("a class is graded like this: grade LAB FOLDER --csv, without the options for one student")
+        export = None if gradebook is None else read_export(gradebook, column)
+        return _grade_class(name, solution, part, reports, layout, export)
     if course is None and is_lab(name):
         return grade_lab(name, solution, part, json, {"--junit": junit, "--gradescope": gradescope})
     if solution is None or part or junit or gradescope:
@@ -59,15 +72,20 @@ def _grade_lesson(name: str, solution: str, course: str | None, as_json: bool) -
     return result.code
 
 
-def _grade_class(name: str, download: str, part: str | None, folder: str | None) -> int:
+def _grade_class(
+    name: str, download: str, part: str | None, folder: str | None, layout: str | None, export: Export | None
+) -> int:
     lab, rows = find(name), list[Row]()
-    folder = folder or f"{Path(os.path.abspath(download)).name.removesuffix('.zip')}-reports"
-    with closing(Gradebook(lab, download, part, folder)) as book:
+    folder = folder or f"{ARCHIVE.sub('', Path(os.path.abspath(download)).name)}-reports"
+    with closing(Gradebook(lab, download, part, folder, layout)) as book:
+        places = export.places(book.submissions, book.layout) if export else []
         try:
             os.makedirs(folder, exist_ok=True)
         except OSError as error:
             raise BadInput(f"{visible(folder)} cannot be made: {error.strerror}; name another with --reports") from None
         files = {each: Output("--reports", os.path.join(folder, each)) for each in book.report_names}
+        filled = Output("--gradebook", os.path.join(folder, FILLED), True, (export.path,)) if export else None
+        tell(f"The download has the layout {book.layout}: {LAYOUTS[book.layout]}. --layout chooses another.")
         tell(f"Grading {counted(len(files), 'submission')}. The reports go to {visible(folder)}.")
         for row in book.rows(cores()):
             rows.append(row)
@@ -75,6 +93,10 @@ def _grade_class(name: str, download: str, part: str | None, folder: str | None)
             outcome = reports.summary(row.marks) + ("" if row.status == "graded" else f", {row.status}")
             tell(f"{len(rows)}/{len(files)} {visible(row.submission.student)}: {outcome}")
     say_file(as_csv(rows))
+    if export and filled:
+        remarks = export.enter(rows, places)
+        filled.write(export.content())
+        tell("\n".join((*remarks, f"Import {visible(filled.path)} into {export.platform.title()}.")))
     return 0
 
 
@@ -85,8 +107,8 @@ def grade_lab(name: str, submission: str | None, part: str | None, json: bool, f
         raise BadInput("a lab's tests are graded as they are; leave out --with")
     if (submission is None) != bool(options.node):
         raise BadInput(f"name either the folder with your {found.skeleton.name}, or your program with --node")
-    if submission is not None and submission.lower().endswith(".zip") and os.path.isfile(submission):
-        raise BadInput(f"{visible(submission)} is a zip; add --csv if it holds a class, or else unpack it")
+    if submission is not None and ARCHIVE.search(submission) and os.path.isfile(submission):
+        raise BadInput(f"{visible(submission)} is an archive; add --csv if it holds a class, or else unpack it")
     written = outputs(files)
     marks: list[Mark] = []
     for mark in grade(found, submission, part, cores()):

@@ -12,16 +12,17 @@ from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
-from zipfile import ZipFile
 
 from playground.io.errors import BadInput
 from playground.io.escaping import as_cell, brief, visible
 from playground.io.own_files import REPORT_HEADING
 from playground.io.processes import spread
 from playground.teaching.labs import reports
-from playground.teaching.labs.grading import Mark, grade_part, unearned
+from playground.teaching.labs.archives import File, in_download
+from playground.teaching.labs.grading import Mark, grade, unearned
 from playground.teaching.labs.lab import Lab
-from playground.teaching.labs.submissions import DAMAGE, Missing, Submission, by_student, copy_code, in_folder, in_zip
+from playground.teaching.labs.layouts import read_class
+from playground.teaching.labs.submissions import Missing, Submission, copy_code
 
 HANGING = re.compile("EndlessTurn|did not return within|has used up its time")
 """How the sandbox says that a turn did not end."""
@@ -48,28 +49,19 @@ class Row(NamedTuple):
 
 
 class Gradebook:
-    """The submissions in a folder or zip, without the folder `reports_folder`. Close it. Raises BadInput."""
+    """The submissions in a folder or archive, without the folder `reports_folder`. Close it. Raises BadInput.
 
-    def __init__(self, lab: Lab, download: str, part: str | None, reports_folder: str) -> None:
-        self._lab, self._parts, self._open = lab, lab.chosen(part), ExitStack()
-        name, wanted = os.path.basename(os.path.abspath(download)), lab.skeleton.name
-        if os.path.isdir(download):
-            files = list(in_folder(download, reports_folder))
-        elif not os.path.isfile(download):
-            raise BadInput(f'there is no folder or zip "{visible(download)}"')
-        else:
-            try:
-                files, name = list(in_zip(self._open.enter_context(ZipFile(download)))), Path(name).stem
-            except DAMAGE:
-                raise BadInput(f"{visible(download)} is neither a folder nor a zip that can be read") from None
-        self.submissions = by_student(files, name, wanted)
-        has_own = any(each.path == (wanted,) for each in files)
-        if has_own and not any(file.name == wanted or each.id for each in self.submissions for file in each.files):
-            self.close()
-            raise BadInput(f"{visible(download)} is one submission, not a class; grade its folder without --csv")
-        if not self.submissions:
-            self.close()
-            raise BadInput(f"{visible(download)} has no submissions; each is a folder, a zip or a Python file")
+    Without a `layout`, the names of the files decide it.
+    """
+
+    def __init__(
+        self, lab: Lab, download: str, part: str | None, reports_folder: str, layout: str | None = None
+    ) -> None:
+        self._lab, self._part, self._parts = lab, part, lab.chosen(part)
+        with ExitStack() as opened:
+            files = in_download(download, reports_folder, opened)
+            self.layout, self.submissions = read_class(files, download, lab.skeleton.name, layout)
+            self._open = opened.pop_all()
         self.report_names = _report_names(self.submissions)
 
     def close(self) -> None:
@@ -80,12 +72,19 @@ class Gradebook:
         scratch = Path(self._open.enter_context(TemporaryDirectory(prefix="playground-class-")))
         paths = [scratch / str(number) / self._lab.skeleton.name for number in range(len(self.submissions))]
         refusals = list(map(_copied, self.submissions, paths))
-        ready = (str(path) for path, refusal in zip(paths, refusals, strict=True) if refusal is None)
-        tasks = [(path, part) for path in ready for part in self._parts]
-        with closing(each for each in spread(partial(_graded, self._lab), tasks, min(jobs, len(tasks) or 1))) as done:
+        # The members of a group have the very same files, which are graded once.
+        ready = {
+            tuple(submission.files): str(path)
+            for submission, path, refusal in zip(self.submissions, paths, refusals, strict=True)
+            if refusal is None
+        }
+        graded: dict[tuple[File, ...], list[Mark]] = {}
+        tasks = spread(partial(_graded, self._lab, self._part), list(ready.values()), min(jobs, len(ready) or 1))
+        with closing(marks for marks in tasks) as done:
             for submission, refusal, report in zip(self.submissions, refusals, self.report_names, strict=True):
                 if refusal is None:
-                    marks = [mark for _ in self._parts for mark in next(done)]
+                    files = tuple(submission.files)
+                    marks = graded[files] = graded.get(files) or next(done)
                     yield Row(submission, _status(marks), marks, report)
                 else:
                     marks = [mark for part in self._parts for mark in unearned(self._lab, part, str(refusal))]
@@ -101,16 +100,15 @@ def _copied(submission: Submission, path: Path) -> BadInput | None:
     return None
 
 
-def _graded(lab: Lab, task: tuple[str, str]) -> list[Mark]:
+def _graded(lab: Lab, part: str | None, path: str) -> list[Mark]:
     """The marks name the file as the student knows it, and not by the path of the copy."""
-    path, part = task
 
     def plain(text: str) -> str:
         return text.replace(os.path.dirname(path) + os.sep, "")
 
     return [
         each._replace(complaint=plain(each.complaint), command=plain(each.command), story=tuple(map(plain, each.story)))
-        for each in grade_part(lab, path, part)
+        for each in grade(lab, path, part)
     ]
 
 
