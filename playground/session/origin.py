@@ -84,6 +84,8 @@ class Origin(Struct, frozen=True, omit_defaults=True):
     """By the path of each file of the run's programs: a hash of it."""
     libraries: dict[str, str] = {}
     """By the name of each library that they need: its version."""
+    story: PackedLines | None = None
+    """Of a run that the search of a user's nodes has found: one line, which `search.stored_story` reads."""
 
     @property
     def digest(self) -> str:
@@ -99,4 +101,4 @@ class Origin(Struct, frozen=True, omit_defaults=True):
     def short(self) -> Origin:
         """The part that a share line has room for."""
         step = -(-len(self.checkpoints) // CHECKPOINTS_OF_A_LINE) or 1
-        return replace(self, checkpoints=self.checkpoints[::-step][::-1], history=None, events=None)
+        return replace(self, checkpoints=self.checkpoints[::-step][::-1], history=None, events=None, story=None)

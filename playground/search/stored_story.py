@@ -1,0 +1,33 @@
+"""Keeps the story of a found run in its recording, so that it can be shown without the code."""
+
+from __future__ import annotations
+
+import msgspec
+from msgspec.structs import replace
+
+from playground.debug.stored.saving import origin_of
+from playground.io.errors import BadInput
+from playground.search.told import Told
+from playground.session.origin import PackedLines
+from playground.session.own_code import is_hosted
+from playground.session.recording import Recording, StoredRun, save
+
+WHAT = "the story of the found run"
+
+
+def save_with_story(recording: Recording, told: Told) -> bytes:
+    """The content of the file."""
+    return save(recording, replace(origin_of(recording), story=PackedLines.of([msgspec.json.encode(told)])))
+
+
+def story_of(stored: StoredRun | None) -> Told | None:
+    """None if no search found the run, one of an earlier release did, or the story was too large. Raises BadInput."""
+    if stored is None or stored.origin.story is None or stored.origin.story.omitted:
+        return None
+    try:
+        told = msgspec.json.decode(stored.origin.story.content(WHAT), type=Told)
+    except (msgspec.DecodeError, RecursionError):
+        raise BadInput(f"{WHAT} is damaged") from None
+    if not is_hosted(stored.recording.spec) or told.servers != stored.recording.spec.nodes:
+        raise BadInput(f"{WHAT} is about other servers than the run")
+    return told
