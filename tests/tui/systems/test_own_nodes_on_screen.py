@@ -33,12 +33,12 @@ async def test_a_changed_file_makes_the_same_moment_anew_and_a_broken_one_change
     async with app.run_test(size=(200, 50)) as pilot:
         app.main.run.run_to(100_000)
         app.main.playback.act("kill n2")
-        await until_shown("mood gloomy")
+        await until_shown("n0 gloomy")
         write(path, "(")
         await until_shown("line 3")
         assert ("mood", "gloomy") in app.main.run.session.world.view("n0", "maelstrom").facts.items()
         write(path, "'cheerful'")
-        await until_shown("mood cheerful")
+        await until_shown("n0 cheerful")
         app.main.run.run_to(100_000)
         assert [(each.at, each.text) for each in app.main.run.session.interventions] == [(100_000, "kill n2")]
 

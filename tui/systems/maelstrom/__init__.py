@@ -1,5 +1,5 @@
 """How servers that people write themselves are shown.
 
-Start with `display`, which is all of it. It knows nothing about the user's algorithm, and shows only what the nodes
-report and send.
+Start with `display`. `tile` draws what the nodes report and what their attributes reveal, and knows no algorithm.
+`film` feeds the same picture from a step of a found run.
 """
