@@ -46,6 +46,9 @@ STABLE = {
     "Unknown": "algorithms.machine:Unknown",
     "Node": "algorithms.maelstrom:Node",
     "ErrorCode": "algorithms.maelstrom:ErrorCode",
+    "always": "algorithms.maelstrom:always",
+    "in_the_end": "algorithms.maelstrom:in_the_end",
+    "sometimes": "algorithms.maelstrom:sometimes",
     "Asked": "algorithms.machine:Asked",
     "Answer": "algorithms.machine:Answer",
 }
@@ -87,19 +90,22 @@ __all__ = [
     "System",
     "Unknown",
     "World",
+    "always",
     "check_history",
+    "in_the_end",
     "load_scenario",
     "open_cluster",
     "run_scenario",
     "run_simulated",
     "serve_cluster",
     "service_of",
+    "sometimes",
 ]
 
 if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
     from algorithms.kv import Append, CompareAndSet, Get, Put
     from algorithms.machine import Answer, Asked, Failed, Ok, Unknown
-    from algorithms.maelstrom import ErrorCode, Node
+    from algorithms.maelstrom import ErrorCode, Node, always, in_the_end, sometimes
     from nodes.world import World
     from playground.checks.findings import Findings
     from playground.checks.models import check as check_history

@@ -17,10 +17,14 @@ class Node:
     save is copied as JSON, so tuples and sets come back as lists, and the keys of a dict as strings.
     """
 
-    workload = "lin-kv"
-    """What the clients ask for under `playground run FILE.py`."""
+    workload: str | dict[str, dict[str, Any]] = "lin-kv"
+    """What the clients ask for: the name of a workload, or your own types of request with their fields.
+
+    In `{"push": {"value": int}, "pop": {}}`, `int` stands for a new number each time. With `{}` there are no clients.
+    The attribute `model` may then say which answers are right.
+    """
     faults = "partition"
-    """What happens to the cluster there, as in `--with faults=partition+kill`.
+    """What happens to the cluster, as in `--with faults=partition+kill`.
 
     If you leave it unset, `playground sweep` injects more: faults of links and pauses, and crashes if the node saves.
     """
@@ -54,6 +58,13 @@ class Node:
         """A timer has run out. It is no longer set."""
         if type(self).on_timer is Node.on_timer:
             self.__missing = "on_timer"
+
+    def on_members_changed(self, members: list[str], epoch: int) -> None:
+        """Write this method if servers may join and leave. `nodes` and `peers` have just been changed to match.
+
+        After every `on_start` it is called for each epoch so far, in order, from epoch 0 with the first members. Of
+        later changes, each server hears at its own time. A server that has left keeps running.
+        """
 
     # ------------------------------------------------------------ what a node can do
 
@@ -111,6 +122,10 @@ class Node:
             self.on_timer(body["name"])
         elif source == OPERATOR and body["type"] == "init":
             self.__boot(message, now)
+        elif source == OPERATOR and body["type"] == "members":
+            self.nodes = list(body["members"])
+            self.peers = [member for member in self.nodes if member != self.name]
+            self.on_members_changed(body["members"], body["epoch"])
         elif source == OPERATOR:
             self.neighbours = body["topology"][self.name]
             self.reply(message)

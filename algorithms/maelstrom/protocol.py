@@ -20,7 +20,7 @@ MALFORMED = (ValueError, msgspec.DecodeError, RecursionError)
 """What reading a stranger's JSON can raise."""
 
 OPERATOR = "c0"
-"""The sender of `init` and `topology`. Its messages do not cross the network."""
+"""The sender of `init`, `topology` and `members`. Its messages do not cross the network."""
 TIMER, DISK, STATUS = LOCAL_SERVICES = ("timer", "disk", "status")
 """Services on the node itself."""
 LIN_KV, SEQ_KV, LWW_KV, LIN_TSO = SHARED_SERVICES = ("lin-kv", "seq-kv", "lww-kv", "lin-tso")
@@ -120,6 +120,9 @@ WORKLOADS: Mapping[str, Mapping[str, Rpc]] = {
 
 As in Maelstrom, `null` will do for an empty list, because that is how Go writes one.
 """
+
+OWN = "own"
+"""The workload whose requests a class or a lab brings."""
 
 CONVERGENT = ("broadcast", "g-set", "g-counter", "pn-counter")
 """Workloads whose reads may be stale, as long as every server has everything in the end."""

@@ -26,13 +26,13 @@ from playground.runs.chaos.drawing import SwarmDraw, draw, draw_for_programs
 from playground.runs.chaos.profiles import CHOICES, PROFILES, PROGRAMS, UNIFORM, Chaos, profile_of, with_profile
 from playground.runs.chaos.subject import kinds_for, survived_kinds
 from playground.runs.script import Line
-from playground.runs.titles import LABS, SUFFIX, built_in, source_of
+from playground.runs.titles import LABS, SUFFIX, built_in, lab_rules, source_of
 from playground.session.language import introduced, names_of, parse_step, write_step
 from playground.session.language.names import no_such
 from playground.session.language.steps import requests
 from playground.session.language.validity import checks_of
 from playground.session.own_code import OPTIONS, hosting, is_hosted, listed, programs_of
-from playground.session.plugin.catalogue import HOSTS, INTRODUCTIONS, PROGRAM, other_names, system_called
+from playground.session.plugin.catalogue import HOSTS, INTRODUCTIONS, OWN_CODE, PROGRAM, other_names, system_called
 from playground.session.spec import Spec
 from playground.session.spec_tables import read_spec, with_workloads
 from playground.session.timings import time_to_settle
@@ -150,7 +150,7 @@ def load(name: str) -> Scenario:
 def _find(name: str) -> Scenario:
     """A test of a built-in lab is called by its path among the labs."""
     if re.fullmatch(r"[\w-]+(/[\w-]+)+", name) and os.path.isfile(test := LABS / f"{name}{SUFFIX}"):
-        return replace(read_scenario(read_text(test), name, test.name), typed=name)
+        return _in_lab(replace(read_scenario(read_text(test), name, test.name), typed=name), name.rpartition("/")[0])
     if name in built_in():
         found = read_scenario(source_of(name), name, name + SUFFIX)
         return replace(found, typed=name)
@@ -163,7 +163,21 @@ def _find(name: str) -> Scenario:
     found = read_scenario(read_text(name), visible(Path(name).stem), visible(name))
     if programs := programs_of(found.spec):
         inform(f"{visible(name)} starts {listed(programs)}")
-    return replace(found, typed=as_argument(name))
+    part = str(Path(name).absolute().parent)
+    for file in lab_rules(part) if OPTIONS.get().node and is_hosted(found.spec) else ():
+        inform(f"the lab's rules in {visible(str(file))} run with your rights")
+    return _in_lab(replace(found, typed=as_argument(name)), part)
+
+
+def _in_lab(test: Scenario, part: str) -> Scenario:
+    """The scenario with the rules of its lab, if the folder `part` belongs to one."""
+    if not (is_hosted(test.spec) and lab_rules(part)):
+        return test
+    services = (
+        replace(service, settings=replace(service.settings, lab=part)) if service.kind == OWN_CODE else service
+        for service in test.spec.services
+    )
+    return replace(test, spec=replace(test.spec, services=tuple(services)))
 
 
 def _nearest_scenario(name: str) -> str:

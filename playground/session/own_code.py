@@ -94,6 +94,9 @@ class Hosting(Protocol):
     def simulated_node(self, spec: Spec) -> str:
         """The class's file or the command of servers whose runs repeat, so that they can be searched; else empty."""
 
+    def safety_rules(self, spec: Spec) -> tuple[str, ...]:
+        """The checks of the rules that the class or its lab says must always hold."""
+
     def is_real_time(self, spec: Spec) -> bool:
         """Whether programs run in this cluster whose timers follow the wall clock."""
 

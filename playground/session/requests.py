@@ -86,6 +86,8 @@ def comparable(ask: Ask, outcome: Record, system: System) -> kv.Value:
     Concurrent values are joined by `|`; None if nothing was found.
     """
     match outcome:
+        case Ok(None) if system.requests.has_no_result(ask.request):
+            return "done"
         case Ok(value):
             row = request_of(type(ask.request))
             return row.answer(value) if row is not None else value

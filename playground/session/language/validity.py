@@ -27,7 +27,9 @@ def names_of(spec: Spec) -> Names:
 
 def checks_of(spec: Spec) -> tuple[str, ...]:
     """The checks of all services. If two have a check of one name, the service comes first: `raft2:same-store`."""
-    own = [(service.name, name) for service in spec.services for name in system_of(service.kind).checking.all_names]
+    own = [
+        (service.name, name) for service in spec.services for name in system_of(service.kind).checking.names_in(service)
+    ]
     names = [name for _, name in own]
     return tuple(name if names.count(name) == 1 else f"{service}:{name}" for service, name in own)
 

@@ -119,6 +119,10 @@ class Checking:
         """`names`, and the check of `invariants`."""
         return self.names if self.invariants is None or INVARIANTS in self.names else (*self.names, INVARIANTS)
 
+    def names_in(self, service: ServiceSpec) -> tuple[str, ...]:
+        """`all_names`, for a system whose checks depend on the settings."""
+        return self.all_names
+
     def all_checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
     ) -> tuple[Checker, ...]:

@@ -131,6 +131,10 @@ class Inspection:
         """The keys that some node holds, without the parts of files."""
         return ()
 
+    def count_keys(self, world: World, service: str, node: str) -> int | None:
+        """What `keys(NODE)` answers where there is no ring."""
+        return None
+
     def value(self, world: World, service: str, key: str, node: str | None) -> kv.Value:
         """The value of the key on this node or, for None, on all nodes together."""
         return None

@@ -75,6 +75,10 @@ class Requests:
         """The inverse of `request`. With it, shrinking writes the operations of a workload as commands."""
         return Ask(command)
 
+    def has_no_result(self, request: Record) -> bool:
+        """Whether `answer()` is `done` after this one of `commands`, although its outcome is `Ok(None)`."""
+        return False
+
     def answer(self, outcome: Record) -> kv.Value:
         """What the condition `answer()` compares, for an outcome that is not `Ok`, `Failed` or `Unknown`."""
         return str(outcome)

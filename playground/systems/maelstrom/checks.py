@@ -8,7 +8,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from algorithms.machine import counted
+from algorithms.machine import Asked, counted
 from algorithms.maelstrom.protocol import encode
 from nodes.observation import Observation, Turn
 from nodes.world import World
@@ -17,11 +17,14 @@ from playground.checks.findings import Findings
 from playground.checks.histories.history import Operation
 from playground.checks.verdict import CheckResult, Finding, Lead, with_guarantees
 from playground.io.escaping import brief
+from playground.systems.maelstrom.client import WindDown
 from playground.systems.maelstrom.consistency import CONSISTENCY, FAIR_TRIAL, consistency
 from playground.systems.maelstrom.evidence import has_succeeded, of_peers, of_requests, of_servers
 from playground.systems.maelstrom.local_services import Status
 from playground.systems.maelstrom.report import Ledger, lives, overload, repeated_requests, rounded
+from playground.systems.maelstrom.rules.results import results_of
 from playground.systems.maelstrom.server import FLOODED, NO_CRASH, PROTOCOL, Server
+from playground.systems.program.failures import which_exception
 
 BAD_LUCK = 1e-12
 ONE_LEADER, SAME_STORE, AVAILABILITY, TARGETS = "one-leader", "same-store", "availability", "targets"
@@ -80,10 +83,13 @@ class Agreement:
 class Conduct:
     """Watches every turn: a `Checker` and a `Watcher`."""
 
-    names = (NO_CRASH, PROTOCOL, ONE_LEADER, SAME_STORE)
+    USUAL = (NO_CRASH, PROTOCOL, ONE_LEADER, SAME_STORE)
 
     def __init__(self, world: World, service: str) -> None:
         self._world, self._service = world, service
+        self._referee = lives(world, service)[0].shared.referee
+        self.names = (*self.USUAL, *self._referee.declared.checks)
+        self._is_wound_down = False
         self._findings = Findings(world)
         self._last_words: dict[str, list[str]] = {}
         """By check: the further lines of its first offence."""
@@ -96,6 +102,7 @@ class Conduct:
     def observe(self, observation: Observation) -> None:
         if type(observation) is Turn and observation.service == self._service:
             self._inspect(observation.node)
+            self._is_wound_down |= type(observation.event) is Asked and type(observation.event.command) is WindDown
 
     def _inspect(self, node: str) -> None:
         machine: Any = self._world.machine(node, self._service)
@@ -107,7 +114,7 @@ class Conduct:
         for check, culprit, text in own.offences[self._noticed[node] :] if own is not None else ():
             self._noticed[node] += 1
             sentence, *more = text.split("\n")
-            self._findings.add(check, sentence, (culprit,))
+            self._findings.add(check, sentence, (culprit,), which=which_exception(text) if check == NO_CRASH else "")
             self._last_words.setdefault(check, more)
 
     @property
@@ -129,7 +136,8 @@ class Conduct:
     def results(self, world: World, expired: Callable[[], bool]) -> tuple[CheckResult, ...]:
         idle = {name: CheckResult(name, "pass", NOTHING_SEEN[name], saw_nothing=True) for name in self._idle()}
         found = (
-            idle.get(name) or self._findings.result(name, GUARANTEES[name].replace("`", "")) for name in self.names
+            *(idle.get(name) or self._findings.result(name, GUARANTEES[name].replace("`", "")) for name in self.USUAL),
+            *results_of(self._referee, self._findings, world.now if self._is_wound_down else None),
         )
         fair = (_excused(each, overload(world, self._service)) if FLOODED in each.detail else each for each in found)
         seen = self._evidence()
@@ -168,7 +176,9 @@ class Answers:
         )
         found = (
             _with_duplicates(answers, repeated_requests(world, service)),
-            replace(availability, seen=Evidence(seen=of_requests(self._ledger.history.operations))),
+            replace(
+                availability, seen=Evidence(seen=of_requests(self._settings.workload, self._ledger.history.operations))
+            ),
             targets,
         )
         return with_guarantees(found, GUARANTEES)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
@@ -24,17 +25,20 @@ from algorithms.machine import (
     SetTimer,
     Unknown,
 )
-from algorithms.maelstrom.protocol import DEFINITE, MALFORMED, WORKLOADS, Body, ErrorCode, Message, encode
+from algorithms.maelstrom.protocol import DEFINITE, MALFORMED, OWN, WORKLOADS, Body, ErrorCode, Message, Rpc, encode
 from nodes.random_streams import RandomStream
 from playground.checks.histories.history import Compound
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief
 from playground.systems.maelstrom.delivery import Delivery
 from playground.systems.maelstrom.keys import ActiveKeys
+from playground.systems.maelstrom.rules.declared import requests_of
+from playground.systems.maelstrom.rules.requests import content_of
 from playground.systems.maelstrom.server import PROTOCOL, Offence
 from playground.systems.maelstrom.settings import Setup
+from playground.systems.maelstrom.shared import Shared
 from playground.systems.maelstrom.shared_services import Services
-from playground.systems.maelstrom.workloads import Draw, Generator, Request, json_of, request, value_of
+from playground.systems.maelstrom.workloads import Draw, Generator, OwnRequest, Request, json_of, request, value_of
 
 PER_LIFE = 1_000_000
 """Each life of a client has this many message ids and values to itself."""
@@ -64,9 +68,9 @@ class Call(Record, frozen=True):
     second: kv.Value = None
     third: kv.Value = None
 
-    def body(self, workload: str) -> Body:
-        """Raises BadInput if the workload has no such request."""
-        known = WORKLOADS[workload]
+    def body(self, workload: str, own: Mapping[str, Rpc] | None = None) -> Body:
+        """Raises BadInput if the workload has no such request. `own` are the requests of the workload `own`."""
+        known, schemas = (own or {}, {"key": str | int | float}) if workload == OWN else (WORKLOADS[workload], SCHEMAS)
         if self.request not in known:
             hint = nearest(self.request, known) or f"; it has {', '.join(known) or 'none'}"
             raise BadInput(f'the workload {workload} has no request "{brief(self.request)}"{hint}')
@@ -74,11 +78,11 @@ class Call(Record, frozen=True):
         values = [_parsed(each) for each in (self.first, self.second, self.third) if each is not None]
         try:
             for name, value in zip(fields, values, strict=True):
-                msgspec.convert(value, str if name == "key" and workload == "kafka" else SCHEMAS.get(name, Any))
+                msgspec.convert(value, str if name == "key" and workload == "kafka" else schemas.get(name, Any))
         except MALFORMED as error:
             why = f" ({error})" if isinstance(error, msgspec.ValidationError) else ""
             raise BadInput(f"write {' '.join(('rpc NODE', self.request, *map(str.upper, fields)))}{why}") from None
-        return request(workload, self.request, *values)
+        return request(known, self.request, *values)
 
 
 def _parsed(value: kv.Value) -> Any:
@@ -111,15 +115,17 @@ class ClientView(Record, frozen=True):
 class ClientLives:
     """Makes the machine at each boot of a client node, and keeps what outlasts it."""
 
-    def __init__(self, name: str, nodes: tuple[str, ...], setup: Setup) -> None:
+    def __init__(self, name: str, nodes: tuple[str, ...], setup: Setup, shared: Shared | None = None) -> None:
         self.name, self.nodes, self.setup = name, nodes, setup
+        self.shared = shared or Shared(setup.settings, nodes)
+        """If it is not given, the system replaces it by that of the cluster."""
         self.boots = 0
         self.keys = ActiveKeys(setup.settings)
         """Before the first boot, the system gives all clients the same."""
         self.services = Services(setup.seed)
         self.delivery = Delivery(name, setup.settings)
         self.offences: list[Offence] = []
-        """The replies that broke the protocol."""
+        """The replies that broke the protocol or a rule."""
 
     def __call__(self) -> MaelstromClient:
         self.boots += 1
@@ -136,6 +142,8 @@ class _Open:
     message_id: int = 0
     asked: str = ""
     refusal: Failed | None = None
+    number: int = 0
+    """Its place among the requests that rules see."""
 
 
 class MaelstromClient(Client):
@@ -145,6 +153,7 @@ class MaelstromClient(Client):
         super().__init__(lives.name, lives.nodes)
         self.lives, setup = lives, lives.setup
         self._workload, self._settings = setup.settings.workload, setup.client
+        self._requests = requests_of(setup.settings)
         self._rng = RandomStream(setup.seed, "requests", lives.name, lives.boots)
         self._turn, self._last_id = setup.clients.index(lives.name), (lives.boots - 1) * PER_LIFE
         self._place = self._turn
@@ -170,25 +179,30 @@ class MaelstromClient(Client):
         phase = "final" if isinstance(command, FinalRead) else "late" if self._is_over else ""
         opened = self._open[request_id] = _Open(request_id, body, getattr(command, "node", ""))
         timeout = SetTimer(f"timeout {request_id}", self._settings.timeout, self._settings.timeout)
-        self._effects += [Invoke(request_id, Request(Message.of(body), phase)), timeout]
+        invoked = (OwnRequest if self._workload == OWN else Request)(Message.of(body), phase)
+        self._effects += [Invoke(request_id, invoked), timeout]
+        if (referee := self.lives.shared.referee).has_rules:
+            opened.number = referee.asked(self._name, body)
         self._try(opened)
 
     def _body(self, command: Record) -> Body | None:
         """None if there is nothing to send. A client asks about its lock one request at a time."""
         match command:
-            case Draw() if not self._is_over and WORKLOADS[self._workload]:
+            case Draw() if not self._is_over and self._requests:
                 return None if self._workload == "lock" and self._open else self._generator.draw(command, self._now)
             case Call():
-                return command.body(self._workload)
+                return command.body(self._workload, self._requests)
             case FinalRead():
                 return {"type": "read"}
             case kv.Get() | kv.Put() | kv.CompareAndSet():
                 kind = {kv.Get: "read", kv.Put: "write", kv.CompareAndSet: "cas"}[type(command)]
-                return request("lin-kv", kind, *msgspec.structs.astuple(command))
+                return request(WORKLOADS["lin-kv"], kind, *msgspec.structs.astuple(command))
             case _:
                 return None
 
     def _try(self, opened: _Open) -> None:
+        if self.lives.shared.referee.declared.handles_members:
+            self._servers = self.lives.shared.members
         if not self._settings.find_leader:
             self._turn = self._place if self._settings.server == "own" else self._rng.below(len(self._servers))
         self._last_id += 1
@@ -203,8 +217,12 @@ class MaelstromClient(Client):
         if opened is not None and purpose == "retry":
             self._try(opened)
         elif opened is not None:
-            self._turn = self._servers.index(opened.asked) + 1
+            self._turn = self._place_after(opened.asked)
             self._end(opened, opened.refusal or Unknown(f"{opened.asked} did not reply"))
+
+    def _place_after(self, server: str) -> int:
+        """The server may have left meanwhile."""
+        return self._servers.index(server) + 1 if server in self._servers else 0
 
     def _on_response(self, source: str, message: Record) -> None:
         assert isinstance(message, Message), "Servers send nothing else."
@@ -230,10 +248,12 @@ class MaelstromClient(Client):
             outcome = Unknown(f"the reply of {source} is malformed")
         looks_on = self._settings.find_leader and not opened.server
         if looks_on and isinstance(outcome, Failed) and reply["code"] == ErrorCode.TEMPORARILY_UNAVAILABLE:
-            opened.refusal, self._turn = outcome, self._servers.index(opened.asked) + 1
+            opened.refusal, self._turn = outcome, self._place_after(opened.asked)
             self._effects.append(SetTimer(f"retry {opened.request_id}", RETRY, RETRY))
-        else:
-            self._end(opened, outcome)
+            return
+        self._end(opened, outcome)
+        if (referee := self.lives.shared.referee).has_rules:
+            self.lives.offences += map(Offence.of, referee.after_reply(opened.number, source, reply))
 
     def _complain(self, server: str, sentence: str) -> None:
         self.lives.offences.append(Offence(PROTOCOL, server, sentence))
@@ -262,11 +282,13 @@ def _words(outcome: Record) -> str:
 def _outcome(workload: str, asked: Body, reply: Body) -> Record:
     """Raises ValueError if the reply is malformed."""
     kind = asked["type"]
-    rpc = WORKLOADS[workload][kind]
     if reply.get("type") == "error":
-        return _error(asked, reply)
+        return _error({"type": ""} if workload == OWN else asked, reply)
     if reply.get("type") != f"{kind}_ok":
         raise ValueError(f'its type must be "{kind}_ok" or "error"')
+    if workload == OWN:
+        return _success(content_of(reply))
+    rpc = WORKLOADS[workload][kind]
     if not rpc.result:
         return Ok(True if kind == "cas" else None)
     if rpc.result not in reply:
@@ -276,7 +298,11 @@ def _outcome(workload: str, asked: Body, reply: Body) -> Record:
         _must_repeat(workload, asked["txn"], found)
     elif kind == "poll":
         found = {key: pairs for key, pairs in found.items() if pairs}
-    value = value_of([] if found is None and rpc.schema is not Any else found)
+    return _success([] if found is None and rpc.schema is not Any else found)
+
+
+def _success(result: Any) -> Record:
+    value = value_of(result)
     return value if isinstance(value, Compound) else Ok(value)
 
 

@@ -11,7 +11,7 @@ import msgspec
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from algorithms.maelstrom.protocol import CONVERGENT
+from algorithms.maelstrom.protocol import CONVERGENT, OWN
 from playground.checks.drawing import Proof
 from playground.checks.findings import Findings
 from playground.checks.histories.history import Operation
@@ -21,6 +21,8 @@ from playground.checks.models import check
 from playground.checks.search import never
 from playground.checks.verdict import MOST, CheckResult, Finding, linearizability_result
 from playground.io.errors import BadInput
+from playground.systems.maelstrom.rules.declared import declared_in
+from playground.systems.maelstrom.rules.requests import checked
 from playground.systems.maelstrom.settings import MaelstromSettings
 from playground.systems.maelstrom.workloads import json_of
 
@@ -42,6 +44,8 @@ def consistency(
         return CheckResult(
             CONSISTENCY, "unknown" if has_ended else "pass", "no request has succeeded", saw_nothing=True
         )
+    if workload == OWN:
+        return _by_own_model(settings, operations, expired)
     if workload == "lin-kv":
         return replace(linearizability_result(operations, expired), name=CONSISTENCY)
     if workload == "lock":
@@ -66,6 +70,22 @@ def consistency(
     if workload.startswith("txn") and (missed := _reads_in_vain(operations)) >= FAIR_TRIAL:
         sentence = f"no read ever returned a written value, although {missed:,} reads followed a write of their key"
         return CheckResult(CONSISTENCY, "unknown", f"{sentence}; the servers may store nothing")
+    return CheckResult(CONSISTENCY, as_verdict(result.holds), result.headline)
+
+
+def _by_own_model(
+    settings: MaelstromSettings, operations: Sequence[Operation], expired: Callable[[], bool]
+) -> CheckResult:
+    if not declared_in(settings).has_model:
+        return CheckResult(CONSISTENCY, "pass", "the workload has no `model`", saw_nothing=True)
+    try:
+        result = checked(settings, operations, expired)
+    except BadInput as error:  # The model is the user's code too, and a search passes over what is undecided.
+        return CheckResult(CONSISTENCY, "fail", str(error), (Finding(str(error)),))
+    if result is None:
+        return CheckResult(CONSISTENCY, "unknown", "a recording never starts the model's code; add --node")
+    if result.holds is False:
+        return CheckResult(CONSISTENCY, "fail", result.text(), tuple(map(_finding, result.proofs[:MOST])))
     return CheckResult(CONSISTENCY, as_verdict(result.holds), result.headline)
 
 

@@ -8,25 +8,27 @@ from msgspec.structs import replace
 
 from playground.checks.evidence import Evidence, Seen, answered, heard
 from playground.checks.histories.history import Operation
+from playground.systems.maelstrom.rules.results import of_rules
 from playground.systems.maelstrom.server import Lives
 
 
 def of_servers(lives: Sequence[Lives]) -> Evidence:
-    """What the servers' author should hear of, whatever the verdict."""
-    return Evidence(remarks=tuple(remark for server in lives for remark in server.remarks.values()))
+    """What the users' rules have seen, and what the servers' author should hear of whatever the verdict."""
+    remarks = tuple(remark for server in lives for remark in server.remarks.values())
+    return replace(of_rules(lives[0].setup.settings, lives[0].shared.referee), remarks=remarks)
 
 
 def of_peers(lives: Sequence[Lives]) -> Seen:
     return heard(sum(server.heard_from_peers for server in lives), sum(server.sent_to_peers for server in lives))
 
 
-def of_requests(operations: Sequence[Operation]) -> tuple[Seen, ...]:
+def of_requests(workload: str, operations: Sequence[Operation]) -> tuple[Seen, ...]:
     """Each type of request that was made must have succeeded."""
     found = []
     for kind in dict.fromkeys(operation.f for operation in operations):
         made = [operation for operation in operations if operation.f == kind]
         errors = (str(dict(operation.details).get("error", "")) for operation in made)
-        name = {"get": "read", "put": "write"}.get(kind, kind)
+        name = {"get": "read", "put": "write"}.get(kind, kind) if workload == "lin-kv" else kind
         found.append(of_type(name, sum(map(has_succeeded, made)), len(made), next(filter(None, errors), "")))
     return tuple(found)
 

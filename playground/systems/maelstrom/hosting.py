@@ -13,7 +13,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from algorithms.maelstrom.node import Node
-from algorithms.maelstrom.protocol import WORKLOADS
+from algorithms.maelstrom.protocol import OWN, WORKLOADS
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import as_argument, visible, written
 from playground.io.input_file import read_text
@@ -30,12 +30,14 @@ from playground.systems.maelstrom.guests.python_class import ClassGuest, Code
 from playground.systems.maelstrom.guests.python_program import PythonProgram, invocation_of
 from playground.systems.maelstrom.guests.transcript import MOST, forget_transcripts, unpacked
 from playground.systems.maelstrom.options import read_changes, varied
+from playground.systems.maelstrom.rules.declared import declared_in
+from playground.systems.maelstrom.rules.rulebook import EXAMPLE, with_declarations
 from playground.systems.maelstrom.settings import NAME, REPEATABLE, MaelstromSettings, Mode
 from playground.systems.maelstrom.specs import settings_of, with_clients, with_settings
 
 __all__ = [
     "check_transcripts", "class_file", "cluster_for", "confined", "declared", "dismiss", "forget", "habits",
-    "is_real_time", "recognise", "simulated_node", "survivable", "varied", "with_defaults", "with_node",
+    "is_real_time", "recognise", "safety_rules", "simulated_node", "survivable", "varied", "with_defaults", "with_node",
     "without_transcript", "workload_of",
 ]  # fmt: skip
 
@@ -50,6 +52,7 @@ CONFINED: set[str] = set()
 
 def _admitted(spec: Spec, node: str, mode: Mode, guest: Callable[[], Guest]) -> Spec:
     spec = with_settings(spec, node=visible(node), mode=mode, transcript="")
+    spec = with_declarations(spec, CODE[visible(node)] if mode == "class" else None, visible(node) not in CONFINED)
     ADMITTED[visible(node)] = guest
     forget()
     return spec
@@ -110,7 +113,13 @@ def declared(node: str, changes: str = "") -> tuple[str, str]:
         workload = _workload_of(kind, node)
     else:
         workload = _found_by_trying(node, _sources(node), OPTIONS.get().real_time, kind is not None)
-    return f"{NAME}-{workload}", "" if kind is None else f"faults={getattr(kind, 'faults', Node.faults) or 'none'}"
+    faults = "" if kind is None else f"faults={getattr(kind, 'faults', Node.faults) or 'none'}"
+    if workload != OWN:
+        return f"{NAME}-{workload}", faults
+    if not isinstance(requests := getattr(kind, "workload", None), dict):
+        raise BadInput(f"the workload {OWN} needs a class with its requests, as in workload = {EXAMPLE}")
+    # The two scenarios differ only in whether their clients ask.
+    return f"{NAME}-{'lin-kv' if requests else 'election'}", f"workload={OWN},nodes=3,{faults}"
 
 
 def _states_workload(kind: type) -> bool:
@@ -128,7 +137,7 @@ def _found_by_trying(node: str, sources: tuple[str, ...], real_time: bool, is_cl
     if workload := rehearsal.find_workload(node, sources, cluster):
         return workload
     if is_class:
-        return Node.workload
+        return str(Node.workload)
     example = f"playground test {as_argument(node)} --workload echo"
     raise BadInput(f"{visible(node)} names the requests of no workload of Maelstrom; to choose one, run: {example}")
 
@@ -146,18 +155,24 @@ def habits(spec: Spec) -> Habits:
     return rehearsal.habits(spec, _sources(settings_of(spec).node))
 
 
+def safety_rules(spec: Spec) -> tuple[str, ...]:
+    return tuple(rule.check for rule in declared_in(settings_of(spec)).rules if rule.when == "always")
+
+
 def workload_of(spec: Spec) -> str:
     return settings_of(spec).workload
 
 
 def _workload_of(kind: type, path: str) -> str:
     workload = getattr(kind, "workload", Node.workload)
+    if isinstance(workload, dict):
+        return OWN
     _refuse_unknown(workload, f"{path}: ")
     return workload
 
 
 def _refuse_unknown(workload: object, where: str) -> None:
-    if workload not in tuple(WORKLOADS):
+    if workload not in (*WORKLOADS, OWN):
         hint = nearest(str(workload), WORKLOADS) or f"; there are {', '.join(WORKLOADS)}"
         raise BadInput(f"{where}there is no workload {written(workload)}{hint}")
 

@@ -8,6 +8,7 @@ from math import nan
 
 from msgspec.structs import replace
 
+from algorithms.maelstrom.protocol import OWN
 from algorithms.units import MS, SECOND
 from playground.io.amounts import read_latency
 from playground.io.errors import BadInput, nearest
@@ -38,7 +39,8 @@ SHORTHANDS = ("nodes", "concurrency", "rate", "time", "latency", "server_latency
 OF_THE_WORKLOAD = {"read": "get", "write": "put", "cas": "cas", "keys": "keys"}
 """The keys of the table [workload], by their names here."""
 OF_CLIENTS = MaelstromClientSettings.__struct_fields__
-OF_SERVERS = tuple(each for each in MaelstromSettings.__struct_fields__ if each not in ("node", "mode", "transcript"))
+SET_BY_US = ("node", "mode", "transcript", "lab", "declared")
+OF_SERVERS = tuple(name for name in MaelstromSettings.__struct_fields__ if name not in SET_BY_US)
 KEYS = (*SHORTHANDS, *OF_THE_WORKLOAD, *OF_CLIENTS, *OF_SERVERS)
 
 
@@ -51,6 +53,8 @@ def varied(scenario: Scenario, changes: str) -> Scenario:
         scenario = replace(scenario, spec=changed(scenario.spec, list(_settings(scenario.spec, asked)), "--with"))
     except BadInput as error:
         raise BadInput(str(error).replace("--set", "--with", 1)) from None
+    if asked.get("workload") == OWN:
+        scenario = replace(scenario, title="Requests and rules of your own", story="")
     if "faults" in asked:
         scenario = _under(scenario, asked["faults"].split("+"))
     if "vary" in asked:

@@ -7,6 +7,7 @@ and starts a new guest with them when it first needs one. Turns that are in a tr
 from __future__ import annotations
 
 import gc
+from collections.abc import Iterable
 from functools import lru_cache
 from math import ceil, sqrt
 from typing import Any, NamedTuple
@@ -28,6 +29,7 @@ from algorithms.machine import (
     TimerFired,
 )
 from algorithms.maelstrom.examples import EXAMPLES
+from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import (
     DISK,
     LOCAL_SERVICES,
@@ -45,15 +47,20 @@ from playground.checks.evidence import MOST_REMARKS, Remark
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible, visible_lines
 from playground.systems.maelstrom.delivery import Delivery
+from playground.systems.maelstrom.guests.attributes import value_of
 from playground.systems.maelstrom.guests.guest import ADMITTED, LONGEST_LOG_LINE, MOST_LOG_LINES, Guest, Input, Output
 from playground.systems.maelstrom.guests.python_class import ClassGuest
 from playground.systems.maelstrom.guests.transcript import Transcript, known, next_key
 from playground.systems.maelstrom.local_services import Disk, Status, Timers, contents, timer_request
+from playground.systems.maelstrom.rules.declared import ASSERTIONS, Ruling
 from playground.systems.maelstrom.settings import REPEATABLE, Setup
+from playground.systems.maelstrom.shared import MembersChanged, Shared
 
 NO_CRASH, PROTOCOL = "no-crash", "protocol"
-POLL, HANDSHAKE, WAKE = "(poll)", "(handshake)", "(wake)"
+POLL, HANDSHAKE, WAKE, NEWS = "(poll)", "(handshake)", "(wake)", "(members)"
 """The server's own timers. `WAKE` stands for the next timeout of a program in virtual time."""
+LATEST_NEWS = 50 * MS
+"""A server hears of new members within this time."""
 POLL_PER_SERVER = 200
 """Microseconds. The programs of a large cluster are asked less often, or asking would take all the real time."""
 LONGEST_POLL = 20 * MS
@@ -73,6 +80,10 @@ class Offence(NamedTuple):
     check: str
     node: str
     sentence: str
+
+    @classmethod
+    def of(cls, ruling: Ruling) -> Offence:
+        return cls(ruling.check, ruling.node, visible_lines(ruling.sentence))
 
 
 class ServerView(Record, frozen=True):
@@ -115,8 +126,10 @@ _read_short = lru_cache(maxsize=4_096)(_read)
 class Lives:
     """Makes the machine at each boot of a server, and keeps what outlasts it."""
 
-    def __init__(self, name: str, nodes: tuple[str, ...], setup: Setup) -> None:
+    def __init__(self, name: str, nodes: tuple[str, ...], setup: Setup, shared: Shared | None = None) -> None:
         self.name, self.nodes, self.setup = name, nodes if name in nodes else (*nodes, name), setup
+        self.shared = shared or Shared(setup.settings, nodes)
+        """If it is not given, the system replaces it by that of the cluster."""
         self.known = dict.fromkeys((*self.nodes, *setup.clients, *SHARED_SERVICES))
         """The names that its messages may have as sender and target."""
         self.boots = 0
@@ -131,9 +144,14 @@ class Lives:
         self.offences: list[Offence] = []
         self.remarks: dict[str, Remark] = {}
         """The first of each kind."""
-        self.wants_attributes = setup.settings.attributes
+        self.wants_attributes = setup.settings.attributes or self.shared.referee.has_rules
         self.delivery = Delivery(name, setup.settings)
         self.transcript: Transcript = {}
+
+    def meet(self, nodes: Iterable[str]) -> None:
+        """Learn of servers that were not there in the beginning."""
+        self.nodes = tuple(dict.fromkeys((*self.nodes, *nodes)))
+        self.known |= dict.fromkeys(self.nodes)
 
     def __call__(self) -> Server:
         self.boots += 1
@@ -169,6 +187,9 @@ class Server:
         """What a copy shows until it has a guest again."""
         self._copies: dict[str, str] = {}
         """Of the attributes: as the turns have reported them, or as they were when the world was copied."""
+        self._changed: set[str] = set()
+        """The attributes that the referee has yet to hear of."""
+        self._epochs_told = 0
         self._poll = MS
         self._second = self._lines_in_second = self._received = self._sent = 0
 
@@ -177,10 +198,16 @@ class Server:
         return {**vars(self), "guest": None, "_taken": 0, **shown}
 
     def attributes(self) -> dict[str, str]:
-        """The copies of a class's attributes by name, for `attributes.value_of`."""
+        """The copies of a class's attributes by name, for `value_of`."""
         if isinstance(self.guest, ClassGuest) and not self.lives.wants_attributes:
             return self.guest.copies()
         return dict(self._copies)
+
+    def store(self) -> dict[str, Any] | None:
+        """The guest's `store` with its keys as text, if it has one that is a dict."""
+        copy = self.attributes().get("store")
+        found = value_of(copy) if copy else self.status.store
+        return {str(key): value for key, value in found.items()} if isinstance(found, dict) else None
 
     def _facts(self) -> dict[str, str]:
         return dict(self.guest.facts()) if self.guest is not None else self._last_facts
@@ -206,6 +233,8 @@ class Server:
             self._take(event, now)
         while self._inbox and not self.end:
             self._deliver(*self._inbox.pop(0), now)
+        if self.lives.shared.referee.has_rules and not self.end:
+            self._apply_rules(now)
         if self._is_polled and not self.end:
             self._effects.append(SetTimer(POLL, self._poll, self._poll))
         return self._effects
@@ -221,6 +250,10 @@ class Server:
                 self.lives.sends += is_request and not alias and message.type_name == "send"
                 self._lines_in_second -= is_request and not alias  # Its reply is no part of a flood.
                 (self._waiting if is_request and self._greetings else self._inbox).append((alias or source, text))
+            case Received(_, MembersChanged()):
+                self._effects.append(SetTimer(NEWS, MS, LATEST_NEWS))
+            case TimerFired(name) if name == NEWS:
+                self._tell_members()
             case TimerFired(name) if name in (POLL, WAKE):
                 self._inbox.append(("", ""))
             case TimerFired(name) if name == HANDSHAKE:
@@ -229,11 +262,24 @@ class Server:
                 self._inbox.append((TIMER, encode(self._timers.fired(name, now))))
             case Started(saved):
                 self._greet(saved)
+                self._tell_members()
+
+    def _tell_members(self) -> None:
+        shared = self.lives.shared
+        while shared.referee.declared.handles_members and (epoch := self._epochs_told) < len(shared.epochs):
+            self._inbox.append((OPERATOR, encode({"type": "members", "members": shared.epochs[epoch], "epoch": epoch})))
+            self._epochs_told += 1
+
+    def _apply_rules(self, now: int) -> None:
+        lives, changed, self._changed = self.lives, self._changed, set()
+        rulings = lives.shared.referee.after_turn(lives.name, self._copies, changed, now, lives.boots - 1)
+        lives.offences += map(Offence.of, rulings)
 
     # ------------------------------------------------------------ the handshake
 
     def _greet(self, saved: Saved) -> None:
-        nodes, self._disk = self.lives.nodes, Disk(saved)
+        shared, self._disk = self.lives.shared, Disk(saved)
+        nodes = shared.epochs[0] if shared.referee.declared.handles_members else self.lives.nodes
         init = {"type": "init", "msg_id": 1, "node_id": self.lives.name, "node_ids": nodes}
         self._greetings = [{**msgspec.json.decode(self._settings.init), **init, **contents(saved)}]
         if self._settings.workload == "broadcast":
@@ -287,7 +333,10 @@ class Server:
             except MALFORMED as error:
                 ending = f", and {output.end}" if output.end else ""
                 return self._halt(PROTOCOL, f"wrote {brief(each, 160)} ({error}){ending}")
-        return self._halt(NO_CRASH, output.end) if output.end else None
+        if output.end:
+            is_assertion = output.is_assertion and self.lives.shared.referee.declared.has_assertions
+            self._halt(ASSERTIONS if is_assertion else NO_CRASH, output.end)
+        return None
 
     def _take_reports(self, output: Output) -> None:
         for remark in output.remarks:
@@ -296,6 +345,7 @@ class Server:
                 self.lives.remarks[remark.kind] = Remark(*texts)
         for name, copy in output.attributes:
             self._copies[name] = copy
+            self._changed.add(name)
             if not copy:
                 del self._copies[name]
 
@@ -316,7 +366,8 @@ class Server:
         shared = {} if is_repeatable and not self._settings.transcript else known(lives.setup)
         output = shared[key] = shared.get(key) or self._ask_guest()
         if self._settings.node:
-            lives.transcript[key] = output
+            is_for_rules = output.attributes and not self._settings.attributes
+            lives.transcript[key] = output._replace(attributes=()) if is_for_rules else output
         return output
 
     def _ask_guest(self) -> Output:
@@ -327,7 +378,7 @@ class Server:
             if self._settings.mode not in REPEATABLE and self.lives.name == self.lives.nodes[0]:
                 gc.collect()  # Ends the programs of abandoned worlds, which are kept alive by cycles of references.
             try:
-                self.guest = ADMITTED[node]() if node else ClassGuest(EXAMPLES[self._settings.workload])
+                self.guest = ADMITTED[node]() if node else ClassGuest(EXAMPLES.get(self._settings.workload, Node))
             except BadInput as error:
                 return Output(end=str(error))
         for earlier in self._inputs[self._taken : -1]:

@@ -18,7 +18,7 @@ SERVICES_NODE = "services"
 
 Workload = Literal[
     "echo", "unique-ids", "broadcast", "g-set", "g-counter", "pn-counter", "kafka", "lin-kv", "txn-list-append",
-    "txn-rw-register", "lock", "election",
+    "txn-rw-register", "lock", "election", "own",
 ]  # fmt: skip
 Mode = Literal["class", "real-time", "lockstep", "virtual-time"]
 REPEATABLE = ("class", "virtual-time")
@@ -29,7 +29,7 @@ class MaelstromSettings(Record, frozen=True):
     """A target of 0 is none."""
 
     workload: Workload = "echo"
-    """What the clients ask for."""
+    """What the clients ask for. With `own`, the class or the lab says it."""
     consistency: str = "strict-serializable"
     """The consistency model of transactions, such as `read-committed`. Several are joined by `+`."""
     topology: Literal["grid", "line", "total", "tree2", "tree3", "tree4"] = "grid"
@@ -71,6 +71,10 @@ class MaelstromSettings(Record, frozen=True):
     """Set in recordings: everything that the code wrote, so that a replay does not need it."""
     attributes: bool = False
     """Whether a recording has the attributes of a class after every turn."""
+    lab: str = ""
+    """Set for a test of a lab that has a `rules.py`: the folder of the test. The rules run only with `--node`."""
+    declared: str = ""
+    """Set by `--node`: the names of the rules and the types of request that the class or the lab has declared."""
 
 
 class MaelstromClientSettings(Record, frozen=True):

@@ -9,8 +9,9 @@ from typing import TYPE_CHECKING, ClassVar, cast
 
 from msgspec.structs import replace
 
+from algorithms import kv
 from algorithms.machine import Answer, Record, SetTimer
-from algorithms.maelstrom.protocol import CONVERGENT, LOCAL_SERVICES, OPERATOR
+from algorithms.maelstrom.protocol import CONVERGENT, LOCAL_SERVICES, OPERATOR, WORKLOADS
 from nodes.node import Factory
 from nodes.observation import Turn
 from nodes.world import World
@@ -21,7 +22,8 @@ from playground.session.events.chapter import Chapter
 from playground.session.events.happening import Sort
 from playground.session.events.service_log import ServiceNotes
 from playground.session.language.names import no_such
-from playground.session.language.values import Ask, PluginRequest
+from playground.session.language.requests import nodes_of, verb_of
+from playground.session.language.values import Ask, PluginRequest, names_in
 from playground.session.own_code import OPTIONS, with_node
 from playground.session.plugin.system import (
     Checker,
@@ -33,14 +35,18 @@ from playground.session.plugin.system import (
     Requests,
     System,
     UserCode,
+    Welcome,
     Workloads,
 )
 from playground.systems.maelstrom.checks import GUARANTEES, Answers, Conduct
 from playground.systems.maelstrom.client import ENDED, Call, ClientLives, FinalRead, WindDown
+from playground.systems.maelstrom.guests.attributes import copy_of
 from playground.systems.maelstrom.guests.guest import ADMITTED, INHERITED
 from playground.systems.maelstrom.guests.neighbours import neighbours
 from playground.systems.maelstrom.guests.transcript import known, packed
+from playground.systems.maelstrom.members import ADD, REMOVE, change, must_be_possible
 from playground.systems.maelstrom.report import Ledger, excuse, lives, section, servers
+from playground.systems.maelstrom.rules.declared import declared_in, requests_of
 from playground.systems.maelstrom.server import DIES, LEADS, REPORTS, RESIGNS, Lives
 from playground.systems.maelstrom.settings import (
     NAME,
@@ -52,10 +58,12 @@ from playground.systems.maelstrom.settings import (
     check,
 )
 from playground.systems.maelstrom.settling import Settling, repair_time
+from playground.systems.maelstrom.shared import MembersChanged
 from playground.systems.maelstrom.state import MaelstromState
 from playground.systems.maelstrom.workloads import Draws, MaelstromReading
 
 if TYPE_CHECKING:
+    from playground.session.plugin.running import Running
     from playground.session.spec import ServiceSpec, Spec
 
 
@@ -116,21 +124,27 @@ class MaelstromCode(UserCode):
         return [*named, *(file for each in named for file in neighbours(each))]
 
     def connect(self, world: World, service: ServiceSpec, spec: Spec) -> None:
-        """Let the clients share their keys. A workload's factory has that of its client as its first argument."""
+        """Let all share what they have in common. A workload's factory has its client's as its first argument."""
         factories = (world.node(each).factories[service.name] for each in spec.clients)
         inner = (each.args[0] if isinstance(each, partial) and each.args else each for each in factories)
         clients = [each for each in inner if isinstance(each, ClientLives)]
         for each in clients:
             each.keys = clients[0].keys
+        everyone: list[Lives | ClientLives] = [*lives(world, service.name), *clients]
+        for member in everyone:
+            member.shared = everyone[0].shared
 
     def recorded(self, world: World, service: ServiceSpec) -> ServiceSpec:
-        """The service with everything that its guests have written."""
+        """The service with everything that its guests have written, and its rules have found."""
         whole = {key: output for each in lives(world, service.name) for key, output in each.transcript.items()}
-        return replace(service, settings=replace(service.settings, transcript=packed(whole))) if whole else service
+        if not whole:
+            return service
+        declared = lives(world, service.name)[0].shared.referee.recorded().text
+        return replace(service, settings=replace(service.settings, transcript=packed(whole), declared=declared))
 
 
 class MaelstromRequests(Requests):
-    verbs = ("put", "get", "cas")
+    verbs = ("put", "get", "cas", ADD, REMOVE)
     commands = {"rpc": Call, "final-read": FinalRead, "wind-down": WindDown}
     reading = MaelstromReading()
 
@@ -138,6 +152,9 @@ class MaelstromRequests(Requests):
         """A request may go to `leader`. Raises BadInput if it does not fit the workload."""
         (first, *_), request = lives(world, service.name), ask.request
         workload = first.setup.settings.workload
+        if (verb := verb_of(request)) in (ADD, REMOVE):
+            must_be_possible(world, service.name, verb, *names_in(nodes_of(request)))
+            return ask
         if not isinstance(request, PluginRequest):
             if workload != "lin-kv":
                 raise BadInput(f'the workload {workload} has no keys; write "{service.name}: rpc NODE REQUEST VALUES"')
@@ -150,10 +167,21 @@ class MaelstromRequests(Requests):
         if not isinstance(node, str) or node not in first.nodes:
             raise BadInput(no_such("server", str(node), first.nodes, first.nodes))
         if rest:
-            Call(node, str(rest[0]), *rest[1:]).body(workload)
+            Call(node, str(rest[0]), *rest[1:]).body(workload, requests_of(first.setup.settings))
         elif workload not in CONVERGENT:
             raise BadInput(f"the workload {workload} has no final read")
         return replace(ask, request=PluginRequest(request.verb, (node, *rest)))
+
+    def request(self, ask: Ask, session: Running) -> Record:
+        """A change of members needs no client, which only acknowledges it."""
+        if verb_of(ask.request) not in (ADD, REMOVE):
+            return ask.request
+        change(session.world, ask.service or NAME, *names_in(nodes_of(ask.request)))
+        return MembersChanged()
+
+    def has_no_result(self, request: Record) -> bool:
+        kind = request.arguments[1:2] if isinstance(request, PluginRequest) else ()
+        return any(name in kind and not rpc.result for known in WORKLOADS.values() for name, rpc in known.items())
 
     def answer(self, outcome: Record) -> str:
         """A list or an object, as JSON."""
@@ -180,6 +208,22 @@ class MaelstromInspection(Inspection):
             for name, each in servers(world, service).items()
         )
 
+    def count_keys(self, world: World, service: str, node: str) -> int | None:
+        server = servers(world, service).get(node)
+        store = server.store() if server else None
+        return None if store is None else len(store)
+
+    def value(self, world: World, service: str, key: str, node: str | None) -> kv.Value:
+        """From the attribute `store`. Without a node, the first server that has the key answers."""
+        stores = (server.store() or {} for name, server in servers(world, service).items() if node in (None, name))
+        found = next((store[key] for store in stores if key in store), None)
+        return found if isinstance(found, str | int | float | None) else copy_of(found)
+
+    def welcome(self, world: World, service: str, node: str) -> Welcome | None:
+        if not lives(world, service)[0].shared.referee.declared.handles_members:
+            return None
+        return Welcome(f"Your servers hear that {node} has joined.", (f"{service}: {ADD} {node}",), creates_node=True)
+
 
 class MaelstromChecking(Checking):
     names = tuple(GUARANTEES)
@@ -187,6 +231,10 @@ class MaelstromChecking(Checking):
     settling = staticmethod(Settling)
     repair_time = staticmethod(repair_time)
     excuse = staticmethod(excuse)
+
+    def names_in(self, service: ServiceSpec) -> tuple[str, ...]:
+        assert isinstance(service.settings, MaelstromSettings), "These are the system's."
+        return (*Conduct.USUAL, *declared_in(service.settings).checks, *Answers.names)
 
     def checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder

@@ -6,17 +6,20 @@ compare-and-set (in `kafka`, of requests about committed offsets), and the rest 
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
 import msgspec
 
 from algorithms.machine import Failed, Ok, Record, Unknown
-from algorithms.maelstrom.protocol import WORKLOADS, Body, Message
+from algorithms.maelstrom.protocol import Body, Message, Rpc
 from nodes.random_streams import RandomStream
 from playground.checks.histories.history import Argument, Compound, Details, Key, Reading, Value, without_result
 from playground.io.ranges import WHOLE
 from playground.session.workload import Operations, WorkloadSpec
 from playground.systems.maelstrom.keys import ActiveKeys
+from playground.systems.maelstrom.rules.declared import requests_of
+from playground.systems.maelstrom.rules.requests import content_of, drawn
 from playground.systems.maelstrom.settings import MaelstromSettings
 
 
@@ -38,9 +41,9 @@ class Draws(Operations):
         return Draw(f, int(key[1:]) - 1, self._keys)
 
 
-def request(workload: str, kind: str, *values: Any) -> Body:
-    """The body of a request with these values for its fields."""
-    return {"type": kind, **dict(zip(WORKLOADS[workload][kind].fields, values, strict=True))}
+def request(requests: Mapping[str, Rpc], kind: str, *values: Any) -> Body:
+    """The body of one of these requests, with these values for its fields."""
+    return {"type": kind, **dict(zip(requests[kind].fields, values, strict=True))}
 
 
 class Generator:
@@ -58,7 +61,7 @@ class Generator:
 
     def draw(self, draw: Draw, now: int) -> Body:
         """The next request at local time `now` (us)."""
-        return request(self._workload, *self._choose(draw, now))
+        return request(requests_of(self._settings), *self._choose(draw, now))
 
     def _unique(self) -> int:
         self._value += self._step
@@ -66,6 +69,8 @@ class Generator:
 
     def _choose(self, draw: Draw, now: int) -> tuple[Any, ...]:
         match self._workload:
+            case "own":
+                return drawn(self._settings, self._rng.below, self._unique)
             case "echo":
                 return "echo", f"Please echo {self._unique()}"
             case "unique-ids":
@@ -114,6 +119,8 @@ class Generator:
 
     def learn(self, body: Body, outcome: Record) -> None:
         """Take the outcome of a request."""
+        if self._workload == "own":
+            return
         if body["type"] == "acquire":
             self.may_hold_lock |= not isinstance(outcome, Failed) and not is_refusal(outcome)
         elif isinstance(outcome, Failed | Unknown):
@@ -164,10 +171,17 @@ class Request(Record, frozen=True):
     phase: str = ""
 
 
+class OwnRequest(Request, frozen=True):
+    """One of the user's own types. Its name means nothing to us, even if a workload has a request of that name."""
+
+
 class MaelstromReading(Reading):
     """Writes operations as Maelstrom's own histories have them; those of `lin-kv`, as those of any store."""
 
     def call(self, command: Record) -> tuple[str, Key, Argument] | None:
+        if isinstance(command, OwnRequest):
+            body = command.message.body
+            return body["type"], body.get("key", ""), value_of(content_of(body, but=("key",)))
         match command.message.body if isinstance(command, Request) else None:
             case {"type": "read", "key": key}:
                 return "get", key, None
@@ -188,7 +202,7 @@ class MaelstromReading(Reading):
         assert isinstance(command, Request), "Nothing else begins an operation."
         if isinstance(result, Failed | Unknown):
             return without_result(result), None
-        match command.message.body:
+        match None if isinstance(command, OwnRequest) else command.message.body:
             case {"type": "cas" | "acquire"} if is_refusal(result):
                 return "refused", None
             case {"type": "cas"}:
@@ -205,5 +219,5 @@ class MaelstromReading(Reading):
     def details(self, command: Record, result: Record, message: Record) -> Details:
         assert isinstance(command, Request), "Nothing else begins an operation."
         body = command.message.body
-        offsets = (("offsets", value_of(body["offsets"])),) if body["type"] == "poll" else ()
+        offsets = (("offsets", value_of(body["offsets"])),) if body["type"] == "poll" and "offsets" in body else ()
         return (*offsets, (command.phase, True)) if command.phase else offsets

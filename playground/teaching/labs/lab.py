@@ -1,7 +1,7 @@
 """A lab is a folder: the handout `README.md`, one Python file as the skeleton, and a folder of scenarios for each part.
 
 Parts and tests are in the order of their names, and every test is worth the same. `search.toml` may say how each part
-is searched.
+is searched. A `rules.py` has rules, requests and a model for all tests, or in the folder of a part for those there.
 """
 
 from __future__ import annotations
@@ -16,9 +16,8 @@ from playground.io.input_file import read_text
 from playground.io.output_file import Output
 from playground.io.ranges import Range
 from playground.io.tables import Table, read_toml
-from playground.runs.titles import LABS
+from playground.runs.titles import HANDOUT, LABS, RULES
 
-HANDOUT = "README.md"
 SEARCHES = "search.toml"
 
 
@@ -49,7 +48,7 @@ class Lab(NamedTuple):
     @property
     def skeleton(self) -> Path:
         """A submission is a file of this name."""
-        return min(self.folder.glob("*.py"))
+        return min(_skeletons(self.folder))
 
     def parts(self) -> dict[str, list[str]]:
         """By part, without the number before its name: its tests, as `playground run` finds them."""
@@ -86,6 +85,12 @@ class Lab(NamedTuple):
         return list(copies)
 
 
+def _skeletons(folder: Path) -> list[Path]:
+    """A lab whose only Python file is called like the rules has that as its skeleton."""
+    files = list(folder.glob("*.py"))
+    return [file for file in files if file.name != RULES] or files
+
+
 def _search_in(table: Table) -> PartSearch:
     steps, faults = table.whole("steps", PartSearch().steps, Range(0, 10**9)), table.line("faults", "")
     servers = (table.whole("servers", allowed=Range(1, 9)),) if table.has("servers") else ()
@@ -111,6 +116,7 @@ def find(name: str) -> Lab:
     if not os.path.isdir(name):
         raise BadInput(f'there is no lab "{visible(name)}"{nearest(name, known) or "; there are " + ", ".join(known)}')
     lab = Lab(visible(name), Path(name))
-    if not (lab.parts() and len(list(lab.folder.glob("*.py"))) == 1 and (lab.folder / HANDOUT).exists()):
-        raise BadInput(f"{lab.name} is not a lab, which has a {HANDOUT}, one Python file, and folders of scenarios")
+    if not (lab.parts() and len(_skeletons(lab.folder)) == 1 and (lab.folder / HANDOUT).exists()):
+        contents = f"a {HANDOUT}, one Python file besides {RULES}, and folders of scenarios"
+        raise BadInput(f"{lab.name} is not a lab, which has {contents}")
     return lab

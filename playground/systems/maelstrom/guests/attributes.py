@@ -36,8 +36,17 @@ COLLECTIONS: dict[str, Callable[[Any], Any]] = {
 def attributes_of(subject: object) -> dict[str, Any]:
     """The attributes that the user's code has set, uncopied."""
     given = Node.__annotations__ if isinstance(subject, Node) else ()
-    fields = (_fields(subject) or {}).items()
-    return {name: value for name, value in fields if not (name in given or "_Node__" in name or callable(value))}
+    fields = {**{name: getattr(subject, name) for name in _containers(type(subject))}, **(_fields(subject) or {})}  # type: ignore[arg-type]
+    return {
+        name: value for name, value in fields.items() if not (name in given or "_Node__" in name or callable(value))
+    }
+
+
+@lru_cache(maxsize=64)
+def _containers(kind: type) -> tuple[str, ...]:
+    """Each server has its own class, so a `log = []` in the class's body works like an attribute."""
+    names = (name for name in dir(kind) if name[0].islower())
+    return tuple(name for name in names if isinstance(getattr(kind, name, None), list | dict | set | deque))
 
 
 def _fields(value: object) -> Mapping[str, Any] | None:

@@ -13,8 +13,9 @@ import random
 import re
 import reprlib
 import sys
+import threading
 import traceback
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from difflib import get_close_matches
 from enum import Enum
@@ -22,7 +23,7 @@ from functools import cached_property, lru_cache
 from io import StringIO
 from pathlib import Path
 from types import ModuleType
-from typing import Any
+from typing import Any, TypeVar
 
 import msgspec
 
@@ -38,6 +39,8 @@ from playground.systems.maelstrom.guests.guest import Guest, Input, Output, log_
 from playground.systems.maelstrom.guests.machine import MachineNode
 from playground.systems.maelstrom.guests.neighbours import neighbours
 from playground.systems.maelstrom.guests.surroundings import Misuse, Surroundings
+
+T = TypeVar("T")
 
 MODULE = "own_node"
 TURN = 3.0
@@ -92,12 +95,17 @@ class Code:
     def surroundings(self) -> Surroundings:
         return Surroundings(self.sources, self._is_own)
 
-    def load(self) -> type:
-        """Execute the file, and return the last class in it that can be a server. Raises what the file raises."""
+    def execute(self) -> ModuleType:
+        """Raises what the file raises."""
         module = sys.modules[MODULE] = ModuleType(MODULE)
         module.__file__, self.modules = self.path, [module]
         with self._own_imports():
             exec(self._compiled, vars(module))
+        return module
+
+    def load(self) -> type:
+        """Execute the file, and return the last class in it that can be a server. Raises what the file raises."""
+        module = self.execute()
         classes = [each for each in vars(module).values() if isinstance(each, type) and each.__module__ == MODULE]
         for method in ("on_message", "handle"):
             if found := [each for each in classes if hasattr(each, method)]:
@@ -106,9 +114,13 @@ class Code:
 
     def checked(self) -> type:
         """The class. Raises BadInput if it cannot be loaded."""
+        return self.guarded(self.load)
+
+    def guarded(self, loading: Callable[[], T]) -> T:
+        """The result of `load` or `execute`. Whatever goes wrong in it raises BadInput."""
         try:
             with supervised(), self.surroundings.at(0, []):
-                return self.load()
+                return loading()
         except (BadInput, KeyboardInterrupt):
             raise
         except BaseException as error:
@@ -172,18 +184,24 @@ def _interrupt() -> None:
 
 
 TURN_LIMIT = TimeLimit(_interrupt)
+_supervision = threading.local()
 
 
 @contextmanager
 def supervised() -> Iterator[StringIO]:
-    """Collect what the block prints. In the main thread, end the block if it takes too long."""
+    """Collect what the block prints. In the main thread, end the outermost such block if it takes too long."""
     streams, printed = (sys.stdout, sys.stderr), StringIO()
-    TURN_LIMIT.start(TURN)
+    is_outermost = not getattr(_supervision, "is_on", False)
+    if is_outermost:
+        _supervision.is_on = True
+        TURN_LIMIT.start(TURN)
     sys.stdout = sys.stderr = printed
     try:
         yield printed
     finally:
-        TURN_LIMIT.stop()
+        if is_outermost:
+            TURN_LIMIT.stop()
+            _supervision.is_on = False
         sys.stdout, sys.stderr = streams
 
 

@@ -87,7 +87,10 @@ def _alive(inquiry: Inquiry, node: str, by: str) -> bool | None:
 
 def _keys(inquiry: Inquiry, node: str) -> int | None:
     state = _state(inquiry, node)
-    return len(state.storage) if state is not None else None
+    if state is not None:
+        return len(state.storage)
+    counts = (inquiry.system(name).inspection.count_keys(inquiry.world, name, node) for name in inquiry.services())
+    return next((count for count in counts if count is not None), None)
 
 
 def _holds(inquiry: Inquiry, node: str, key: str) -> bool | None:

@@ -26,7 +26,7 @@ ON_ECHO = "def on_echo(self, m): "
 
 
 def test_every_workload_has_an_example_and_a_scenario() -> None:
-    assert tuple(WORKLOADS) == tuple(EXAMPLES) == get_args(Workload)
+    assert tuple(WORKLOADS) == tuple(EXAMPLES) == get_args(Workload)[:-1]  # The last is `own`.
     assert [load(f"maelstrom-{name}").spec.services[0].settings.workload for name in WORKLOADS] == list(WORKLOADS)
 
 
@@ -173,7 +173,7 @@ def test_a_damaged_transcript_is_refused() -> None:
         ("a.py", "def f(:", "a.py, line 1: "),
         ("a.py", "import algorithms\n1 / 0", "ZeroDivisionError: division by zero (a.py, line 2)"),
         ("a.py", "import algorithms", "has no subclass of Node"),
-        ("a.py", "import sys", "--node a.py"),
+        ("a.py", "import sys", "a.py --workload echo"),
         ("a.py", subclass("Node", "workload = 'eco'"), 'did you mean "echo"'),
         ("a.py --node cat", "", "leave one out"),
         ("b.py", "", "cannot be read"),

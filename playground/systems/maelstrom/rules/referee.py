@@ -1,0 +1,262 @@
+"""Applies the users' rules after each step, to copies of the servers' attributes.
+
+It notes what a rule reads. That gives the values for a failure's sentence, and a rule is called again only when one of
+them has changed. A server that is down keeps the attributes of its last step, like one that is paused.
+"""
+
+from __future__ import annotations
+
+import inspect
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import suppress
+from enum import Enum
+from typing import Any, NamedTuple
+
+import msgspec
+from msgspec.structs import replace
+
+from algorithms.maelstrom.node import Node
+from algorithms.maelstrom.protocol import Body, encode
+from playground.io.errors import nearest
+from playground.systems.maelstrom.guests.attributes import copy_of, value_of
+from playground.systems.maelstrom.guests.python_class import supervised
+from playground.systems.maelstrom.rules.declared import Declared, Ruling, declared_in
+from playground.systems.maelstrom.rules.rulebook import Home, Rule, rulebook
+from playground.systems.maelstrom.settings import MaelstromSettings
+
+MEMBERS, REQUESTS = "(members)", "(requests)"
+"""These stand among the names of the attributes that a rule has read."""
+LONGEST_VALUE, LONGEST_VALUES = 120, 700
+"""Characters in a failure's sentence: of one value, and of all."""
+
+
+class Outcome(NamedTuple):
+    """Of one call of a rule. `holds` is None if the rule had nothing to say, and `why` is its message or its error."""
+
+    holds: bool | None
+    read: tuple[tuple[str, str], ...]
+    """The server and the name of each attribute."""
+    why: str = ""
+    is_error: bool = False
+
+
+class _Copy:
+    """A server as a rule sees it. Each attribute is copied when the rule first reads it."""
+
+    def __init__(self, name: str, read: Callable[[_Copy, str], Any]) -> None:
+        self.name, self.__read = name, read
+
+    def __getattr__(self, attribute: str) -> Any:
+        value = vars(self)[attribute] = self.__read(self, attribute)
+        return value
+
+    def __repr__(self) -> str:
+        return self.name
+
+
+class Referee:
+    """That of one cluster. Without the rules' code, it repeats what a recording says that they found."""
+
+    def __init__(self, settings: MaelstromSettings, epochs: list[tuple[str, ...]]) -> None:
+        self._settings, self._epochs = settings, epochs
+        self.declared = declared_in(settings)
+        self.has_rules = bool(self.declared.rules)
+        self.held = Counter(self.declared.held)
+        """By check: how often its rule was true."""
+        self.broken: dict[str, Ruling] = {}
+        self._step = 0
+        self._copies: dict[str, Mapping[str, str]] = {}
+        """By server and attribute."""
+        self._lives: dict[str, dict[str, Any]] = {}
+        """By server: what a rule may read besides its attributes."""
+        self._requests: list[str] = []
+        self._memories: dict[str, dict[Any, Any]] = {}
+        self._outcomes: dict[str, Outcome] = {}
+        self._watched: dict[str, frozenset[str]] = {}
+        """By check, unless its rule must be called again: the names of what it has read."""
+
+    def __getstate__(self) -> dict[str, Any]:
+        """A memory may hold objects of the user's classes, which cannot be pickled."""
+        return {**vars(self), "_memories": {check: copy_of(memory) for check, memory in self._memories.items()}}
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        vars(self).update(state)
+        book = rulebook(self._settings)
+        self._memories = {
+            check: value_of(copy, book.rules[check].home.classes)
+            for check, copy in state["_memories"].items()
+            if book is not None and check in book.rules
+        }
+
+    # ------------------------------------------------------------ what it is told
+
+    def after_turn(
+        self, node: str, copies: Mapping[str, str], changed: Iterable[str], now: int, restarts: int
+    ) -> list[Ruling]:
+        """Take a server's turn at its local time `now` (us). Returns the rules that it has broken."""
+        if node not in self._lives or self._lives[node]["restarts"] != restarts:
+            self._watched.clear()
+        self._copies[node], self._lives[node] = copies, {"now": now / 1e6, "restarts": restarts}
+        self._touch("now", *changed)
+        return self._apply(node)
+
+    def after_new_members(self) -> None:
+        self._touch(MEMBERS, "nodes", "peers")
+
+    def asked(self, client: str, request: Body) -> int:
+        """Take a client's request. Returns its number."""
+        self._requests.append(encode({**request, "src": client, "reply": None}))
+        self._touch(REQUESTS)
+        return len(self._requests) - 1
+
+    def after_reply(self, number: int, server: str, reply: Body) -> list[Ruling]:
+        """Take the reply that has ended a request. Returns the rules that it has broken."""
+        self._requests[number] = encode(msgspec.json.decode(self._requests[number]) | {"reply": reply})
+        self._touch(REQUESTS)
+        return self._apply(server)
+
+    def _touch(self, *names: str) -> None:
+        self._watched = {check: read for check, read in self._watched.items() if read.isdisjoint(names)}
+
+    # ------------------------------------------------------------ what it finds
+
+    def _apply(self, node: str) -> list[Ruling]:
+        self._step += 1
+        book = rulebook(self._settings)
+        if book is None:
+            found = [ruling for ruling in self.declared.rulings if ruling.step == self._step and ruling.node]
+        elif all(name in self._copies for name in self._epochs[0]):  # Otherwise the cluster is still booting.
+            found = [self._ruling(rule, node) for rule in book.rules.values() if self._breaks(rule)]
+        else:
+            found = []
+        self.broken |= {ruling.check: ruling for ruling in found}
+        return found
+
+    def _breaks(self, rule: Rule) -> bool:
+        check, when = rule.statement.check, rule.statement.when
+        # A rule for the end needs the earlier steps only if it remembers them.
+        is_early = when == "in_the_end" and "memory" not in rule.parameters
+        if is_early or check in self._watched or check in self.broken or (when == "sometimes" and self.held[check]):
+            return False
+        outcome = self._call(rule)
+        return (when == "always" and outcome.holds is False) or (when == "sometimes" and outcome.is_error)
+
+    def unmet(self) -> list[Ruling]:
+        """The rules for the end that do not hold now."""
+        book = rulebook(self._settings)
+        if book is None:
+            return [ruling for ruling in self.declared.rulings if not ruling.node and ruling.step <= self._step]
+        if not all(name in self._copies for name in self._epochs[0]):
+            return []  # A server has died in its first turn, and another check says so.
+        rules = (rule for rule in book.rules.values() if rule.statement.when == "in_the_end")
+        return [self._ruling(rule, "") for rule in rules if self._latest(rule).holds is False]
+
+    def recorded(self) -> Declared:
+        """With what the rules have found."""
+        return replace(self.declared, rulings=(*self.broken.values(), *self.unmet()), held=dict(self.held))
+
+    # ------------------------------------------------------------ calling a rule
+
+    def _latest(self, rule: Rule) -> Outcome:
+        check = rule.statement.check
+        return self._outcomes[check] if check in self._watched else self._call(rule)
+
+    def _call(self, rule: Rule) -> Outcome:
+        """A rule that takes `self` is called for each server. One that holds sometimes needs only one of them."""
+        check, outcomes = rule.statement.check, list[Outcome]()
+        with supervised():
+            for node in self._copies if "self" in rule.parameters else ("",):
+                outcomes.append(self._call_once(rule, node))
+        decisive = rule.statement.when == "sometimes"
+        outcome = max(outcomes, key=lambda found: (found.is_error, found.holds is decisive, found.holds is not None))
+        given = [f"({name})" for name in rule.parameters]
+        self._watched[check] = frozenset((*given, *(name for found in outcomes for _, name in found.read)))
+        self._outcomes[check] = outcome
+        self.held[check] += outcome.holds is True
+        return outcome
+
+    def _call_once(self, rule: Rule, node: str) -> Outcome:
+        read: dict[tuple[str, str], None] = {}
+
+        def attribute(server: _Copy, name: str) -> Any:
+            read[server.name, name] = None
+            return self._attribute(server, name, rule.home)
+
+        servers = {name: _Copy(name, attribute) for name in self._copies}
+        makers: dict[str, Callable[[], object]] = {
+            "servers": lambda: list(servers.values()),
+            "self": lambda: servers[node],
+            "members": lambda: list(self._epochs[-1]),
+            "requests": lambda: [msgspec.json.decode(request) for request in self._requests],
+            "memory": lambda: self._memories.setdefault(rule.statement.check, {}),
+        }
+        try:
+            result = rule.function(*(makers[name]() for name in rule.parameters))
+            if isinstance(result, Iterator) or inspect.isawaitable(result):
+                raise TypeError(f"it must return True or False, not a {type(result).__name__}")
+            return Outcome((rule.asserts or None) if result is None else bool(result), tuple(read))
+        except KeyboardInterrupt:
+            raise
+        except AssertionError as error:
+            return Outcome(False, tuple(read), " ".join(str(error).split())[:LONGEST_VALUES])
+        except BaseException as error:
+            return Outcome(False, tuple(read), rule.home.code.complaint(error), is_error=True)
+
+    def _attribute(self, server: _Copy, name: str, home: Home) -> Any:
+        copies, members = self._copies[server.name], self._epochs[-1]
+        if name in copies:
+            return value_of(copies[name], home.classes)
+        peers = [member for member in members if member != server.name]
+        given = {**self._lives[server.name], "nodes": list(members), "peers": peers}
+        if name in given:
+            return given[name]
+        if home.server is not None and name not in vars(Node):
+            with suppress(KeyError):
+                found = {key: item for kind in reversed(home.server.__mro__) for key, item in vars(kind).items()}[name]
+                return found.__get__(server, home.server) if hasattr(found, "__get__") else found
+        raise AttributeError(f'{server.name} has no attribute "{name}"{nearest(name, copies)}')
+
+    # ------------------------------------------------------------ sentences
+
+    def _ruling(self, rule: Rule, node: str) -> Ruling:
+        statement = rule.statement
+        outcome = self._outcomes[statement.check]
+        if outcome.is_error:
+            opening = f"reached a state in which {statement.title}" if node else statement.title
+            return Ruling(statement.check, node, f"{opening} {outcome.why}", self._step)
+        opening = f"broke {statement.title}" if node else f"{statement.title} does not hold in the end"
+        values = self._values(outcome)
+        if len(values) > LONGEST_VALUES:
+            values = "" if outcome.why else f"{values[:LONGEST_VALUES]}…"
+        reasons = "; ".join(filter(None, (outcome.why.removesuffix("."), values)))
+        return Ruling(statement.check, node, f"{opening}{reasons and f': {reasons}'}", self._step)
+
+    def _values(self, outcome: Outcome) -> str:
+        """`n0 has a=1, b=2; n1 has a=3`. A rule that explains itself is not followed by the beginnings of values."""
+        by_server: dict[str, list[str]] = {}
+        for node, name in sorted(outcome.read, key=lambda pair: list(self._copies).index(pair[0])):
+            if name in self._copies[node] or name == "now":
+                copy = self._copies[node].get(name)
+                text = _written(value_of(copy) if copy else self._lives[node][name])
+                if len(text) <= LONGEST_VALUE or not outcome.why:
+                    by_server.setdefault(node, []).append(f"{name}={_shortened(text)}")
+        return "; ".join(f"{node} has {', '.join(values)}" for node, values in by_server.items())
+
+
+def _written(value: Any) -> str:
+    """As Python writes it, except that a set has the same order in every process."""
+    if isinstance(value, set | frozenset):
+        return f"{{{', '.join(sorted(map(_written, value)))}}}"
+    if isinstance(value, Mapping):
+        return f"{{{', '.join(f'{_written(key)}: {_written(item)}' for key, item in value.items())}}}"
+    if isinstance(value, list | tuple):
+        return ("[{}]" if isinstance(value, list) else "({})").format(", ".join(map(_written, value)))
+    if hasattr(value, "__dict__") and not isinstance(value, Enum):
+        return f"({', '.join(f'{name}={_written(item)}' for name, item in vars(value).items())})"
+    return repr(value)
+
+
+def _shortened(text: str) -> str:
+    half = LONGEST_VALUE // 2
+    return text if len(text) <= LONGEST_VALUE else f"{text[:half]}…{text[-half:]}"

@@ -1,0 +1,53 @@
+"""The users' rules as checks and as evidence."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from algorithms.maelstrom.protocol import OWN
+from playground.checks.evidence import Evidence, Remark, Seen
+from playground.checks.findings import Findings
+from playground.checks.verdict import CheckResult, Finding
+from playground.io.escaping import visible
+from playground.systems.maelstrom.rules.declared import ASSERTIONS, Declared, Statement
+from playground.systems.maelstrom.rules.referee import Referee
+from playground.systems.maelstrom.settings import MaelstromSettings
+
+RULE = "rule"
+"""The kind of `Seen` for a rule that was true."""
+HOLDS = {"always": "holds after every step", "in_the_end": "holds in the end", "sometimes": "holds sometimes"}
+UNCHECKED = Remark("unchecked", "nothing says what is right", "give the workload a model, or state a rule with @always")
+
+
+def results_of(referee: Referee, findings: Findings, end: int | None) -> Iterator[CheckResult]:
+    """Those of `Declared.checks`. `findings` has what broke on the way; `end` is the time if the run is over."""
+    if referee.declared.has_assertions:
+        yield findings.result(ASSERTIONS, "every assert in the class holds")
+    unmet = {ruling.check: ruling.sentence for ruling in referee.unmet()} if end is not None else {}
+    for rule in referee.declared.rules:
+        promise = visible(rule.meaning.removesuffix(".")) or f"{rule.title} {HOLDS[rule.when]}"
+        result = findings.result(rule.check, promise)
+        if rule.check in unmet:
+            finding = Finding(unmet[rule.check], end)
+            result = CheckResult(rule.check, "fail", finding.sentence, (finding,), promise=promise)
+        elif result.verdict == "pass" and (not referee.held[rule.check] or (rule.when == "in_the_end" and end is None)):
+            result = replace(result, detail=f"{rule.title} was not seen to hold", saw_nothing=True)
+        yield result
+
+
+def of_rules(settings: MaelstromSettings, referee: Referee) -> Evidence:
+    """Every rule must have been true at least once. One that forgets its `return` never is."""
+    seen = (_seen(rule, referee.held[rule.check]) for rule in referee.declared.rules)
+    is_unchecked = settings.workload == OWN and not _checks_anything(referee.declared)
+    return Evidence(seen=tuple(seen), doubts=(UNCHECKED,) * is_unchecked)
+
+
+def _seen(rule: Statement, times: int) -> Seen:
+    advice = "see that it returns True or False, and that the servers get as far as it asks"
+    return Seen(RULE, rule.check, times, if_never=Remark("never-true", f"{rule.title} was never true", advice))
+
+
+def _checks_anything(declared: Declared) -> bool:
+    return declared.has_model or bool(declared.checks)

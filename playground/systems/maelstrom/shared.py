@@ -1,0 +1,30 @@
+"""What all servers and clients of one cluster have in common: its members, and the referee of the users' rules."""
+
+from __future__ import annotations
+
+from algorithms.machine import Record
+from playground.systems.maelstrom.rules.referee import Referee
+from playground.systems.maelstrom.settings import MaelstromSettings
+
+
+class MembersChanged(Record, frozen=True):
+    """Tells a server that there is a new epoch. Its class hears of that a little later."""
+
+
+class Shared:
+    """It is part of the world, and is copied with it."""
+
+    def __init__(self, settings: MaelstromSettings, nodes: tuple[str, ...]) -> None:
+        self.epochs = [nodes]
+        """The members of each epoch so far."""
+        self.referee = Referee(settings, self.epochs)
+
+    @property
+    def members(self) -> tuple[str, ...]:
+        return self.epochs[-1]
+
+    def toggle(self, node: str) -> None:
+        """Begin an epoch in which the node has joined, or has left if it was a member. The caller tells the servers."""
+        others = tuple(member for member in self.members if member != node)
+        self.epochs.append(others if node in self.members else (*others, node))
+        self.referee.after_new_members()
