@@ -59,7 +59,7 @@ from playground.systems.maelstrom.settings import (
 )
 from playground.systems.maelstrom.settling import Settling, repair_time
 from playground.systems.maelstrom.shared import MembersChanged
-from playground.systems.maelstrom.state import MaelstromState
+from playground.systems.maelstrom.state import MaelstromNarrator, MaelstromState
 from playground.systems.maelstrom.workloads import Draws, MaelstromReading
 
 if TYPE_CHECKING:
@@ -201,6 +201,7 @@ class MaelstromInspection(Inspection):
     ledger = staticmethod(Ledger)
     section = staticmethod(section)
     state = MaelstromState
+    narrator = MaelstromNarrator
 
     def status(self, world: World, service: str) -> tuple[str, ...]:
         return tuple(
