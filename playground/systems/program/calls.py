@@ -303,6 +303,18 @@ class Waiting(Message):
     places: tuple[str, ...]
 
 
+class PassedOver(Message):
+    """The program has reached a breakpoint at this `place` for the first time, and was not told to `Debug`."""
+
+    place: str
+
+
+class Prompt(Message):
+    """The debugger shows a text and wants a command. It comes alone, and the answer is `Typed`."""
+
+    text: str
+
+
 class Refuse(Message):
     """The program has tried something that cannot be simulated, which ends the run."""
 
@@ -363,10 +375,23 @@ class Where(Message):
     """Asks where the program waits. It comes alone, and the program does not notice it."""
 
 
+class Debug(Message):
+    """Breakpoints stop the program from now on. If this `stops`, so does its next line, or its handler of a message."""
+
+    stops: bool
+    message_type: str
+
+
+class Typed(Message):
+    """A command for the debugger."""
+
+    command: str
+
+
 Both = Bytes | End | Room | Packet | Sync | Piped
-Report = Print | Imported | Offer | Reply | Exit | Raised | Timeout | Unread | Waiting | Refuse
+Report = Print | Imported | Offer | Reply | Exit | Raised | Timeout | Unread | Waiting | PassedOver | Prompt | Refuse
 Call = Both | Port | Hidden | Used | Connect | Close | SetKeepAlive | Store | Report
-News = Both | Accepted | Connected | Broken | Host | Neighbours | Request | Terminated | Where
+News = Both | Accepted | Connected | Broken | Host | Neighbours | Request | Terminated | Where | Debug | Typed
 
 Question = tuple[int, int, list[News]]
 """The time since the node's boot, its wall clock, and what has happened."""

@@ -11,7 +11,21 @@ from typing import Any
 from nodes.world import Unsimulable
 from playground.io import fresh
 from playground.io.errors import BadInput
-from playground.systems.program.calls import Files, Launch, Question, Result, Where, decode_result, encode, script_of
+from playground.session.debugging import DEBUGGING, Debugging
+from playground.systems.program.calls import (
+    EPOCH,
+    Debug,
+    Files,
+    Launch,
+    Prompt,
+    Question,
+    Result,
+    Typed,
+    Where,
+    decode_result,
+    encode,
+    script_of,
+)
 from playground.systems.program.failures import ALTERNATIVE, place
 
 START = "playground.systems.program.runtime.start"
@@ -36,6 +50,7 @@ class Process:
         self._launch, self._seed, self._files = launch, seed, files
         self._questions: list[bytes] = []
         self._child: fresh.Child | None = None
+        self._is_debugged = False
 
     def __getstate__(self) -> dict[str, Any]:
         return {**vars(self), "_child": None}
@@ -45,6 +60,8 @@ class Process:
         try:
             self._child = child = self._child or self.start(self._launch)
             self._questions.append(encoded := encode(question))
+            if (visit := DEBUGGING.get()) is not None or self._is_debugged:
+                return self._ask_stoppably(child, question, visit)
             result: Result = decode_result(child.ask_bytes(encoded))
         except fresh.Stuck as stuck:
             raise self.refusal(self._why_stuck(stuck)) from None
@@ -52,6 +69,21 @@ class Process:
             how = f"({ended})" if ended.output.strip() else "(it may have opened a real socket)"
             raise self.refusal(f"has ended in code that Python does not control {how}; {ALTERNATIVE}") from None
         return result
+
+    def _ask_stoppably(self, child: fresh.Child, question: Question, visit: Debugging | None) -> Result:
+        """Pass the debugger's dialogue on. After the visit, it is told to continue."""
+        (now, wall, news), node, self._is_debugged = question, self._launch.node, True
+        stop = visit and visit.take_stop(node)
+        news = [Debug(stop is not None, stop.message_type if stop else ""), *news]
+        while True:
+            result: Result = decode_result(child.ask_bytes(encode((now, wall, news))))
+            if not result[1] or type(prompt := result[1][0]) is not Prompt:
+                return result
+            try:
+                news = [Typed(visit.ask(node, wall - EPOCH, prompt.text) if visit else "continue")]
+            except KeyboardInterrupt:
+                self.close()
+                raise
 
     def where(self) -> tuple[str, ...]:
         """A place like `server.py, line 5` for each thread and task that waits in the program's own code."""

@@ -27,6 +27,7 @@ from playground.io.fresh.libraries import HARMLESS, has_unknown_imports
 from playground.io.input_file import written
 from playground.io.notices import inform
 from playground.io.python_sources import own_sources
+from playground.session.debugging import passed_over
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output, log_lines
 from playground.systems.maelstrom.guests.program import MOST_BYTES, Command, Program
 from playground.systems.program import calls, disk
@@ -115,7 +116,7 @@ class PythonProgram:
 
     def simulated(self) -> SimulatedProgram:
         """A life that never leaves virtual time."""
-        return SimulatedProgram(self.launch)
+        return SimulatedProgram(self.launch, self._command)
 
     def speaks_maelstrom(self) -> bool:
         """Whether it is a node, by its source. If a module that is elsewhere may do the talking, it is sent `init`."""
@@ -173,8 +174,8 @@ def _compiled(content: bytes, path: Path) -> bytes:
 class SimulatedProgram(Guest):
     """One life. Unlike other guests it raises Refused, if the program does what cannot be simulated."""
 
-    def __init__(self, launch: Launch) -> None:
-        self._launch = launch
+    def __init__(self, launch: Launch, command: str) -> None:
+        self._launch, self._command = launch, command
         self._process: Process | None = None
         self._booted_at = self._now = 0
         self._written = bytearray()
@@ -234,6 +235,8 @@ class SimulatedProgram(Guest):
                 turn.has_unread = True
             case calls.Raised():
                 turn.take_exception(call)
+            case calls.PassedOver(place):
+                turn.remarks += (passed_over(place, self._command),)
             case calls.Store(change):
                 self._journal.add(change)
             case calls.Sync():

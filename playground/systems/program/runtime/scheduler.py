@@ -12,14 +12,15 @@ import _thread
 import gc
 from _thread import allocate_lock, get_ident, start_new_thread
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from itertools import count
 from math import ceil
 from random import Random
 from typing import Any, NoReturn, TypeVar
 
 from playground.io.fresh.line import Line
-from playground.systems.program.calls import EPOCH, Call, Question, Refuse, decode_question, encode
+from playground.systems.program.calls import EPOCH, Call, News, Question, Refuse, decode_question, encode
 from playground.systems.program.failures import ALTERNATIVE
 
 T = TypeVar("T")
@@ -83,6 +84,8 @@ class Scheduler:
         """Each of these is called once, when all threads wait the next time."""
         self.at_each_rest: Callable[[], object] = never
         self.on_longer_timeout: Callable[[int], object] = bool
+        self.on_resume: Callable[[], object] | None = None
+        """Called by each thread that starts or continues."""
         self.next_turn: Callable[[int | None], int | None] | None = None
         """Makes of the time of the next timeout a later one, which the machine is told instead."""
         self.gains = 0
@@ -136,6 +139,8 @@ class Scheduler:
             me.is_ready, me.due = is_ready, due
             self._pass_on(me)
             found: T = me.found
+            if self.on_resume is not None:
+                self.on_resume()
             if self.interrupts and me is self.main:
                 while self.interrupts:
                     self.interrupts.popleft()()
@@ -155,6 +160,15 @@ class Scheduler:
         while not is_ready():
             self._rest(None)
         self._is_busy = False
+
+    @contextmanager
+    def alone(self) -> Iterator[None]:
+        """Inside the block, taking a lock or reading a clock lets no other thread run."""
+        was_busy, self._is_busy = self._is_busy, True
+        try:
+            yield
+        finally:
+            self._is_busy = was_busy
 
     def poll(self, is_ready: Callable[[], T]) -> T:
         """Like `wait` without any time, but faster where nothing else could run."""
@@ -256,6 +270,13 @@ class Scheduler:
         for piece in news:
             self.handlers[type(piece)](piece)
 
+    def ask_aside(self, call: Call) -> News:
+        """The machine's answer to a call that is no part of the run. No time passes."""
+        assert self.line is not None, "A program runs."
+        self.line.send_bytes(encode((None, [call])))
+        answer: News = decode_question(self.line.receive_bytes())[2][0]
+        return answer
+
     def finish(self, last: Call) -> NoReturn:
         """Send the last call. The machine then ends this process, so no `except` or `finally` of the program runs."""
         self._is_busy = True
@@ -280,6 +301,8 @@ class Scheduler:
 
         def work() -> None:
             strand.real_ident = get_ident()
+            if self.on_resume is not None:
+                self.on_resume()
             function.pop()()  # What it refers to is dropped in this thread too.
 
         strand.baton.acquire()

@@ -22,6 +22,7 @@ from playground.io.fresh.line import Line
 from playground.systems.program.calls import Files, Launch, script_of
 from playground.systems.program.failures import first_of
 from playground.systems.program.runtime import (
+    breakpoints,
     clocks,
     compiled,
     descriptors,
@@ -66,6 +67,7 @@ def prepare_with_real_files() -> None:
     event_loop.install()
     uncaught.install()
     waits.install()
+    breakpoints.install()
     stand_ins.rebind()
 
 
