@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from msgspec.structs import replace
 
-from algorithms.machine import Asked, Record
+from algorithms.machine import Asked, Record, counted
 from algorithms.maelstrom.protocol import encode
 from nodes.faults import Pause
 from nodes.observation import Injected, Observation, Turn
@@ -15,12 +17,16 @@ from playground.runs.statistics import latencies, percentile
 from playground.session.language import write_duration
 from playground.session.plugin.system import Section
 from playground.systems.maelstrom.client import ClientLives, WindDown
+from playground.systems.maelstrom.evidence import has_succeeded
 from playground.systems.maelstrom.local_services import contents
 from playground.systems.maelstrom.server import FLOODED, Lives, Server
 from playground.systems.maelstrom.settings import MaelstromSettings
 from playground.systems.maelstrom.workloads import MaelstromReading, json_of
+from playground.systems.program.tracebacks import Tracebacks
 
 SETS = ("broadcast", "g-set")
+LONG_FAILURE = 10
+"""If so many requests of a type have failed since its last success, that is no accident of the run's end."""
 TOO_SLOW = 2
 """With so many real seconds to a virtual one, the programs' own timers no longer mean what they should."""
 
@@ -146,10 +152,34 @@ def section(world: World, service: str, ledger: Ledger) -> Section:
         f"({figures.server_messages:,} messages for {figures.operations:,} operations)",
         f"{what}: median {rounded(figures.median_latency)}, longest {rounded(figures.max_latency)}",
     )
-    lines = [timing, *(cost if latencies(ledger.operations) else ())]
+    lines = [*_stoppages(ledger.history.operations), *_tracebacks(world, service), timing]
+    lines += cost if latencies(ledger.operations) else ()
     if too_slow := overload(world, service):
         lines.append(f"{too_slow}; use fewer nodes, a lower rate, or the service timer")
     return Section(service, tuple(lines), replace(figures, reproducible=reproducible))
+
+
+def _stoppages(operations: tuple[Operation, ...]) -> Iterator[str]:
+    """The types of requests that have worked at first, and then never again. No outage shows them while others work."""
+    for kind in dict.fromkeys(operation.f for operation in operations):
+        made = [(place, operation) for place, operation in enumerate(operations, 1) if operation.f == kind]
+        last = max((place for place, operation in made if has_succeeded(operation)), default=0)
+        failed = sum(place > last for place, _ in made)
+        if last and failed >= LONG_FAILURE:
+            name = {"get": "read", "put": "write"}.get(kind, kind)
+            yield f"no {name} succeeded after request {last:,} of {len(operations):,}, and {failed:,} more were made"
+
+
+def _tracebacks(world: World, service: str) -> Iterator[str]:
+    """How many the servers have logged, and the first of one of them."""
+    logged = {server.name: Tracebacks() for server in lives(world, service)}
+    for server in lives(world, service):
+        for output in server.transcript.values():
+            for line in output.log:
+                logged[server.name].take(line)
+    if name := next((name for name, tracebacks in logged.items() if tracebacks.first), None):
+        count = counted(sum(tracebacks.count for tracebacks in logged.values()), "traceback")
+        yield f"the servers logged {count}; the first on {name}: {visible(logged[name].first)}"
 
 
 def _timing(world: World, service: str, settings: MaelstromSettings) -> tuple[bool, str]:

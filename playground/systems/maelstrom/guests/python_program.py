@@ -34,6 +34,7 @@ from playground.systems.program import calls, disk
 from playground.systems.program.calls import EPOCH, Launch, Piped
 from playground.systems.program.failures import ALTERNATIVE
 from playground.systems.program.process import Process, Refused
+from playground.systems.program.tracebacks import Tracebacks
 
 INTERPRETER = re.compile(r"python(3(\.\d+)?)?(\.exe)?")
 HARMLESS_OPTIONS = re.compile(r"-[uBq]+")
@@ -178,6 +179,7 @@ class SimulatedProgram(Guest):
         self._launch, self._command = launch, command
         self._process: Process | None = None
         self._booted_at = self._now = 0
+        self._tracebacks = Tracebacks()
         self._written = bytearray()
         """Standard output that is no whole line yet."""
 
@@ -230,7 +232,7 @@ class SimulatedProgram(Guest):
             case Piped(data):
                 self._take_output(data, turn)
             case calls.Print(_, line):
-                turn.log.append(line)
+                self._take_log(line, turn)
             case calls.Unread():
                 turn.has_unread = True
             case calls.Raised():
@@ -247,6 +249,11 @@ class SimulatedProgram(Guest):
                 raise process.refusal(sentence)
             case calls.Port() | calls.Hidden() | calls.Connect() | calls.Packet():
                 raise process.refusal("opens a socket, although a node is reached only through its standard input")
+
+    def _take_log(self, line: str, turn: _Turn) -> None:
+        turn.log.append(line)
+        if not self._tracebacks.first and self._tracebacks.take(line) and self._tracebacks.first:
+            turn.remarks += (Remark("traceback", f"a server logged a traceback: {self._tracebacks.first}"),)
 
     def _take_output(self, data: bytes, turn: _Turn) -> None:
         self._written += data

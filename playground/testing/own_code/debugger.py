@@ -1,0 +1,32 @@
+"""What `--pdb` does with the result of an examination."""
+
+from __future__ import annotations
+
+from playground.debug.stopping import Step, stop_at_breakpoints, stop_in_run, stop_in_story
+from playground.io.terminal import tell
+from playground.session.debugging import BREAKPOINT
+from playground.testing.own_code.examination import Examination
+
+WITH_A_MESSAGE, WITH_A_TURN = ("deliver", "ask"), ("deliver", "ask", "fire", "restart")
+"""Kinds of steps."""
+
+
+def debug(examination: Examination, asked: str) -> None:
+    """Stop in the failure, at the step `asked` or else at its last. Without a failure, stop at a `breakpoint()`.
+
+    Raises BadInput.
+    """
+    if (failure := examination.failure) is not None:
+        steps = [
+            Step(step.at, step.node, step.message_type if step.kind in WITH_A_MESSAGE else "", step.number, step.text)
+            for step in failure.told.steps
+            if step.kind in WITH_A_TURN and step.node in failure.told.servers
+        ]
+        stop_in_story(failure.recording, steps, asked)
+    elif examination.sweep.found:
+        smallest = examination.sweep.found[0].smallest
+        stop_in_run(smallest.run, next(iter(smallest.check.violations), None), asked)
+    elif any(remark.kind == BREAKPOINT for remark in examination.evidence.remarks):
+        stop_at_breakpoints(examination.plan.scenario)
+    else:
+        tell("There is no failure to stop in. To stop elsewhere, put breakpoint() into your code.")
