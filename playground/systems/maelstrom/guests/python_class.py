@@ -16,7 +16,7 @@ import sys
 import threading
 import traceback
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, contextmanager, suppress
 from difflib import get_close_matches
 from enum import Enum
 from functools import cached_property, lru_cache
@@ -34,6 +34,7 @@ from playground.checks.evidence import Remark
 from playground.io.errors import BadInput
 from playground.io.input_file import read_text
 from playground.io.time_limit import TimeLimit
+from playground.session.debugging import DEBUGGING
 from playground.systems.maelstrom.guests.attributes import Copier, attributes_of
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output, log_lines
 from playground.systems.maelstrom.guests.machine import MachineNode
@@ -94,6 +95,16 @@ class Code:
     @cached_property
     def surroundings(self) -> Surroundings:
         return Surroundings(self.sources, self._is_own)
+
+    @cached_property
+    def has_breakpoint(self) -> bool:
+        return any(re.search(r"\b(breakpoint|set_trace)\(", source) for source in self.sources)
+
+    def stoppable(self, given: Input, remarks: list[Remark]) -> AbstractContextManager[None]:
+        """Surrounds a turn in which the debugger may be wanted."""
+        from playground.systems.maelstrom.guests import breakpoints  # Python's debugger is slow to import.
+
+        return breakpoints.stoppable(breakpoints.Subject(self.path, self._is_own, TURN_LIMIT.stop), given, remarks)
 
     def execute(self) -> ModuleType:
         """Raises what the file raises."""
@@ -223,6 +234,13 @@ class ClassGuest(Guest):
     def turn(self, given: Input) -> Output:
         """`react` for a caller that is `supervised`."""
         code, remarks = self._code, list[Remark]()
+        if isinstance(code, Code) and (code.has_breakpoint or DEBUGGING.get() is not None):
+            with code.stoppable(given, remarks):
+                return self._turn(given, remarks)
+        return self._turn(given, remarks)
+
+    def _turn(self, given: Input, remarks: list[Remark]) -> Output:
+        code = self._code
         if isinstance(code, Code) and code.imports_random:
             random.seed(given.key)
         try:

@@ -18,6 +18,7 @@ from collections import deque
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from importlib import import_module
 from pathlib import Path
 from pkgutil import resolve_name
 from typing import IO, TypeVar
@@ -244,6 +245,8 @@ def _main(how: str, path: str, kind: str) -> None:
     """A confined process can import none of our modules, and should not look for the code's neighbours in each life."""
     code = Code(path, read_text(path))
     _ = code.imports_random
+    if code.has_breakpoint:
+        import_module("playground.systems.maelstrom.guests.breakpoints")
     (_serve if how == "fork" else _live_alone)(code, resolve_name(kind))
 
 
