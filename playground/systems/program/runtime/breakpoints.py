@@ -38,7 +38,7 @@ def _debugger() -> Debugger:
         from playground.io.debugger import Debugger
 
         class Alone(Debugger):
-            def interaction(self, *arguments: object) -> None:  # type: ignore[override]
+            def interaction(self, *arguments: object) -> None:
                 with SCHEDULER.alone():
                     super().interaction(*arguments)  # type: ignore[arg-type]
 
@@ -68,14 +68,15 @@ def _set_trace(*arguments: object, **options: object) -> None:
         _pass_over()
 
 
-def _breakpoint(*arguments: object, **options: object) -> None:
+def _breakpoint(*arguments: object, **options: object) -> object:
     chosen = os.environ.get("PYTHONBREAKPOINT", "")
     if chosen != "0" and not _may_stop:
         _pass_over()
     elif chosen in ("", "pdb.set_trace"):
         _debugger().set_trace(sys._getframe(1))
     else:
-        sys.__breakpointhook__(*arguments, **options)
+        return sys.__breakpointhook__(*arguments, **options)
+    return None
 
 
 def _pass_over() -> None:

@@ -200,3 +200,15 @@ def test_real_time_can_be_asked_for() -> None:
     plain = with_program(WAYS_TO_READ["for"]).spec
     modes = [hosting().with_node(plain, "node.py", None, lockstep, True) for lockstep in (False, True)]
     assert [settings_of(spec).mode for spec in modes] == ["real-time", "lockstep"]
+
+
+def test_the_report_tells_of_requests_that_stop_succeeding_and_of_tracebacks() -> None:
+    giving_up = """
+import traceback
+for count, line in enumerate(sys.stdin):
+    try: serve(line, id=range(6)[count])
+    except IndexError: traceback.print_exc(); serve(line, type="error", code=11)"""
+    result = run(with_program(giving_up, "unique-ids", "concurrency=1,rate=100,availability=0"))
+    stoppage, tracebacks = result.sections[0].lines[:2]
+    assert stoppage.startswith("no generate succeeded after request 5 of")
+    assert f"logged {result.stats.operations_failed} tracebacks; the first on n0: IndexError" in tracebacks
