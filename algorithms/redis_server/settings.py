@@ -21,3 +21,6 @@ class RedisSettings(Record, frozen=True):
     """The primary refuses writes while fewer replicas have answered within `down_after`."""
     outbid_refused: bool = True
     """Whether a candidate's epoch exceeds those that it has refused. If not, a stale replica can block a fail-over."""
+    exact_commands: bool = True
+    """Keyspace events, `WATCH`, `CONFIG SET`, `CLIENT PAUSE` and the log of streams follow Redis. Off in runs that
+    were stored before release 0.5.0."""

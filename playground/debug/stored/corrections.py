@@ -54,6 +54,10 @@ CORRECTIONS = (
     Correction("0.3.0", ("broker",), "deleted records found by their time"),
     Correction("0.3.0", ("broker",), "topic names that collide"),
     Correction("0.3.0", ("keeper",), "the error for a simulated client's invalid ACL"),
+    Correction("0.5.0", ("redis_server",), "the check of lost writes, for changes that the append-only file lacks"),
+    Correction(
+        "0.5.0", ("broker",), "snapshots of the metadata with a real client's topic settings", real_clients=True
+    ),
     Correction("0.4.0", ("redis_server",), "scripts that reach their limit of memory or steps"),
     Correction("0.4.0", ("ring",), "refused changes of members whose outcome was unknown"),
     Correction("0.4.0", ("raft", "paxos"), "changes of members or of the leader that no server accepted in time"),

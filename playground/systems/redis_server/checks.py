@@ -12,6 +12,7 @@ from nodes.world import World
 from playground.checks.findings import Findings
 from playground.checks.harm import Harm
 from playground.checks.verdict import LINEARIZABLE, ONE_COPY, CheckResult
+from playground.io.escaping import brief, visible
 from playground.systems.redis_server.messages import Position
 from playground.systems.redis_server.server import RedisServer
 from playground.systems.redis_server.views import described
@@ -33,6 +34,8 @@ class LostWrites:
         self._logs: dict[str, list[Entry]] = {}
         """By history: the log of the primary that has written it, which outlives that primary here."""
         self._newest: Replication | None = None
+        self._server: RedisServer | None = None
+        """The machine of `_newest`, which keeps its engine after a kill."""
         self._history = ""
         self._doomed = False
         """Whether a write of an old primary was reported since the last fail-over."""
@@ -55,7 +58,17 @@ class LostWrites:
         elif (state := machine.replication) is not None and state.is_primary and state.history not in self._logs:
             self._logs[state.history] = state.log.entries
             if self._newest is None or not self._newest.configuration.is_newer_than(state.configuration):
+                self._compare_with_log(node)
+                self._server = machine
                 self._succeed(state)
+
+    def _compare_with_log(self, successor: str) -> None:
+        """A successor has only the log, so a change that never got there is lost whatever the settings are."""
+        if self._server is not None and self._newest is not None and (keys := self._server.unlogged_keys()):
+            key, writer = visible(brief(keys[0].decode(errors="replace"))), self._newest.name
+            self.harm.lose(len(keys), f"{successor} began with older data", successor)
+            sentence = f'{successor} lacks a change of the key "{key}", which {writer} did not write to its log'
+            self._findings.add(LOST_WRITE, f"{sentence}; that is a bug in the playground", (successor,))
 
     def _has(self, write: Position) -> bool:
         log = self._logs[self._history]

@@ -14,6 +14,7 @@ from algorithms.redis_server.machine import CONFIGURATION
 from algorithms.redis_server.messages import Configuration
 from nodes.random_streams import RandomStream
 from nodes.world import World
+from playground.io.escaping import brief, visible
 from playground.serving.gateway import OUTSIDE, Aborted, Connection, Gateway, ProtocolError, Slot
 from playground.session.language.sockets import SocketOpened
 from playground.session.plugin.adapter import Adapter
@@ -21,6 +22,7 @@ from playground.session.plugin.vocabulary import Vocabulary
 from playground.systems.program.packets import Segment
 from playground.systems.program.transport import Connection as TcpConnection
 from playground.systems.program.transport import Endpoint, Transport
+from playground.systems.redis_server import served
 from playground.systems.redis_server.messages import PORT, Frame, Position, Unpacker, packed
 from playground.systems.redis_server.process import require_libraries
 from playground.systems.redis_server.server import RedisServer
@@ -136,7 +138,7 @@ class RedisServerGateway(Gateway[ClientConnection]):
             _learn_name(connection, words)
         if request := self.admit(connection, kind, injected, content=b"".join(words[1:2])[:LONGEST_NOTE]):
             request.usual_wait = None if kind in WAITING else 0
-            connection.asked.append((self.expect(connection), words[:2]))
+            connection.asked.append((self.expect(connection), words if kind == "CONFIG" else words[:2]))
             self._sockets.write(connection.tcp, packed((self.epoch, words)))
 
     def is_failure(self, reply: bytes) -> bool:
@@ -175,7 +177,18 @@ class RedisServerGateway(Gateway[ClientConnection]):
             self.acknowledged.append(frame.written)
         if frame.data.startswith(b"-ERR unknown command"):
             note_unserved(self, words, connection.has_begun_work)
+        elif frame.data.startswith(b"-"):
+            self._note_refused_settings(words)
+        else:
+            self.without_effect |= dict.fromkeys(served.without_effect(words))
         self.reply(connection, slot, frame.data)
+
+    def _note_refused_settings(self, words: list[bytes]) -> None:
+        """Hosted servers refuse CONFIG too, so programs usually go on."""
+        for name in (name for name in served.settings_in(words) if name not in served.SETTABLE):
+            field = served.OF_THE_SERVICE.get(name)
+            instead = f"set {field} for the service redis_server in a scenario" if field else ""
+            self.lacks(f"CONFIG SET {visible(brief(name.upper()))}", is_optional=True, instead=instead)
 
 
 def _learn_name(connection: ClientConnection, words: list[bytes]) -> None:
@@ -208,5 +221,6 @@ ADAPTER = Adapter(
     variables={"REDIS_URL": "redis://{host}:{port}"},
     route=primary_of,
     servers=1,
+    before_fourth_edition={"exact_commands": False},
     lossy={"appendfsync": "everysec", "failover": True},
 )

@@ -32,7 +32,7 @@ from nodes.random_streams import RandomStream
 from playground.systems.program.calls import EPOCH
 from playground.systems.program.packets import Segment
 from playground.systems.program.transport import Connection, KeepAlive, Transport
-from playground.systems.redis_server.engine.calls import Close, Load, Orders, Output, Role, Run
+from playground.systems.redis_server.engine.calls import Close, Describe, Load, Orders, Output, Role, Run
 from playground.systems.redis_server.messages import (
     PORT,
     Frame,
@@ -78,7 +78,7 @@ class RedisServer(WallClock):
         self._orders: Orders = []
         self._clients: dict[int, RealClient | SimulatedClient] = {}
         self._by_peer: dict[Connection | str, RealClient | SimulatedClient] = {}
-        self._accepted = self._blocked = 0
+        self._accepted = self._blocked = self._asked_at = 0
         self._engine: EngineProcess | None = None
         self._role: Role | None = None
         self._loaded = (-1, 0)
@@ -121,6 +121,15 @@ class RedisServer(WallClock):
         who, log = state.configuration, state.log
         counts = len(log), log.synced, len(self._clients), self._blocked
         return RedisView("primary" if state.is_primary else "replica", who.epoch, who.primary, *counts)
+
+    def unlogged_keys(self) -> list[bytes]:
+        """The keys whose values differ from those that the log would bring back. For checks; it changes nothing."""
+        if self._engine is None or self._unloaded():
+            return []
+        spare = EngineProcess(self._name, self._settings, self._seed, self._asked_at)
+        spare.ask(self._asked_at, [Load(self._state.log.entries, is_whole=True)])
+        own, logged = (engine.ask(self._asked_at, [Describe()]).contents for engine in (self._engine, spare))
+        return [name.partition(b" ")[2] for name in sorted(own | logged) if own.get(name) != logged.get(name)]
 
     # ------------------------------------------------------------ events
 
@@ -210,7 +219,7 @@ class RedisServer(WallClock):
 
     def _ask(self, engine: EngineProcess, now: int, orders: Orders) -> None:
         state, unix_time = self._state, self.epoch + now + self.wall_offset
-        result = engine.ask(unix_time, orders)
+        result, self._asked_at = engine.ask(unix_time, orders), unix_time
         if result.writes:
             state.write(result.writes, unix_time)
         self._loaded, self._blocked = (state.log.replacements, len(state.log)), result.blocked

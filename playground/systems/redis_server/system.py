@@ -111,5 +111,5 @@ SYSTEM = System(
     fault_model=RedisFaultModel(),
     adapter="playground.systems.redis_server.gateway",
     following="playground.systems.redis_server.following",
-    settings_before={"0.4.0": {"outbid_refused": False}},
+    settings_before={"0.4.0": {"outbid_refused": False}, "0.5.0": {"exact_commands": False}},
 )

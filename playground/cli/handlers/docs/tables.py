@@ -186,9 +186,9 @@ def fault_kinds() -> str:
     return table(("kind of fault", "effect"), rows)
 
 
-def served(package: str) -> str:
-    """What real clients are served, from the module `served` in this package below `playground.systems`."""
-    module = import_module(f"playground.systems.{package}.served")
+def served(package: str, name: str = "served") -> str:
+    """What real clients are served, from a module of this package below `playground.systems`."""
+    module = import_module(f"playground.systems.{package}.{name}")
     return table(module.COLUMNS, module.rows())
 
 
@@ -217,6 +217,8 @@ TABLES: Mapping[str, Callable[[], str]] = {
     "corrections": corrections,
     "limits": lambda: table(("what", "at most", "beyond it"), limits()),
     "Kafka requests": lambda: served("broker.kafka"),
+    "Kafka settings without effect": lambda: served("broker.kafka", "without_effect"),
+    "Redis server's settings": lambda: served("redis_server"),
     "Redis commands": lambda: served("store.redis"),
     "ZooKeeper requests": lambda: served("keeper.zookeeper"),
     "stable API": lambda: described(STABLE),

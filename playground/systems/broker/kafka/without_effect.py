@@ -5,6 +5,8 @@ Every other setting has its effect or is refused.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from playground.systems.broker.kafka.broker_settings import DYNAMIC
 from playground.systems.broker.kafka.topic_settings import AS_TEXT, Values
 
@@ -37,3 +39,11 @@ _DEFAULTS = {name: (AS_TEXT | DYNAMIC)[name] for names in WITHOUT_EFFECT for nam
 def ignored(values: Values) -> tuple[str, ...]:
     """The names among these that have no effect. Tools send defaults back, which is no use of a setting."""
     return tuple(name for name, text in values if name in _DEFAULTS and text not in (None, _DEFAULTS[name]))
+
+
+COLUMNS = ("settings", "what happens instead")
+
+
+def rows() -> Iterator[tuple[str, str]]:
+    """For the reference."""
+    return ((", ".join(f"`{name}`" for name in names), instead) for names, instead in WITHOUT_EFFECT.items())

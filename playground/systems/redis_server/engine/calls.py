@@ -43,6 +43,10 @@ class Role(Order):
     replicas: dict[str, int]
 
 
+class Describe(Order):
+    """Return the `contents` as they are, and do nothing else."""
+
+
 class Output(msgspec.Struct, array_like=True, gc=False):
     """Bytes for a client. Each request gets exactly one `reply`, which may be empty.
 
@@ -62,9 +66,11 @@ class Result(msgspec.Struct, array_like=True, gc=False):
     writes: list[tuple[Command, ...]] = []
     due: int | None = None
     blocked: int = 0
+    contents: dict[bytes, bytes] = {}
+    """By the number of its database and a key, as in `0 jobs`: a hash of all that the log must bring back."""
 
 
-Orders = list[Run | Close | Load | Role]
+Orders = list[Run | Close | Load | Role | Describe]
 
 encode = msgspec.msgpack.Encoder().encode
 decode_question = msgspec.msgpack.Decoder(tuple[int, Orders]).decode

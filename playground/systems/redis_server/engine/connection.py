@@ -20,14 +20,20 @@ from fakeredis._socket._resp import extract_command
 from fakeredis.model import is_write_command
 
 from algorithms.redis_server.messages import Command
+from algorithms.units import SECOND
 from playground.systems.redis_server.engine.calls import Output
+from playground.systems.redis_server.engine.changes import Write
 from playground.systems.redis_server.engine.commands import OWN, Client
 from playground.systems.redis_server.engine.data import PORT, Data
 from playground.systems.redis_server.engine.replies import as_in_redis, encoded, reply_to
 
 DEMOTED = "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)"
 EVENT_CLASSES: dict[type, bytes] = {bytes: b"$", list: b"l"}
-"""The letters of `notify-keyspace-events`. The classes of the other types are not told apart."""
+"""Without `exact_commands`: the letters of `notify-keyspace-events`. The other types are not told apart."""
+WITHOUT_KEYS = ("flush", "swapdb", "function")
+"""The writes that begin like this have no events."""
+MAY_REPLICATE = ("eval", "evalsha", "fcall", "publish", "spublish", "pfcount")
+"""A pause of writes holds these back too."""
 
 
 class Wait(NamedTuple):
@@ -61,11 +67,14 @@ class Connection(FakeSocket):
         self.requests = deque[list[bytes]]()
         """The first one may be blocked."""
         self.wait: Wait | None = None
+        self.active_at = data.now
         self.written = 0
         """The length of the log after this client's last write."""
         self._reply: bytearray | None = None
         """While its own command runs: what the client gets for it."""
         self._result: Any = None
+        if data.is_exact and not number:
+            data.sockets.remove(self)  # It is no client, so none may list it or kill it.
 
     def __hash__(self) -> int:
         """Subscribers are kept in sets, whose order must not depend on addresses."""
@@ -84,12 +93,46 @@ class Connection(FakeSocket):
     def is_killed(self) -> bool:
         return self._killed
 
+    @property
+    def is_paused(self) -> bool:
+        """Whether CLIENT PAUSE holds its next request back."""
+        if self.data.pause.until <= self.data.now or self.wait is not None:
+            return False
+        name = self.requests[0][0].lower().decode("latin-1")
+        if name == "exec":
+            names = [signature.name for _, signature, _ in self._transaction or ()]
+        else:
+            names = [extract_command([word.decode("latin-1").encode() for word in self.requests[0][:2]])[0]]
+        return self.data.pause.stops_reads or any(_writes(name) or name in MAY_REPLICATE for name in names)
+
+    @property
+    def idle_at(self) -> int | None:
+        """When the setting `timeout` closes it. Redis counts whole seconds, and spares those who wait."""
+        timeout = int(self.data.config[b"timeout"]) if self.data.is_exact else 0
+        if not timeout or self._pubsub or self.requests:
+            return None
+        return (self.active_at // SECOND + timeout + 1) * SECOND
+
+    def described(self) -> bytes:
+        """Its line of CLIENT LIST."""
+        data, queued = self.data, self._transaction
+        flags = "P" * bool(self._pubsub) + "x" * (queued is not None) + "b" * (self.wait is not None)
+        subscriptions = {"sub": data.subscribers, "psub": data.psubscribers, "ssub": data.ssubscribers}
+        self._client_info.update(
+            {kind: sum(self in clients for clients in channels.values()) for kind, channels in subscriptions.items()},
+            db=self._db_num,
+            flags=flags + "t" * (self.number in data.tracking.clients) or "N",
+            idle=data.now // SECOND - self.active_at // SECOND,
+            multi=-1 if queued is None else len(queued),
+        )
+        return self._client_info.as_bytes() + b"\n"
+
     # ------------------------------------------------------------ requests and replies
 
     def attempt(self) -> bool:
         """Carry out the first request. Returns False if it is blocked."""
         words, was_blocked = self.requests[0], self.wait is not None
-        self._reply = bytearray()
+        self._reply, self.active_at = bytearray(), self.data.now
         if was_blocked and not self.data.role.is_primary and words[0].lower() != b"xread":
             self._reply += encoded(SimpleError(DEMOTED), self.protocol)
             self.wait = None
@@ -191,23 +234,41 @@ class Connection(FakeSocket):
         tracking = self.data.tracking
         tracked = tracking.clients.get(self.number)
         tracking.reader = tracked if tracked and tracked.remembers and not _writes(sig.name) else None
+        is_watched = self.data.is_exact and bool(args) and _writes(sig.name) and not sig.name.startswith(WITHOUT_KEYS)
+        write = Write(self.data.keyspaces, number, sig.name, args) if is_watched else None
+        keyspace.is_quiet = is_watched
         try:
             result = super()._run_command(func, sig, args, from_script)
         finally:
-            tracking.reader = None
+            tracking.reader, keyspace.is_quiet = None, False
             self._pubsub = subscriptions if is_free else self._pubsub
         result = as_in_redis(sig.name, result)
-        if (key := _changed_in_silence(sig.name, args, result)) is not None:
+        if write is not None:
+            self._announce(write, args, result)
+        elif (key := _changed_in_silence(sig.name, args, result)) is not None:
             if key in keyspace and keyspace[key].value == []:
                 del keyspace[key]
             if keyspace.changes == changes:
                 keyspace.notify_watch(key)
-        if self.number and self._must_log(sig.name, result, keyspace.changes > changes):
+        has_changed = keyspace.changes > changes or (write is not None and write.has_changed)
+        if self.number and self._must_log(sig.name, result, has_changed):
             words = (*sig.name.upper().encode().split(), *args)
             if sig.name == "spop":  # A replica would draw other members.
                 words = (b"SREM", args[0], *(result if isinstance(result, list) else [result]))
             self.data.pending.append(Command(number, words))
         return result
+
+    def _announce(self, write: Write, arguments: list[bytes], result: Any) -> None:
+        """Tell watchers and subscribers what a command has changed."""
+        if isinstance(result, SimpleError):
+            return
+        for event in write.finish(None if isinstance(result, NoResponse) else result):
+            keyspace = self.data.keyspaces[event.db]
+            if event.touches_key:
+                keyspace.notify_watch(event.key)
+            self.notify(event.db, event.key, event.name.encode(), event.letter)
+        if arguments and (item := self.data.keyspaces[self._db_num].peek(arguments[0])) is not None:
+            self.data.note_expiring_fields(item.value)
 
     def run_unlogged(self, name: str, arguments: list[Any]) -> Any:
         """Carry out a command of fakeredis as a part of another, which the log gets instead."""
@@ -256,12 +317,12 @@ class Connection(FakeSocket):
         if name == b"replication":
             return {"role": "slave", "master_host": role.primary, "master_port": PORT, "connected_slaves": 0}
         if name == b"clients":
-            return {"connected_clients": len(self.data.sockets) - 1}
+            return {"connected_clients": sum(bool(client.number) for client in self.data.sockets)}
         return super()._info_fields(name) | ({"aof_enabled": 1} if name == b"persistence" else {})
 
     def _keyspace_notifications(self, command_items: list[CommandItem], event: bytes) -> None:
-        """fakeredis would send them without being configured to."""
-        for each in command_items if self.data.config[b"notify-keyspace-events"] else ():
+        """Without `exact_commands`, an event has the name of its command."""
+        for each in command_items if self.data.config[b"notify-keyspace-events"] and not self.data.is_exact else ():
             if each.is_modified:
                 letters = b"g" if each.value is None else EVENT_CLASSES.get(type(each.value), b"gshzt")
                 self.notify(self._db_num, each.key, event, letters)
@@ -269,7 +330,7 @@ class Connection(FakeSocket):
     def notify(self, db: int, key: bytes, event: bytes, classes: bytes) -> None:
         """Publish an event of the keyspace, if one of its `classes` is switched on."""
         flags = self.data.config[b"notify-keyspace-events"]
-        if any(each in flags for each in b"A" + classes):
+        if any(each in flags for each in classes + b"A" * (classes != b"n")):
             patterns = {each: compile_pattern(each) for each in self.data.psubscribers}
             if b"K" in flags:
                 self._publish_to_channel(b"__keyspace@%d__:%b" % (db, key), event, patterns)

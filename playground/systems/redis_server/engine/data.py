@@ -6,12 +6,14 @@ import heapq
 import random
 from collections import defaultdict
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, NamedTuple
 
 from fakeredis._core import Database, FakeServer
+from fakeredis.model import Hash
 
 from algorithms.redis_server.messages import Command
 from algorithms.redis_server.settings import RedisSettings
+from playground.systems.redis_server import served
 from playground.systems.redis_server.engine.calls import Output, Role
 from playground.systems.redis_server.engine.lua import Scripts
 from playground.systems.redis_server.engine.tracking import Tracking
@@ -26,6 +28,8 @@ class Keyspace(Database):
     def __init__(self, lock: Any, tracking: Tracking) -> None:
         super().__init__(lock)
         self.changes, self._tracking = 0, tracking
+        self.is_quiet = False
+        """Whether the changes that fakeredis reports are only counted, because the command's events will tell them."""
 
     def __getitem__(self, key: bytes) -> Any:
         self._tracking.note_read(key)
@@ -33,8 +37,28 @@ class Keyspace(Database):
 
     def notify_watch(self, key: bytes) -> None:
         self.changes += 1
-        self._tracking.note_change(key)
-        super().notify_watch(key)
+        if not self.is_quiet:
+            self._tracking.note_change(key)
+            super().notify_watch(key)
+
+    def abort_watches(self, keys: list[bytes]) -> None:
+        for key in keys:
+            super().notify_watch(key)
+
+    def peek(self, key: bytes) -> Any:
+        """The item with this key, or None. That counts as no read."""
+        item = self._dict.get(key)
+        return None if item is None or self.expired(item) else item
+
+    def drop_if_over(self, key: bytes) -> None:
+        """Remove a key whose time is over as it is set, or that has no members. Strings and streams may be empty."""
+        if (item := self._dict.get(key)) is None:
+            return
+        if (item.expireat is not None and item.expireat <= self.time) or not (item.value or item.value == b""):
+            del self._dict[key]
+
+    def hashes(self) -> list[tuple[bytes, Hash]]:
+        return [(key, item.value) for key, item in self._dict.items() if isinstance(item.value, Hash)]
 
     def wake_all(self) -> None:
         """No thread waits."""
@@ -55,6 +79,13 @@ class Keyspace(Database):
         return heap[0][0] if heap else None
 
 
+class Pause(NamedTuple):
+    """CLIENT PAUSE holds writes back `until` this Unix time (us)."""
+
+    until: int = 0
+    stops_reads: bool = False
+
+
 class Data(FakeServer):
     """`now` is the Unix time (us), which stands still while a command, a transaction or a script runs."""
 
@@ -71,7 +102,14 @@ class Data(FakeServer):
             b"timeout": b"0",
             b"tcp-keepalive": b"300",
         }
+        if settings.exact_commands:
+            texts = {name: setting.default for name, setting in served.SETTABLE.items()} | served.FIXED
+            texts |= {name: str(getattr(settings, field)) for name, field in served.OF_THE_SERVICE.items()}
+            config = {name.encode(): text.encode() for name, text in texts.items()}
         super().__init__(VERSION, config=config)
+        self.is_exact, self.pause = settings.exact_commands, Pause()
+        self.fields_due: int | None = None
+        """No field of a hash expires before this Unix time (us)."""
         self.keyspaces: dict[int, Keyspace] = defaultdict(self._new_keyspace)
         self.dbs = self.keyspaces  # type: ignore[assignment]
         self.run_id = random.randbytes(20).hex()
@@ -93,6 +131,11 @@ class Data(FakeServer):
         self.now = now
         for each in self.keyspaces.values():
             each.time = now / 1e6
+
+    def note_expiring_fields(self, value: object) -> None:
+        if isinstance(value, Hash) and value._expiry_heap:
+            due = (value._expiry_heap[0][0] + 1) * 1_000 + 1  # fakeredis rounds the time down to a millisecond.
+            self.fields_due = min(due, self.fields_due or due)
 
     def commit(self) -> bool:
         """Make an entry of the pending writes. Returns whether any of them has changed data."""

@@ -8,12 +8,15 @@ import signal
 import sys
 import time
 from contextlib import suppress
+from math import inf
 
 from algorithms.redis_server.messages import Command
 from algorithms.redis_server.settings import RedisSettings
 from playground.io.fresh.line import Line
+from playground.systems.redis_server.engine import exact
 from playground.systems.redis_server.engine.calls import (
     Close,
+    Describe,
     Load,
     Orders,
     Output,
@@ -24,9 +27,11 @@ from playground.systems.redis_server.engine.calls import (
     encode,
 )
 from playground.systems.redis_server.engine.connection import Connection
+from playground.systems.redis_server.engine.contents import contents
 from playground.systems.redis_server.engine.data import Data
 
 MOST_MEMORY = 2 << 30
+TOO_MANY_CLIENTS = b"-ERR max number of clients reached\r\n"
 
 
 class Engine:
@@ -41,6 +46,8 @@ class Engine:
     def answer(self, now: int, orders: Orders) -> Result:
         data = self._data
         data.set_time(now)
+        if orders and type(orders[0]) is Describe:
+            return Result(contents=contents(data))
         if not orders or type(orders[0]) not in (Load, Role):  # Otherwise it may no longer be the primary.
             self._expire()
         for order in orders:
@@ -57,7 +64,7 @@ class Engine:
                     self._expire()
         self._wake()
         self._invalidate()
-        for each in [each for each in self._connections.values() if each.is_killed]:
+        for each in [each for each in self._connections.values() if each.is_killed or (each.idle_at or inf) <= now]:
             self._close(each)
             data.outputs.append(Output(each.number, "close"))
         result = Result(data.outputs, data.writes, self._due(), len(self._blocked))
@@ -68,6 +75,9 @@ class Engine:
         if (connection := self._connections.get(request.connection)) is None:
             connection = Connection(self._data, request.connection, request.peer)
             self._connections[request.connection] = connection
+            if self._data.is_exact and len(self._data.sockets) > int(self._data.config[b"maxclients"]):
+                self._data.outputs.append(Output(connection.number, "reply", TOO_MANY_CLIENTS))
+                connection.kill()
         connection.requests.append(request.words)
         if connection not in self._blocked:
             offset = self._data.offset
@@ -77,7 +87,7 @@ class Engine:
 
     def _serve(self, connection: Connection) -> None:
         while connection.requests and not connection.is_killed:
-            if not connection.attempt():
+            if connection.is_paused or not connection.attempt():
                 self._blocked[connection] = None
                 return
             self._blocked.pop(connection, None)
@@ -124,13 +134,34 @@ class Engine:
             for key in keyspace.take_expired():
                 data.pending.append(Command(number, (b"DEL", key)))
                 self._log.notify(number, key, b"expired", b"x")
+        if data.role.is_primary and data.fields_due is not None and data.fields_due <= data.now:
+            self._expire_fields()
         data.commit()
+
+    def _expire_fields(self) -> None:
+        """fakeredis drops the expired fields of a hash when that is read, and leaves an empty hash behind."""
+        data = self._data
+        data.fields_due = None
+        for number, keyspace in data.keyspaces.items():
+            for key, value in keyspace.hashes():
+                is_empty = not value
+                if fields := value.take_expired_fields():
+                    data.pending.append(Command(number, (b"DEL", key) if is_empty else (b"HDEL", key, *fields)))
+                    keyspace.notify_watch(key)
+                    self._log.notify(number, key, b"hexpired", b"h")
+                if is_empty:
+                    keyspace.drop_if_over(key)
+                    self._log.notify(number, key, b"del", b"g")
+                data.note_expiring_fields(value)
 
     def _due(self) -> int | None:
         data = self._data
         expiries = [each.next_expiry() for each in data.keyspaces.values()] if data.role.is_primary else []
         times = [int(each * 1e6) + 2 for each in expiries if each is not None]  # A float may round down.
         times += [each.wait.deadline for each in self._blocked if each.wait and each.wait.deadline is not None]
+        times += [idle_at for connection in self._connections.values() if (idle_at := connection.idle_at)]
+        times += [data.pause.until] if data.pause.until > data.now else []
+        times += [data.fields_due] if data.fields_due and data.role.is_primary else []
         return min(times, default=None) if min(times, default=0) < 1 << 62 else None
 
 
@@ -155,6 +186,8 @@ def main(argument: tuple[RedisSettings, str, int], line: Line) -> None:
     _confine()
     random.seed(seed)
     time.time = lambda: booted_at / 1e6
+    if settings.exact_commands:
+        exact.install()
     data = Data(settings)
     time.time = lambda: data.now / 1e6
     engine = Engine(data)
