@@ -1,4 +1,4 @@
-"""The fast random search of a user's class, for commands and labs. The system that hosts such classes does the work."""
+"""The fast random search of a user's node, for commands and labs. The system that hosts such nodes does the work."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from playground.checks.evidence import Evidence
 from playground.runs.scenario import Scenario
+from playground.search.told import Told
 from playground.session.own_code import hosting, is_hosted
 from playground.session.plugin.catalogue import OWN_CODE
 from playground.session.recording import Recording
@@ -32,8 +33,9 @@ class Failure(NamedTuple):
     unfolded: tuple[str, ...]
     recording: Recording
     before_settling: Recording
-    """The same without the final healing, which only the workloads that converge need. That may take `settle` (us)."""
+    """The same without the final healing, after which servers must converge or serve. That may take `settle` (us)."""
     settle: int
+    told: Told
 
 
 class Searched(NamedTuple):
@@ -52,8 +54,8 @@ class Searched(NamedTuple):
 
 
 def can_search(scenario: Scenario) -> bool:
-    """Whether its servers are a Python class. A program's turns take too long, and may not repeat."""
-    return is_hosted(scenario.spec) and bool(hosting().class_file(scenario.spec))
+    """Whether its servers are Python code in virtual time. Other programs take too long, and may not repeat."""
+    return is_hosted(scenario.spec) and bool(hosting().simulated_node(scenario.spec))
 
 
 def search_node(
@@ -64,19 +66,23 @@ def search_node(
     seed: int | str = 1,
     jobs: int = 1,
     goes_on: Callable[[Searched], bool] = lambda so_far: True,
+    checks_progress: bool = True,
 ) -> Searched:
-    """Search the scenario's class until a safety check fails, for `steps` steps at most. Raises BadInput.
+    """Search the scenario's code until a check fails, for `steps` steps at most. Raises BadInput.
 
     The scenario gives the workload and its settings. `faults` is written as in `--with faults=partition+crash`; by
     default they are the scenario's random faults. Without `sizes`, every run has the scenario's servers. `goes_on` is
     asked about once a second. Apart from that, the result depends neither on the computer nor on `jobs`.
 
+    If the story of a failure is long, the search goes on a while for a shorter one. With `checks_progress`, a cluster
+    that stops serving its clients although no fault is left fails `liveness`.
+
     A class that `hosting().confined` has admitted is searched in a sandbox, by one process.
     """
     searching = import_module(f"playground.systems.{OWN_CODE}.search.searching")
-    results: Generator[Searched] = searching.search(scenario, steps, faults, sizes, seed, jobs)
+    results: Generator[Searched] = searching.search(scenario, steps, faults, sizes, seed, jobs, checks_progress)
     with closing(results):
         for so_far in results:
-            if so_far.failure is not None or not goes_on(so_far):
+            if not goes_on(so_far):
                 break
     return so_far

@@ -2,13 +2,14 @@
 
 Maelstrom sleeps for ten seconds before its final reads. Here the reads are repeated until they are right, so a good
 node is done at once, and a slow one has all the time that the scenario allows. The setting `recovery` gives Maelstrom's
-way, in which a wrong read gets no second chance.
+way, in which a wrong read gets no second chance. With the setting `lasting`, a user's servers must first answer again
+every type of request that they have answered before, and go on doing so.
 """
 
 from __future__ import annotations
 
 from collections.abc import Generator, Iterable, Iterator
-from itertools import islice
+from itertools import count, islice
 from typing import TYPE_CHECKING
 
 from algorithms.machine import Failed, Record, Unknown
@@ -17,6 +18,8 @@ from playground.io.wording import listed
 from playground.session.language.values import Ask, PluginRequest
 from playground.systems.maelstrom.consistency import consistency
 from playground.systems.maelstrom.report import Ledger, lives, servers
+from playground.systems.maelstrom.retrying import Demand, Words, allowance, attempts, demands_of, possible_holders
+from playground.systems.maelstrom.server import HANDSHAKE
 from playground.systems.maelstrom.settings import SERVICES_NODE
 from playground.systems.maelstrom.workloads import json_of, positions_after
 
@@ -36,18 +39,31 @@ MOST_KEYS = 10
 PER_RECORD = 5_000
 """How long a server may take for each record of the final polls (us), since it may fetch each from a service."""
 
-PROBES = {"echo": ("echo", "still there?"), "unique-ids": ("generate",), "lock": ("release",)}
+ROUNDS = 8
+"""How often the requests are repeated while progress must last, at most."""
+FIRST_VALUE = 2_000_000_000
+"""Of those that are written here. Clients write smaller ones."""
 
-Words = tuple[str | int | float, ...]
+PROBES = {"echo": ("echo", "still there?"), "unique-ids": ("generate",), "lock": ("release",)}
 
 
 def repair_time(world: World, service: str) -> int:
-    """The time for recovery, and for reading long logs after it (us)."""
+    """The time for recovery and for reading long logs after it, or for timers to run out and progress to last (us)."""
     first, *_ = everyone = lives(world, service)
     settings = first.setup.settings
     if settings.workload != "kafka" or not settings.recovery:
-        return settings.recovery
+        return settings.recovery + 2 * _lasting(world, service)
     return settings.recovery + PER_RECORD * len(everyone) * sum(each.sends for each in everyone)
+
+
+def _lasting(world: World, service: str) -> int:
+    """How long the servers must go on serving (us); 0 if one answer is enough."""
+    settings = lives(world, service)[0].setup.settings
+    if not (settings.node and settings.lasting) or settings.recovery:
+        return 0
+    timers = (pair for name in servers(world, service) for pair in world.node(name).timers.items())
+    lengths = [timer.due - timer.set_at for (owner, name), timer in timers if owner == service and name != HANDSHAKE]
+    return max(settings.lasting, allowance(max(lengths, default=0)))
 
 
 def _own_clients(spec: Spec, service: str) -> dict[str, str]:
@@ -76,6 +92,10 @@ class Settling:
         self._own_clients = _own_clients(session.spec, service)
         self._silent: list[str] = []
         """The servers that left the last probe unanswered."""
+        self._lasting = _lasting(session.world, service)
+        self._values = count(FIRST_VALUE)
+        self._first = self._nodes[0]
+        """The server that has last answered a demand."""
         self._steps, self._missing = self._settle(), "no server had been asked"
 
     def look(self) -> str | None:
@@ -101,8 +121,16 @@ class Settling:
             if not any(getattr(world.view(each, self._service), "outstanding", 0) for each in clients):
                 break
             yield missing
+        if self._lasting:
+            yield from self._keep_serving()
         if workload in (*CONVERGENT, "kafka"):
             yield from self._wait(began + settings.recovery - world.now, "the time for recovery was not over")
+        yield from self._last_requests()
+        while missing := self._disagreement():
+            yield missing
+
+    def _last_requests(self) -> Iterator[str]:
+        settings, workload = self._ledger.settings, self._ledger.settings.workload
         if workload in CONVERGENT:
             yield from self._read_once() if settings.recovery else self._converge()
         elif workload == "kafka":
@@ -110,10 +138,10 @@ class Settling:
         elif workload == "lin-kv":
             for key in list(dict.fromkeys(each.key for each in self._ledger.operations))[:MOST_KEYS] or [0]:
                 yield from self._probe(("read", key))
+        elif workload == "lock" and settings.node:  # A lock may refuse a release by a client that does not hold it.
+            yield from self._demand(Demand("acquire"), 'no "acquire" had been granted')
         elif workload != "election":
             yield from self._probe(PROBES.get(workload, ("txn", '[["r",0,null]]')))
-        while missing := self._disagreement():
-            yield missing
 
     def _wait(self, duration: int, missing: str) -> Iterator[str]:
         end = self._session.world.now + duration
@@ -129,10 +157,58 @@ class Settling:
             outcomes.append(outcome)
         return [each for each in outcomes if _is_success(each)]
 
-    def _send(self, verb: str, node: str, words: Words) -> int:
+    def _send(self, verb: str, node: str, words: Words, client: str | None = None) -> int:
         """Returns the request's id."""
-        ask = Ask(PluginRequest(verb, (node, *words)), self._own_clients.get(node), self._service)
+        ask = Ask(PluginRequest(verb, (node, *words)), client or self._own_clients.get(node), self._service)
         return self._session.do(ask, "the settle phase").request_id or 0
+
+    def _keep_serving(self) -> Iterator[str]:
+        """Demand all that has worked, again and again. The last round begins when the time `lasting` is over."""
+        world, since = self._session.world, None
+        demands = demands_of(self._ledger.settings.workload, self._ledger.history.operations)
+        while True:
+            is_last = since is not None and world.now >= since + self._lasting
+            for demand in demands:
+                when = "before" if since is None else "again after the faults, and then stopped"
+                yield from self._demand(demand, f"no {demand} had succeeded, although that had worked {when}")
+            if is_last:
+                return
+            since = world.now if since is None else since
+            yield from self._wait(self._lasting // ROUNDS, "the servers had not served for long enough")
+
+    def _demand(self, demand: Demand, missing: str) -> Iterator[str]:
+        """Ask one server after another, until any of these requests succeeds."""
+        world, asked = self._session.world, dict[int, str]()
+        for attempt, (node, wait, rest) in enumerate(attempts(self._nodes, self._first)):
+            if demand.request == "acquire":
+                yield from self._release_locks(attempt, wait, missing)
+            asked[request := self._send("rpc", node, demand.words(next(self._values)))] = node
+            patience, end = world.now + wait, world.now + wait + rest
+            while world.now < end:
+                for server, outcome in self._take_outcomes(asked):
+                    if demand.is_met_by(outcome):
+                        self._first = server
+                        return
+                if request not in asked and world.now < patience:
+                    patience, end = world.now, world.now + rest
+                yield missing
+
+    def _release_locks(self, attempt: int, wait: int, missing: str) -> Iterator[str]:
+        """Each client that may hold the lock tries its own server first, and the next one at each further attempt."""
+        clients, nodes, asked = self._session.spec.clients, self._nodes, dict[int, str]()
+        for client, granter in possible_holders(self._ledger.history.operations).items():
+            node = nodes[((nodes.index(granter) if granter in nodes else clients.index(client)) + attempt) % len(nodes)]
+            asked[self._send("rpc", node, ("release",), client)] = node
+        for _ in self._wait(wait, missing):
+            self._take_outcomes(asked)
+            if not asked:
+                return
+            yield missing
+
+    def _take_outcomes(self, asked: dict[int, str]) -> list[tuple[str, Record]]:
+        """Remove the requests that have ended from `asked`, which has their servers by their ids."""
+        outcomes = {request: self._session.outcome(request) for request in asked}
+        return [(asked.pop(request), outcome) for request, outcome in outcomes.items() if outcome is not None]
 
     def _probe(self, words: Words) -> Iterator[str]:
         """Ask all servers until one succeeds. A deposed leader may never reply, so no single server is waited for."""

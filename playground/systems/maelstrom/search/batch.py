@@ -3,32 +3,41 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import closing, nullcontext
 from functools import partial
 from random import Random
-from time import process_time
+from time import monotonic, process_time
 
 import msgspec
 
 from algorithms.machine import Record
+from algorithms.units import SECOND
+from playground.runs.result import LIVENESS
+from playground.search.told import Told
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output
-from playground.systems.maelstrom.guests.python_class import TURN, Code, EndlessTurn, supervised
+from playground.systems.maelstrom.guests.python_class import TURN, Code, EndlessTurn
 from playground.systems.maelstrom.search.cluster import Abandoned, Broken, Cluster, Onlooker, Step
 from playground.systems.maelstrom.search.coverage import Tally
-from playground.systems.maelstrom.search.driver import Driver
-from playground.systems.maelstrom.search.guests import BareGuest, SharedCode
+from playground.systems.maelstrom.search.driver import Driver, Experience
+from playground.systems.maelstrom.search.guests import Guests, guests_of
 from playground.systems.maelstrom.search.moves import Move, moves_of
+from playground.systems.maelstrom.search.narrator import Narrator
 from playground.systems.maelstrom.search.packets import Packets
 from playground.systems.maelstrom.search.plan import Plan, Setting
+from playground.systems.maelstrom.search.progress import Progress
 from playground.systems.maelstrom.search.rounds import Rounds
 from playground.systems.maelstrom.search.shrinking import Failing, Shrinker, chosen, repeat
-from playground.systems.maelstrom.search.story import Narrator, Story
+from playground.systems.maelstrom.search.story import Story
+from playground.systems.program.process import Refused
 
 BY_ROUNDS = 0.5, 0.85
 """The share of the runs that are chosen round by round, on up to three servers and on more."""
+WITH_RECOVERY = 0.15
+"""The share of the runs after which the cluster must serve its clients again."""
 SHORT = 15
 """A failure of at most this many steps is good enough. After a longer one, the batch looks for another."""
-ANOTHER = 15_000
-"""A batch looks for no other failure once shrinking has taken so many turns."""
+ANOTHER = 0.25
+"""A batch looks for no other failure once it has spent this share of its turns for shrinking."""
 
 
 class Task(Record, frozen=True):
@@ -37,73 +46,125 @@ class Task(Record, frozen=True):
     steps: int
     shrinking: int
     """The most turns that it may spend on shrinking."""
+    has_long_run: bool
+    """Whether half of its steps go to one long run without faults."""
 
 
 class Lead(Record, frozen=True):
     """A failure that the simulator has not repeated yet."""
 
-    check: str
     sentence: str
     setting: Setting
     moves: tuple[Move, ...]
-    steps: int
+    told: Told
     story: tuple[str, ...]
     unfolded: tuple[str, ...]
 
 
 class Result(Record, frozen=True):
     tally: Tally
-    lead: Lead | None
+    lead: Lead | None = None
     unrepeated: str = ""
     """A check that has failed, and passed when the same steps were taken again."""
+    refusal: str = ""
+    """Why a program cannot stay in virtual time."""
 
 
 class Batch:
-    """Makes runs of one class."""
+    """Makes the runs of one task."""
 
-    def __init__(self, path: str, source: str, plan: Plan) -> None:
-        self._code, self._plan = SharedCode(path, source), plan
+    def __init__(self, guests: Guests, task: Task) -> None:
+        self._guests, self._task, self._plan = guests, task, task.plan
+        self._rng, self._tally, self._experience = Random(task.seed), Tally(), Experience()
+        self._failures: list[Failing] = []
+        self._checks_progress = task.plan.checks_progress
+        self._is_over = False
 
-    def search(self, seed: str, steps: int, shrinking: int) -> Result:
-        """Make runs until they have so many steps, and tell the shortest failure."""
-        plan, rng, tally = self._plan, Random(seed), Tally()
-        failures: list[Failing] = []
-        effort = shrinking
-        while tally.effort < steps and effort > shrinking - ANOTHER:
-            setting = Setting(rng.choice(plan.clusters), rng.choice(plan.inits), rng.randrange(1, 1_000))
-            cluster, broken = self._play(setting, partial(_choose, rng.getrandbits(64)))
-            tally.count(cluster)
-            if broken is not None:
-                # Each attempt at a server that hangs would take seconds.
-                shrinker = Shrinker(Failing(setting, chosen(cluster.steps), broken), self._repeat, effort)
-                failures.append(shrinker.best if _hangs(broken) else shrinker.shrink())
-                effort = 0 if len(failures[-1].steps) <= SHORT or _hangs(broken) else shrinker.effort
-        failures.sort(key=lambda failing: len(failing.steps))
-        lead = next(filter(None, map(self._told, failures)), None)
-        return Result(tally, lead, failures[0].broken.check if failures and lead is None else "")
+    def search(self) -> Result:
+        """Make runs until they have the task's steps, and tell the shortest failure. Safety goes before progress."""
+        task = self._task
+        if task.has_long_run and self._checks_progress:
+            self._search_until(task.steps // 2)
+            if not self._failures:
+                self._try(lambda cluster: self._progress(cluster).endure(task.steps // 2))
+        self._search_until(task.steps)
+        self._failures.sort(key=lambda failing: (failing.broken.check == LIVENESS, len(failing.steps)))
+        lead = next(filter(None, map(self._told, self._failures)), None)
+        return Result(self._tally, lead, self._failures[0].broken.check if self._failures and lead is None else "")
+
+    def _search_until(self, effort: int) -> None:
+        while self._tally.effort < effort and not self._is_over:
+            recovers = self._checks_progress and self._rng.random() < WITH_RECOVERY
+            self._try(partial(self._choose, self._rng.getrandbits(64), recovers))
+
+    def _choose(self, seed: int, recovers: bool, cluster: Cluster) -> None:
+        driver = Driver(cluster, Random(seed), self._experience)
+        has_rounds = driver.allows.loses and len(cluster.names) > 1
+        (Rounds if has_rounds and driver.chance(BY_ROUNDS[len(cluster.names) > 3]) else Packets)(driver).play()
+        if recovers:
+            cluster.check_history()
+            self._progress(cluster).recover()
+
+    def _progress(self, cluster: Cluster, patience: int = 0) -> Progress:
+        return Progress(cluster, self._experience, patience or self._plan.settle)
+
+    def _try(self, drive: Callable[[Cluster], None]) -> None:
+        """Make one run, and shrink it if it fails."""
+        plan, rng = self._plan, self._rng
+        setting = Setting(rng.choice(plan.clusters), rng.choice(plan.inits), rng.randrange(1, 1_000))
+        cluster, broken = self._play(setting, drive)
+        self._tally.count(cluster)
+        self._experience.learn(cluster)
+        if broken is None:
+            return
+        self._failures.append(failing := Failing(setting, chosen(cluster.steps), broken))
+        if EndlessTurn.__name__ in broken.finding.sentence:  # Each attempt at a server that hangs would take seconds.
+            self._is_over = True
+        else:
+            self._shrink(failing)
+
+    def _shrink(self, failing: Failing) -> None:
+        """A stuck cluster gets less patience meanwhile. If it then only seems stuck, the long run is told."""
+        task, tally, is_stuck = self._task, self._tally, failing.broken.check == LIVENESS
+        patience = min(SECOND + 2 * self._experience.slowest_recovery, self._plan.settle) if is_stuck else 0
+        effort = task.shrinking - tally.shrinking
+        shrinker = Shrinker(failing, partial(self._repeat, patience=patience), effort)
+        self._failures.append(shortest := shrinker.shrink())
+        tally.shrinking += effort - shrinker.effort
+        self._checks_progress = False
+        self._is_over = len(shortest.steps) <= SHORT or tally.shrinking > ANOTHER * task.shrinking
 
     def _told(self, failing: Failing) -> Lead | None:
         """None if the same steps do not fail again, as with a node that reads the real time."""
-        keys = {each.request.key for each in failing.steps if each.request is not None}
+        keys = {step.request.key for step in failing.steps if step.request is not None}
         narrator = Narrator(self._plan.settings.workload, shows_keys=len(keys) > 1)
-        cluster, broken = self._repeat(failing.setting, failing.steps, narrator.observe)
+        patience = self._plan.settle if failing.broken.check == LIVENESS else 0
+        cluster, broken = self._repeat(failing.setting, failing.steps, patience, narrator.observe)
         if broken is None:
             return None
-        story, moves = Story(cluster, narrator, broken.finding), moves_of(cluster.steps)
+        story = Story(cluster, narrator, broken)
         folded, unfolded = (tuple(story.lines(folds)) for folds in (True, False))
-        return Lead(broken.check, broken.finding.sentence, failing.setting, moves, len(story), folded, unfolded)
+        return Lead(broken.finding.sentence, failing.setting, moves_of(cluster), story.told(), folded, unfolded)
 
     def _repeat(
-        self, setting: Setting, steps: list[Step], onlooker: Onlooker | None = None
+        self, setting: Setting, steps: list[Step], patience: int, onlooker: Onlooker | None = None
     ) -> tuple[Cluster, Broken | None]:
-        return self._play(setting, partial(repeat, steps=steps), onlooker)
+        """With `patience` (us), the cluster must recover afterwards."""
+
+        def drive(cluster: Cluster) -> None:
+            repeat(cluster, steps)
+            if patience:
+                self._progress(cluster, patience).recover()
+
+        return self._play(setting, drive, onlooker)
 
     def _play(
         self, setting: Setting, drive: Callable[[Cluster], None], onlooker: Onlooker | None = None
     ) -> tuple[Cluster, Broken | None]:
-        cluster, broken = Cluster(self._plan, setting, partial(BareGuest, self._code), onlooker), None
+        guests, broken = self._guests, None
+        cluster = Cluster(self._plan, setting, guests.guest if onlooker else guests.quick_guest, onlooker)
         try:
-            with supervised():
+            with closing(cluster), nullcontext() if onlooker else guests.supervision():
                 cluster.start()
                 drive(cluster)
                 cluster.finish()
@@ -112,25 +173,19 @@ class Batch:
         except Abandoned as reason:
             cluster.broken_off = str(reason)
         except EndlessTurn:
-            cluster.broken_off = f"one run took more than {TURN:g} s of processor time"
-        return self._play(setting, drive, onlooker) if self._code.was_tainted() else (cluster, broken)
+            cluster.broken_off = f"a few steps or their check took more than {TURN:g} s of processor time"
+        return self._play(setting, drive, onlooker) if guests.was_tainted() else (cluster, broken)
 
 
-def _choose(seed: int, cluster: Cluster) -> None:
-    driver = Driver(cluster, Random(seed))
-    has_rounds = driver.allows.loses and len(cluster.names) > 1
-    (Rounds if has_rounds and driver.chance(BY_ROUNDS[len(cluster.names) > 3]) else Packets)(driver).play()
-
-
-def _hangs(broken: Broken) -> bool:
-    return EndlessTurn.__name__ in broken.finding.sentence
-
-
-def run_batch(path: str, source: str, task: Task) -> Result:
-    """What a worker does."""
-    began = process_time()
-    result = Batch(path, source, task.plan).search(task.seed, task.steps, task.shrinking)
-    result.tally.cpu_seconds = process_time() - began
+def run_batch(node: str, source: str | None, task: Task) -> Result:
+    """What a worker does. `source` is the text of a class, and None for the command of a program."""
+    clock = monotonic if source is None else process_time  # The processes of a program take turns with this one.
+    began = clock()
+    try:
+        result = Batch(guests_of(node, source), task).search()
+    except Refused as refused:
+        result = Result(Tally(), refusal=str(refused))
+    result.tally.cpu_seconds = clock() - began
     return result
 
 

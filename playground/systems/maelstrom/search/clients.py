@@ -1,9 +1,10 @@
-"""The clients of one run. Each stays with one server and waits for its reply for ever, so a run takes as many as it
-needs. That is the most that a workload promises to a node, and a node may rely on all of it."""
+"""The clients of one run. Each stays with one server and waits for its reply as long as there are faults, so a run
+takes as many as it needs. That is the most that a workload promises to a node, and a node may rely on all of it."""
 
 from __future__ import annotations
 
 from collections import Counter
+from operator import attrgetter
 from typing import Any, NamedTuple
 
 from algorithms.machine import Answer, Asked, Event, Failed, Record, Send, Started, Unknown
@@ -18,6 +19,7 @@ NAMES = (*(f"c{number}" for number in range(1, 41)), SERVICES_NODE)
 READ, WRITE, CAS = "read", "write", "cas"
 FIRST_VALUE = 101
 """Values are larger than terms and indexes, so that a story cannot confuse them."""
+_LAST_REQUEST = attrgetter("last_request")
 
 
 class Request(NamedTuple):
@@ -29,6 +31,8 @@ class Request(NamedTuple):
     value: int
     parts: tuple[tuple[str, int, int], ...] = ()
     """The kind, key and value of each step of a transaction."""
+    is_impatient: bool = False
+    """Whether a client that still waits for an answer may give up, and make this request instead."""
 
 
 class Caller:
@@ -42,6 +46,8 @@ class Caller:
         """The request in progress."""
         self.outcome: Record | None = None
         """That of its last request, once it has ended."""
+        self.last_request = 0
+        """Its number among the requests of all clients."""
         self.may_hold_lock = False
         self.positions: dict[str, int] = {}
 
@@ -54,7 +60,7 @@ class Clients:
         self._workload = setup.settings.workload
         self.callers: dict[str, Caller] = {}
         self.history = HistoryRecorder(service, NAMES, MaelstromReading())
-        self._requests = 0
+        self._requests: list[tuple[Request, Call]] = []
         self._values: dict[Any, Any] = {}
         """By key: the value that was read or written last."""
         self.newest: object = None
@@ -62,8 +68,17 @@ class Clients:
         self.made: Counter[str] = Counter()
         self.succeeded: Counter[str] = Counter()
         """Both count requests by type."""
+        self.worked: Counter[tuple[str, int]] = Counter()
+        """The successes by kind and key. To be refused a lock is none."""
+        self.last_value = FIRST_VALUE - 1
+        self.has_given_up = False
+        """Whether a client has stopped waiting for an answer."""
         self.is_over = False
         """Whether reads count as final."""
+
+    @property
+    def last_call(self) -> Call | None:
+        return self._requests[-1][1] if self._requests else None
 
     def named(self, name: str, server: str = "") -> Caller:
         """The client of this name, which boots when it is first needed."""
@@ -78,18 +93,27 @@ class Clients:
             return None
         if self.is_over:
             caller.machine.handle(Asked(0, WindDown()), now)
-        self._requests += 1
-        caller.call, caller.outcome = Call(server, *self._words(caller, request)), None
-        self.made[caller.call.request] += 1
-        return caller, self.turn(caller, Asked(self._requests, caller.call), now)[0].message
+        self.has_given_up |= caller.call is not None
+        self.last_value = max(self.last_value, request.value, *(value for _, _, value in request.parts))
+        call = Call(server, *self._words(caller, request))
+        self._requests.append((request, call))
+        caller.call, caller.outcome, caller.last_request = call, None, len(self._requests)
+        self.made[call.request] += 1
+        return caller, self.turn(caller, Asked(caller.last_request, call), now)[0].message
 
     def _free(self, server: str, request: Request) -> Caller | None:
+        """Of several that fit, the one that has been quiet for longest, so that each gets to release its lock."""
         releases = self._workload == "lock" and request.kind == READ
-        for each in self.callers.values():
-            if each.server == server and each.call is None and each.may_hold_lock == releases:
-                return each
+        own = sorted((caller for caller in self.callers.values() if caller.server == server), key=_LAST_REQUEST)
+        for caller in own:
+            if caller.may_hold_lock == releases if caller.call is None else releases and request.is_impatient:
+                return caller
         count = len(self.callers) - (SERVICES_NODE in self.callers)
-        return None if releases or NAMES[count] == SERVICES_NODE else self.named(NAMES[count], server)
+        if releases:
+            return None
+        if NAMES[count] != SERVICES_NODE:
+            return self.named(NAMES[count], server)
+        return own[0] if own and request.is_impatient else None
 
     def turn(self, caller: Caller, event: Event, now: int) -> list[Send]:
         """Give a client its turn. Returns what it sends."""
@@ -97,17 +121,21 @@ class Clients:
         self.history.observe(Turn(now, caller.name, self._service, event, tuple(effects)))
         for each in effects:
             if type(each) is Answer:
-                self._learn(caller, each.result)
+                self._learn(caller, each.request_id, each.result)
         return [each for each in effects if type(each) is Send]
 
-    def _learn(self, caller: Caller, outcome: Record) -> None:
-        call, caller.call, caller.outcome = caller.call, None, outcome
-        assert call is not None, "Only a request is answered."
+    def _learn(self, caller: Caller, number: int, outcome: Record) -> None:
+        request, call = self._requests[number - 1]
+        if number == caller.last_request:
+            caller.call, caller.outcome = None, outcome
         if call.request == "acquire":
             caller.may_hold_lock = not isinstance(outcome, Failed) and not is_refusal(outcome)
         if isinstance(outcome, Failed | Unknown):
             return
         self.succeeded[call.request] += 1
+        if call.request != "acquire" or not is_refusal(outcome):
+            for kind, key, *_ in request.parts or (request,):
+                self.worked[kind, key] += 1
         if call.request == "release":
             caller.may_hold_lock = False
         elif call.request == "poll":
@@ -120,7 +148,7 @@ class Clients:
 
     def _words(self, caller: Caller, request: Request) -> tuple[Any, ...]:
         """The type and the fields of the request, as the command `rpc` takes them."""
-        kind, key, value, parts = request
+        kind, key, value, parts, _ = request
         match self._workload:
             case "lin-kv" if kind == CAS:
                 seen = self._values.get(key)

@@ -2,7 +2,8 @@
 
 A message that no step delivers is lost, and one that two steps deliver is copied. Requests and replies of clients, and
 what a server sends to itself, arrive within the step that sends them. Disks sync at once, unless a step stalls one.
-Every step has an exact time, at which the simulator can repeat it.
+Every step has an exact time, at which the simulator can repeat it. A stall and the end of the faults take no time, so
+they can be entered afterwards.
 """
 
 from __future__ import annotations
@@ -38,7 +39,7 @@ from playground.systems.maelstrom.consistency import CONSISTENCY, violation
 from playground.systems.maelstrom.guests.guest import Guest
 from playground.systems.maelstrom.search.clients import NAMES, READ, Caller, Clients, Request
 from playground.systems.maelstrom.search.plan import Plan, Setting
-from playground.systems.maelstrom.server import FLOOD, FLOODED, Lives, Offence, Server
+from playground.systems.maelstrom.server import FLOOD, FLOODED, HANDSHAKE, WAKE, Lives, Offence, Server
 from playground.systems.maelstrom.settings import SERVICES_NODE, MaelstromClientSettings, Setup
 
 DELIVER, FIRE, ASK, RESTART, STALL, WAIT, CALM = "deliver", "fire", "ask", "restart", "stall", "wait", "calm"
@@ -46,9 +47,14 @@ STEP = 100
 """Virtual microseconds between two steps."""
 MOST_TO_ITSELF = 200
 """The most messages of a server to itself in one step. Beyond that it is probably waiting for another message."""
+MOST_WAKES = 200
+"""How often a program that polls is woken in one step, until it has read its input."""
+LONGEST_NAP = 500 * MS
 MOST_STEPS = 5_000
 """Of a run, with those that it takes to converge."""
 CLIENT = MaelstromClientSettings(timeout=3_600 * SECOND, server="own")
+
+Write = Save | Append | Trim | Erase
 
 
 class Packet(Struct, eq=False, gc=False):
@@ -75,17 +81,23 @@ class Step(Struct, gc=False):
     timer: str = ""
     request: Request | None = None
     amount: int = 0
-    """How long a wait takes (us), or how many unsynced writes a restart spares."""
-    loses_writes: bool = False
+    """How long a wait takes or how late a timer is (us), or how many of the `unsynced` writes a restart spares."""
+    unsynced: tuple[Write, ...] = ()
     client: str = ""
     call: Call | None = None
+    is_idle: bool = False
+    """Whether a program has woken up, and has neither sent nor saved anything."""
+
+    @property
+    def loses_writes(self) -> bool:
+        return self.amount < len(self.unsynced)
 
 
 class Broken(Exception):
-    """Raised by the step in which a check fails."""
+    """Raised by the step in which a check fails. `cause` tells two failures of one check apart, where that is known."""
 
-    def __init__(self, check: str, finding: Finding) -> None:
-        self.check, self.finding = check, finding
+    def __init__(self, check: str, finding: Finding, cause: str = "") -> None:
+        self.check, self.finding, self.cause = check, finding, cause
 
 
 class Abandoned(Exception):
@@ -93,10 +105,11 @@ class Abandoned(Exception):
 
 
 class Timer(NamedTuple):
-    """When a timer may run out, and when it would have without a pause (us)."""
+    """When a timer may run out, when it would have without a pause, and when it was set (us)."""
 
     earliest: int
     latest: int
+    set_at: int
 
 
 class Host:
@@ -105,13 +118,17 @@ class Host:
     def __init__(self, lives: Lives) -> None:
         self.lives, self.name = lives, lives.name
         self.server = Server(lives)
+        self.status = self.server.status
+        """The last one that was checked."""
         self.timers: dict[str, Timer] = {}
         self.disk = Image()
-        self.unsynced: list[Save | Append | Trim | Erase] = []
+        self.unsynced: list[Write] = []
         self.is_stalled = self.is_fenced = False
         """Whether its disk has stopped syncing, and whether its messages wait for a sync."""
+        self.idle_since: int | None = None
+        """For a program whose last wake-up was idle: when it last did something."""
 
-    def write(self, write: Save | Append | Trim | Erase) -> None:
+    def write(self, write: Write) -> None:
         self.unsynced.append(write)
         if write.sync and self.is_stalled:
             self.is_fenced = True
@@ -123,6 +140,20 @@ class Host:
         for each in self.unsynced[:count]:
             self.disk.do("", each)
         self.unsynced.clear()
+
+    def gaps(self, effects: Sequence[Effect]) -> range:
+        """How many unsynced writes a power loss may spare, to leave the disk between two changes of this turn."""
+        writes = (effect for effect in effects if isinstance(effect, Write))
+        changes = [
+            count
+            for count, write in enumerate(writes, len(self.unsynced) + 1)
+            if type(write) is not Save or self.disk.cells.get(("", write.cell)) != write.value
+        ]
+        return range(changes[0], changes[-1]) if changes else range(0)
+
+    def close(self) -> None:
+        if self.server.guest is not None:
+            self.server.guest.close()
 
     @property
     def has_data(self) -> bool:
@@ -145,7 +176,14 @@ class Cluster:
         self.clients = Clients(plan.service, self.names, setup)
         self.now = 0
         self.steps: list[Step] = []
+        self.wakes: list[tuple[int, str]] = []
+        """When and where a program was woken within a step, to read its input."""
         self.next_id = 1
+        self.cuts_power: Callable[[range], int | None] | None = None
+        """It is offered the `gaps` of a turn. If it chooses one, the server loses power there, and restarts."""
+        self.longest_timer = 0
+        self.recoveries: list[int] = []
+        """For each check of progress that has passed: the longest that a request has taken to succeed (us)."""
         self.links: dict[tuple[str, str], list[Packet]] = {}
         """Everything that was ever sent."""
         self.fresh: deque[Packet] = deque()
@@ -165,6 +203,11 @@ class Cluster:
         """Boot all servers."""
         for host in self.hosts.values():
             self._boot(host)
+
+    def close(self) -> None:
+        """End the processes of programs."""
+        for host in self.hosts.values():
+            host.close()
 
     # ------------------------------------------------------------ steps
 
@@ -196,22 +239,36 @@ class Cluster:
             return False
         return allows.reorders or (allows.loses if packet.place > passed else packet.place == passed)
 
-    def fire(self, node: str, name: str) -> bool:
-        """Let a timer run out, at the earliest time that is possible. The timers of one server keep their order."""
+    def fire(self, node: str, name: str, late: int = 0) -> bool:
+        """Let a timer run out, `late` after its earliest time or else now. The timers of a server keep their order."""
         timers = self.hosts[node].timers
         timer = timers.get(name)
-        if timer is None or not self._keep_time(timer.earliest) or timers.get(name) is not timer:
+        if timer is None or (timer.earliest + late > timer.latest and not self._allows.pauses):
             return False
-        return all(each.latest >= timer.earliest for each in timers.values()) and self._fire(node, name)
+        if not self._keep_time(timer.earliest + late) or timers.get(name) is not timer:
+            return False
+        return all(other.latest >= timer.earliest for other in timers.values()) and self._fire(node, name, late)
 
-    def _fire(self, node: str, name: str) -> bool:
+    def _fire(self, node: str, name: str, late: int = 0) -> bool:
         host = self.hosts[node]
-        if not self._jump(host.timers[name].earliest):
+        if not self._jump(host.timers[name].earliest + late):
             return False
-        del host.timers[name]
-        self._begin(FIRE, node).timer = name
-        self._turns(host, TimerFired(name))
+        timer, idle_since = host.timers.pop(name), host.idle_since
+        step = self._begin(FIRE, node)
+        step.timer, step.amount = name, late
+        effects = self._turns(host, TimerFired(name))
+        if name == WAKE and not any(isinstance(effect, Send | Write) for effect in effects):
+            step.is_idle, host.idle_since = True, timer.set_at if idle_since is None else idle_since
         return True
+
+    def lateness(self, node: str, share: float) -> int:
+        """How late to wake a program that has woken up in vain: it may sleep this share of its idle time (us)."""
+        host = self.hosts[node]
+        timer = host.timers.get(WAKE)
+        if timer is None or host.idle_since is None or not self._allows.pauses:
+            return 0
+        nap = min(round(share * (timer.set_at - host.idle_since)), LONGEST_NAP)
+        return max(0, timer.set_at + nap - timer.earliest)
 
     def ask(self, node: str, request: Request) -> Caller | None:
         """Returns the client that has asked."""
@@ -228,7 +285,7 @@ class Cluster:
         """The server's disk syncs nothing until it restarts. If it did, that would only be a delay of messages."""
         if not self._allows.loses_power or self.hosts[node].is_stalled or not self._keep_time():
             return False
-        self._begin(STALL, node)
+        self._enter(STALL, node, len(self.steps), self.now)
         self.hosts[node].is_stalled = True
         return True
 
@@ -240,8 +297,8 @@ class Cluster:
         if 2 * len(restarted) >= len(self.names) and not any(each.has_data for each in self.hosts.values()):
             return False
         self._restarted, step = restarted, self._begin(RESTART, node)
+        step.unsynced = tuple(host.unsynced)
         step.amount = min(spared, len(host.unsynced)) if self._allows.loses_power else len(host.unsynced)
-        step.loses_writes = step.amount < len(host.unsynced)
         host.keep(step.amount)
         self._boot(host)
         return True
@@ -261,6 +318,11 @@ class Cluster:
         self.steps.append(step := Step(self.next_id, kind, node, self.now))
         self.next_id += 1
         return step
+
+    def _enter(self, kind: str, node: str, place: int, after: int) -> None:
+        """Enter a step that takes no time."""
+        self.steps.insert(place, Step(self.next_id, kind, node, after + STEP // 2))
+        self.next_id += 1
 
     def _restlessness(self) -> str:
         sent = Counter(packet.message.type_name for link in self.links.values() for packet in link)
@@ -303,28 +365,53 @@ class Cluster:
     def _boot(self, host: Host) -> None:
         host.timers.clear()
         host.is_stalled = host.is_fenced = False
+        host.close()
         host.server = host.lives()
         host.server.guest = self._guest()
         self._turns(host, Started(host.disk.saved("")))
 
-    def _turns(self, host: Host, event: Event) -> None:
-        """The server's turn, and those for its messages to itself."""
-        events = [event]
-        for each in events:
-            status, self.turns = host.server.status, self.turns + 1
-            effects = host.server.handle(each, self.now)
-            if self._onlooker is not None:
-                self._onlooker(self, host.name, each, effects)
-            self._perform(host, effects, events)
-            if host.lives.offences:
-                self._fail(host.lives.offences[0])
-            if host.server.status is not status:
-                for check, finding in self.agreement.compare(host.name, host.server.status, self.now):
-                    raise Broken(check, finding)
-            if len(events) > MOST_TO_ITSELF:
+    def _turns(self, host: Host, event: Event) -> list[Effect]:
+        """The server's turn, those for its messages to itself, and those that a program needs to read its input.
+
+        Returns the effects of the first.
+        """
+        host.idle_since = None
+        effects, events, spared = self._turn(host, event), [event], None
+        if self.cuts_power and not host.is_stalled and type(event) is not Started and (gaps := host.gaps(effects)):
+            spared = self.cuts_power(gaps)
+        if spared is not None:
+            self._enter(STALL, host.name, len(self.steps) - 1, self.now - STEP)
+            host.is_stalled = True
+        self._perform(host, effects, events)
+        taken = wakes = 1
+        while taken < len(events) or (wakes < MOST_WAKES and self._wake_to_read(host, events)):
+            wakes += type(events[taken]) is TimerFired
+            self._perform(host, self._turn(host, events[taken]), events)
+            taken += 1
+            if len(events) - wakes > MOST_TO_ITSELF:
                 raise Abandoned(f"{host.name} sent itself more than {MOST_TO_ITSELF} messages in a row")
+        if spared is not None:
+            self.restart(host.name, spared)
+        return effects
+
+    def _wake_to_read(self, host: Host, events: list[Event]) -> bool:
+        """The time until a program looks at its input counts as latency, and makes no other message late."""
+        if not host.server.has_unread or WAKE not in host.timers:
+            return False
+        self.now = max(self.now + STEP, host.timers.pop(WAKE).earliest)
+        self.wakes.append((self.now, host.name))
+        events.append(TimerFired(WAKE))
+        return True
+
+    def _turn(self, host: Host, event: Event) -> list[Effect]:
+        self.turns += 1
+        effects = host.server.handle(event, self.now)
+        if self._onlooker is not None:
+            self._onlooker(self, host.name, event, effects)
+        return effects
 
     def _perform(self, host: Host, effects: Sequence[Effect], to_itself: list[Event]) -> None:
+        """Carry out the effects of a turn, and check what the server has done and reported."""
         for effect in effects:
             if type(effect) is Send:
                 if host.is_fenced:
@@ -334,11 +421,19 @@ class Cluster:
                 else:
                     self._send(host.name, effect)
             elif type(effect) is SetTimer:
-                host.timers[effect.name] = Timer(self.now + effect.shortest, self.now + effect.longest)
+                host.timers[effect.name] = Timer(self.now + effect.shortest, self.now + effect.longest, self.now)
+                if effect.longest > self.longest_timer and effect.name != HANDSHAKE:
+                    self.longest_timer = effect.longest
             elif type(effect) is CancelTimer:
                 host.timers.pop(effect.name, None)
-            elif isinstance(effect, Save | Append | Trim | Erase):
+            elif isinstance(effect, Write):
                 host.write(effect)
+        if host.lives.offences:
+            self._fail(host.lives.offences[0])
+        if host.server.status is not host.status:
+            host.status = host.server.status
+            for check, finding in self.agreement.compare(host.name, host.status, self.now):
+                raise Broken(check, finding)
 
     def _send(self, source: str, effect: Send) -> None:
         target, message = effect.target, effect.message
@@ -364,27 +459,46 @@ class Cluster:
     def _fail(self, offence: Offence) -> None:
         if FLOODED in offence.sentence:  # Time hardly passes here, so the rate of messages means nothing.
             raise Abandoned(f"{offence.node} sent more than {FLOOD:,} messages in a second")
-        raise Broken(offence.check, Finding(offence.sentence.partition("\n  its last")[0], self.now, (offence.node,)))
+        sentence = offence.sentence.partition("\n  its last")[0]
+        _, *calls = sentence.split("\n")
+        raise Broken(offence.check, Finding(sentence, self.now, (offence.node,)), cause="".join(calls[-1:]))
 
     # ------------------------------------------------------------ the end
 
     def finish(self) -> None:
         """Check the history. Where reads may be stale, the faults end first, and the servers get time to converge."""
-        is_convergent = self.plan.settings.workload in CONVERGENT
-        finding = self._converge() if is_convergent else self._violation()
-        if finding is not None:
+        if self.plan.settings.workload not in CONVERGENT:
+            self.check_history()
+        elif finding := self._converge():
+            raise Broken(CONSISTENCY, finding)
+
+    def check_history(self) -> None:
+        """A release that a client sends without waiting for its `acquire` may overtake it, so then nothing follows."""
+        workload = self.plan.settings.workload
+        if workload in CONVERGENT or (workload == "lock" and self.clients.has_given_up):
+            return
+        if finding := self._violation():
             raise Broken(CONSISTENCY, finding)
 
     def _violation(self) -> Finding | None:
         return violation(self.plan.settings, self.clients.history.operations) if self.clients.succeeded else None
 
-    def _converge(self) -> Finding | None:
-        """What is under way between servers is lost, if that is allowed. The pauses between reads double."""
-        for name in [each.name for each in self.hosts.values() if each.is_stalled]:
+    def heal(self) -> None:
+        """Mend the disks. What is under way between servers is lost if that is allowed, and else is `fresh` again."""
+        self.cuts_power = None
+        for name in [host.name for host in self.hosts.values() if host.is_stalled]:
             self.restart(name)
-        self._begin(CALM, "")
-        kept = (each for link, each in self.links.items() if not self._allows.loses or SERVICES_NODE in link)
-        self.fresh = deque(each for packets in kept for each in packets if not each.deliveries)
+        kept = (packets for link, packets in self.links.items() if not self._allows.loses or SERVICES_NODE in link)
+        self.fresh = deque(packet for packets in kept for packet in packets if not packet.deliveries)
+
+    def mark_calm(self, place: int, at: int) -> None:
+        """The faults have ended before the step in this place. The simulator has its own way to go on from there."""
+        self._enter(CALM, "", place, at)
+
+    def _converge(self) -> Finding | None:
+        """The pauses between reads double."""
+        self.heal()
+        self.mark_calm(len(self.steps), self.now)
         self._allows = replace(self._allows, delays=True, pauses=True)
         self._is_calm = self.clients.is_over = True
         end, pause = self.now + self.plan.settle, 250 * MS

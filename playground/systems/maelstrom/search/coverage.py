@@ -7,14 +7,15 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 
 from msgspec import Struct, field
-from msgspec.structs import replace
 
 from algorithms.machine import counted
 from algorithms.maelstrom.protocol import WORKLOADS
-from playground.checks.evidence import Evidence, Remark, Seen, answered, heard, leaders
+from playground.checks.evidence import MOST_REMARKS, Evidence, Remark, Seen, heard, leaders
 from playground.io.wording import listed
+from playground.runs.result import LIVENESS
 from playground.systems.maelstrom.checks import NOTHING_SEEN, ONE_LEADER, SAME_STORE
 from playground.systems.maelstrom.consistency import CONSISTENCY
+from playground.systems.maelstrom.evidence import of_type
 from playground.systems.maelstrom.search.clients import CAS
 from playground.systems.maelstrom.search.cluster import ASK, FIRE, RESTART, STALL, Cluster
 from playground.systems.maelstrom.search.plan import Plan, Tolerance
@@ -34,8 +35,10 @@ class Tally(Struct):
     made: dict[str, int] = field(default_factory=dict)
     succeeded: dict[str, int] = field(default_factory=dict)
     """Both count requests by type."""
-    broken_off: str = ""
-    """Why the first run that was given up had to be."""
+    remarks: dict[str, Remark] = field(default_factory=dict)
+    """The first of each kind."""
+    shrinking: int = 0
+    """The turns that went into shrinking, which are no part of the `effort`."""
     cpu_seconds: float = 0.0
 
     def count(self, cluster: Cluster) -> None:
@@ -46,14 +49,20 @@ class Tally(Struct):
         links = (packets for link, packets in cluster.links.items() if SERVICES_NODE not in link)
         deliveries = Counter(each.deliveries for packets in links for each in packets)
         counts.update(lost=deliveries[0], copied=deliveries[2], overtaken=cluster.overtaken)
-        counts.update(sent=deliveries.total(), abandoned=int(bool(cluster.broken_off)))
+        counts.update(
+            recoveries=len(cluster.recoveries), sent=deliveries.total(), abandoned=int(bool(cluster.broken_off))
+        )
         effort = cluster.turns + BOOT * len(cluster.names)
-        self.add(Tally(effort, counts, clients.made, clients.succeeded, cluster.broken_off))
+        remarks = {kind: remark for host in cluster.hosts.values() for kind, remark in host.lives.remarks.items()}
+        if cluster.broken_off:
+            remarks["broken-off"] = Remark("broken-off", f"a run was broken off, because {cluster.broken_off}")
+        self.add(Tally(effort, counts, clients.made, clients.succeeded, remarks))
 
     def add(self, other: Tally) -> None:
         self.effort += other.effort
+        self.shrinking += other.shrinking
         self.cpu_seconds += other.cpu_seconds
-        self.broken_off = self.broken_off or other.broken_off
+        self.remarks |= {kind: remark for kind, remark in other.remarks.items() if kind not in self.remarks}
         for sums, more in ((self.counts, other.counts), (self.made, other.made), (self.succeeded, other.succeeded)):
             for name, count in more.items():
                 sums[name] = sums.get(name, 0) + count
@@ -63,14 +72,15 @@ def evidence_of(plan: Plan, tally: Tally, doubts: Sequence[Remark]) -> Evidence:
     """Every type of request that the workload has must have succeeded, even if the search ended before it made one."""
     counts, workload = Counter(tally.counts), plan.settings.workload
     types = (kind for kind in WORKLOADS[workload] if kind != CAS or plan.has_cas)
-    seen = [_answered(kind, tally) for kind in types]
+    seen = [of_type(kind, tally.succeeded.get(kind, 0), tally.made.get(kind, 0)) for kind in types]
     if counts["leaders"] or workload == "election":
         seen.append(leaders(counts["leaders"], is_needed=workload == "election"))
     if counts["stores"]:
         seen.append(Seen(SAME_STORE, "comparisons of stores", counts["stores"]))
+    if counts["recoveries"]:
+        seen.append(Seen(LIVENESS, "checks of progress", counts["recoveries"]))
     if counts["sent"]:
         seen.append(heard(counts["sent"] - counts["lost"], counts["sent"]))
-    given_up = Remark("broken-off", tally.broken_off, "look for messages that set each other off without end")
     return Evidence(
         faults=tuple((noun, counts[key]) for is_allowed, noun, key in _faults(plan.tolerance) if is_allowed),
         requests=counts[ASK],
@@ -81,15 +91,8 @@ def evidence_of(plan: Plan, tally: Tally, doubts: Sequence[Remark]) -> Evidence:
         broken_off=counts["abandoned"],
         steps=tally.effort,
         doubts=tuple(doubts),
-        remarks=(given_up,) if tally.broken_off else (),
+        remarks=tuple(tally.remarks.values())[:MOST_REMARKS],
     )
-
-
-def _answered(kind: str, tally: Tally) -> Seen:
-    seen = answered(kind, tally.succeeded.get(kind, 0), tally.made.get(kind, 0))
-    if kind != CAS or seen.if_never is None:
-        return seen
-    return replace(seen, if_never=replace(seen.if_never, advice="for a register without cas, add --with cas=0"))
 
 
 def _faults(allows: Tolerance) -> tuple[tuple[bool, str, str], ...]:
@@ -122,7 +125,7 @@ def _sentences(plan: Plan, counts: Counter[str]) -> Iterator[str]:
     tried = [counted(counts[key], noun) for is_allowed, noun, key in faults if is_allowed]
     yield f"tried: {listed([counted(counts[FIRE], 'timeout'), *tried])}"
     left_out = [f"{noun}s" for is_allowed, noun, _ in faults if not is_allowed]
-    yield f"not tried: {listed([*left_out, *['late timers'] * (not allows.pauses), 'wrong clocks', 'long runs'])}"
+    yield f"not tried: {listed([*left_out, *['late timers'] * (not allows.pauses), 'wrong clocks'])}"
     if counts["abandoned"]:
         yield f"{counted(counts['abandoned'], 'run')} had to be broken off, because the servers never came to rest"
     if counts["steps"]:

@@ -6,6 +6,8 @@ Nothing here knows an algorithm. The `role` that a server reports only saves ste
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from dataclasses import dataclass, field
+from functools import partial
 from itertools import chain
 from random import Random
 
@@ -16,6 +18,7 @@ from nodes.disk import Image
 from playground.systems.maelstrom.local_services import Stored
 from playground.systems.maelstrom.search.clients import CAS, FIRST_VALUE, READ, WRITE, Caller, Request
 from playground.systems.maelstrom.search.cluster import Cluster, Packet
+from playground.systems.maelstrom.server import WAKE
 from playground.systems.maelstrom.settings import SERVICES_NODE
 
 LEADING = ("leader", "primary")
@@ -33,15 +36,39 @@ QUIET = 12
 """Hops after which an exchange is broken off."""
 ELECTIONS = (2, 2, 2, 3, 4, QUIET)
 """How many hops an election may take."""
+WAKES = 24
+"""How often a program is woken in a row until it does something. As its naps grow, that is about ten seconds."""
+
+
+@dataclass
+class Experience:
+    """What the earlier runs of a batch have shown."""
+
+    worked: set[str] = field(default_factory=set)
+    """The kinds of requests that have succeeded."""
+    has_leaders: bool = False
+    slowest_recovery: int = 0
+    """Microseconds."""
+    wakes_in_vain: int = 0
+    """How often in a row a program had `WAKES` wake-ups, and did nothing."""
+
+    def learn(self, cluster: Cluster) -> None:
+        self.worked.update(kind for kind, _ in cluster.clients.worked)
+        self.has_leaders |= bool(cluster.agreement.leaders)
+        self.slowest_recovery = max((self.slowest_recovery, *cluster.recoveries))
 
 
 class Driver:
     """One run. It draws its keys and its mix of requests."""
 
-    def __init__(self, cluster: Cluster, rng: Random) -> None:
-        self.cluster, self.rng, self.names = cluster, rng, cluster.names
+    def __init__(self, cluster: Cluster, rng: Random, experience: Experience) -> None:
+        self.cluster, self.rng, self.names, self._experience = cluster, rng, cluster.names, experience
         self.allows, self.workload = cluster.plan.tolerance, cluster.plan.settings.workload
         self.majority = len(self.names) // 2 + 1
+        if len(self.names) % 2 == 0 and self.chance(0.5):  # Half of the servers must not be enough.
+            self.majority -= 1
+        if self.chance(self.rate(self.allows.loses_power, 0, 0, 1)):
+            cluster.cuts_power = partial(self._choose_gap, rng.choice((0.1, 0.3, 0.6)))
         self.keys = rng.sample(range(4), rng.choice(KEYS.get(self.workload, (1,))))
         has_cas = self.workload == "kafka" or (self.workload == "lin-kv" and cluster.plan.has_cas)
         self._kinds = [WRITE, WRITE, *[READ] * rng.choice((1, 1, 2)), *[CAS] * rng.choice((0, 0, 2)) * has_cas]
@@ -116,7 +143,22 @@ class Driver:
     def time_out(self, node: str) -> bool:
         """Let the first timer of the server run out."""
         timers = self.cluster.hosts[node].timers
-        return bool(timers) and self.cluster.fire(node, min(timers, key=timers.__getitem__))
+        return bool(timers) and self.fire(node, min(timers, key=timers.__getitem__))
+
+    def fire(self, node: str, name: str) -> bool:
+        """A program is woken until it does something. That is tried ever more rarely if it only waits for input."""
+        cluster, experience = self.cluster, self._experience
+        if name != WAKE:
+            return cluster.fire(node, name)
+        is_patient = self.chance(2 / (1 + experience.wakes_in_vain))
+        for _ in range(WAKES if is_patient else 1):
+            if not cluster.fire(node, WAKE, cluster.lateness(node, 1)):
+                return False
+            if not cluster.steps[-1].is_idle:
+                experience.wakes_in_vain = 0
+                return True
+        experience.wakes_in_vain += is_patient
+        return False
 
     def _provoke(self, node: str) -> bool:
         """Let timers run out until the server sends something. Returns False if it has none."""
@@ -129,6 +171,9 @@ class Driver:
     def restart(self, node: str) -> None:
         unsynced = len(self.cluster.hosts[node].unsynced)
         self.cluster.restart(node, self.rng.randrange(unsynced) if unsynced else 0)
+
+    def _choose_gap(self, share: float, gaps: range) -> int | None:
+        return self.rng.choice(gaps) if self.chance(share) else None
 
     # ------------------------------------------------------------ taking over
 

@@ -1,18 +1,75 @@
-"""Makes the guests of a search, where a life is too short to pay for executing the user's file anew."""
+"""Makes the guests of a search. For a class, a life is too short to pay for executing the user's file anew."""
 
 from __future__ import annotations
 
 import re
 import sys
 from collections.abc import Iterator
+from contextlib import AbstractContextManager, nullcontext
 from enum import Enum
 from types import BuiltinFunctionType, FunctionType, ModuleType
 
-from playground.systems.maelstrom.guests.guest import Input, Output
-from playground.systems.maelstrom.guests.python_class import MODULE, ClassGuest, Code
+from playground.systems.maelstrom.guests.guest import Guest, Input, Output
+from playground.systems.maelstrom.guests.python_class import MODULE, TURN, TURN_LIMIT, ClassGuest, Code, supervised
+from playground.systems.maelstrom.guests.python_program import PythonProgram, invocation_of
 
 PLAIN = (str, bytes, int, float, type(None), Enum, range, re.Pattern)
 DEFINITIONS = (type, FunctionType, BuiltinFunctionType, ModuleType, property, staticmethod, classmethod)
+SUPERVISED_TOGETHER = 32
+"""So many turns of one server share the processor time of one, because starting the limit takes as long as a turn."""
+
+
+class Guests:
+    """Makes the lives of one user's code."""
+
+    def guest(self) -> Guest:
+        """A life like those in the simulator. What it prints is kept."""
+        raise NotImplementedError
+
+    def quick_guest(self) -> Guest:
+        """A life that takes its turns only within `supervision`."""
+        return self.guest()
+
+    def supervision(self) -> AbstractContextManager[object]:
+        return nullcontext()
+
+    def was_tainted(self) -> bool:
+        """Whether lives may have influenced each other since the last call. They share nothing from then on."""
+        return False
+
+
+def guests_of(node: str, source: str | None) -> Guests:
+    """`source` is the text of a class, and None for the command of a program."""
+    return _Programs(node) if source is None else _Classes(SharedCode(node, source))
+
+
+class _Programs(Guests):
+    """Each life is a process. Its turns raise Refused if it cannot stay in virtual time."""
+
+    def __init__(self, command: str) -> None:
+        invocation = invocation_of(command)
+        assert invocation is not None, "It was admitted as a program in Python."
+        self._program = PythonProgram(command, invocation)
+
+    def guest(self) -> Guest:
+        return self._program.simulated()
+
+
+class _Classes(Guests):
+    def __init__(self, code: SharedCode) -> None:
+        self._code = code
+
+    def guest(self) -> Guest:
+        return ClassGuest(self._code)
+
+    def quick_guest(self) -> Guest:
+        return BareGuest(self._code)
+
+    def supervision(self) -> AbstractContextManager[object]:
+        return supervised()
+
+    def was_tainted(self) -> bool:
+        return self._code.was_tainted()
 
 
 class SharedCode(Code):
@@ -32,7 +89,6 @@ class SharedCode(Code):
         return kind
 
     def was_tainted(self) -> bool:
-        """Whether lives may have influenced each other since the last call. They share nothing from then on."""
         if not self._is_shared or self._loaded is None or self._globals == self._describe() != "":
             return False
         self._is_shared = False
@@ -72,5 +128,10 @@ def _is_plain(value: object) -> bool:
 class BareGuest(ClassGuest):
     """A guest whose caller supervises a whole run, because that takes longer than a turn."""
 
+    _turns = 0
+
     def react(self, given: Input) -> Output:
+        self._turns += 1
+        if self._turns % SUPERVISED_TOGETHER == 0:
+            TURN_LIMIT.start(TURN)
         return self.turn(given)

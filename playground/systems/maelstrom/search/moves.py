@@ -2,41 +2,37 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 from algorithms.machine import Record
 from nodes.draws import POWER_LOSS
 from playground.systems.maelstrom.client import Call
-from playground.systems.maelstrom.search.cluster import CALM, Step
+from playground.systems.maelstrom.search.cluster import CALM, Cluster, Step
+from playground.systems.maelstrom.server import WAKE
+
+WOKEN = "woken"
+"""The kind of a move that is no step: a program is woken to read its input."""
 
 
 class Move(Record, frozen=True):
     """`other` is the sender of a message, the name of a timer, a client, or `POWER_LOSS`. `number` is the place of a
-    message on its link, or how many unsynced writes a restart spares."""
+    message on its link, or else the step's `amount`."""
 
     at: int
     kind: str
     node: str
     other: str
-    number: int
-    call: Call | None
+    number: int = 0
+    call: Call | None = None
 
 
-def moves_of(steps: Sequence[Step]) -> tuple[Move, ...]:
-    """Up to the end of the faults. The simulator has its own way to let servers converge."""
-    moves = []
-    for step in steps:
-        other, number = (step.packet.source, step.packet.place) if step.packet else (step.timer, step.amount)
-        moves.append(
-            Move(
-                step.at,
-                step.kind,
-                step.node,
-                POWER_LOSS if step.loses_writes else other or step.client,
-                number,
-                step.call,
-            )
-        )
-        if step.kind == CALM:
-            break
-    return tuple(moves)
+def moves_of(cluster: Cluster) -> tuple[Move, ...]:
+    """Up to the end of the faults. The simulator has its own way to let servers recover."""
+    moves = [*map(_move, cluster.steps), *(Move(at, WOKEN, node, WAKE) for at, node in cluster.wakes)]
+    moves.sort(key=lambda move: move.at)
+    return tuple(moves[: next((count for count, move in enumerate(moves, 1) if move.kind == CALM), None)])
+
+
+def _move(step: Step) -> Move:
+    if step.packet is not None:
+        return Move(step.at, step.kind, step.node, step.packet.source, step.packet.place)
+    other = POWER_LOSS if step.loses_writes else step.timer or step.client
+    return Move(step.at, step.kind, step.node, other, step.amount, step.call)

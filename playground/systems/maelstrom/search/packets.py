@@ -108,7 +108,7 @@ class Packets:
         timers = (
             (earliest + self._rng.random() * (latest - earliest + 1), host.name, name)
             for host in self._cluster.hosts.values()
-            for name, (earliest, latest) in host.timers.items()
+            for name, (earliest, latest, _) in host.timers.items()
         )
         first = min(timers, default=None)
-        return first is not None and self._cluster.fire(*first[1:])
+        return first is not None and self._driver.fire(*first[1:])

@@ -46,7 +46,8 @@ class Plan(Record, frozen=True):
     inits: tuple[str, ...]
     has_cas: bool
     settle: int
-    """How long servers may take to converge once the faults have ended (us)."""
+    """How long servers may take to recover once the faults have ended (us)."""
+    checks_progress: bool = True
 
 
 class Setting(Record, frozen=True):

@@ -14,6 +14,7 @@ from msgspec.structs import astuple, replace
 from nodes.draws import POWER_LOSS, Draw, Occasion
 from nodes.faults import Constant
 from playground.io.errors import BadInput
+from playground.runs.result import LIVENESS
 from playground.runs.run import Run
 from playground.search.director import Director
 from playground.session.language import write_duration
@@ -21,7 +22,7 @@ from playground.session.language.values import Ask, PluginRequest
 from playground.session.spec import DiskSpec, NetworkSpec, Spec
 from playground.systems.maelstrom.search.clients import NAMES
 from playground.systems.maelstrom.search.cluster import ASK, CALM, CLIENT, DELIVER, FIRE, RESTART, STALL, STEP
-from playground.systems.maelstrom.search.moves import Move
+from playground.systems.maelstrom.search.moves import WOKEN, Move
 from playground.systems.maelstrom.search.plan import Plan, Setting
 from playground.systems.maelstrom.settings import SERVICES_NODE
 from playground.systems.maelstrom.specs import hosted
@@ -38,9 +39,13 @@ def realized(spec: Spec, plan: Plan, setting: Setting, moves: Sequence[Move]) ->
     return run
 
 
+def is_stuck(run: Run) -> bool:
+    return any(check.name == LIVENESS and check.holds is False for check in run.result().checks)
+
+
 def _cluster(spec: Spec, plan: Plan, setting: Setting, moves: Sequence[Move]) -> Spec:
     """Only what the moves need: no workload, no targets, and no time that a step does not account for."""
-    settings = replace(plan.settings, init=setting.init)
+    settings = replace(plan.settings, init=setting.init, attributes=plan.settings.mode == "class")
     service = replace(hosted(spec), settings=settings, client=CLIENT, special=(), members=())
     callers = max((NAMES.index(each.other) + 1 for each in moves if each.kind == ASK), default=1)
     losses, draws = Counter[str](), []
@@ -109,7 +114,7 @@ class Stage:
                 raise BadInput(f"{move.other} has not sent that many messages to {node}")
             self._wanted[name] -= 1
             director.deliver(numbers[move.number], again_later=self._wanted[name] > 0)
-        elif move.kind == FIRE:
+        elif move.kind in (FIRE, WOKEN):
             director.fire(node, move.other)
         elif move.kind == ASK and move.call is not None:
             words = tuple(each for each in astuple(move.call) if each is not None)

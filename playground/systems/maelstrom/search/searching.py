@@ -12,80 +12,170 @@ import msgspec
 from msgspec.structs import replace
 
 from algorithms.maelstrom.protocol import MALFORMED, encode
+from algorithms.units import SECOND
 from playground.checks.evidence import Remark
 from playground.io.errors import BadInput
 from playground.io.escaping import visible, visible_sentence
 from playground.io.processes import processes, result_of
+from playground.runs.result import LIVENESS
+from playground.runs.run import Run
 from playground.runs.scenario import Scenario
 from playground.search.own_nodes import Failure, Searched
 from playground.session.spec import Spec
 from playground.systems.maelstrom.guests.guest import Input
 from playground.systems.maelstrom.guests.python_class import Code
-from playground.systems.maelstrom.hosting import CODE, CONFINED, class_file, forget
+from playground.systems.maelstrom.hosting import CODE, CONFINED, PROGRAMS, class_file, forget, simulated_node
 from playground.systems.maelstrom.options import kinds_named
 from playground.systems.maelstrom.search.batch import Lead, Result, Searcher, Task, run_batch
 from playground.systems.maelstrom.search.cluster import CALM
 from playground.systems.maelstrom.search.coverage import Tally, coverage, evidence_of, is_empty
 from playground.systems.maelstrom.search.plan import Plan, Tolerance
-from playground.systems.maelstrom.search.realization import realized
+from playground.systems.maelstrom.search.realization import is_stuck, realized
 from playground.systems.maelstrom.search.unrepeated import unrepeated
 from playground.systems.maelstrom.settings import MaelstromSettings
 from playground.systems.maelstrom.specs import hosted, settings_of
 
-BATCH = 5_000
-"""Steps."""
-SHRINKING, CONFINED_SHRINKING = 60_000, 30_000
-"""Turns. A sandbox would end a batch that takes much longer than the second."""
+OF_A_CLASS, IN_A_SANDBOX, OF_A_PROGRAM = (5_000, 60_000), (5_000, 30_000), (2_000, 8_000)
+"""The steps of a batch, and the turns that it may spend on shrinking. A sandbox would end a much longer one."""
+LONG_RUNS = 8
+"""One batch in so many has a long run, beginning with the first."""
+READABLE = 30
+"""The steps of a story that is short enough."""
+MOST_EXCESS = 2
+"""The search for a shorter story takes at most so many times the turns of one shrinking."""
 SMALL_LOGS = (1, 2, 3)
 """Values of `max_log`. A run is over long before a log reaches the usual ones."""
 MOST_DOUBTS = 3
+LASTING = 2 * SECOND
 TARGETS = ("availability", "messages_per_operation", "median_latency", "max_latency", "disk_bytes")
 
 
 def search(
-    scenario: Scenario, steps: int, faults: str | None, sizes: tuple[int, ...], seed: int | str, jobs: int
+    scenario: Scenario,
+    steps: int,
+    faults: str | None,
+    sizes: tuple[int, ...],
+    seed: int | str,
+    jobs: int,
+    checks_progress: bool,
 ) -> Generator[Searched]:
     """See `search_node`. Yields the result so far after each batch."""
-    node = class_file(scenario.spec)
+    node = simulated_node(scenario.spec)
     if not node:
-        raise BadInput("only a Python class can be searched; for a program, use playground sweep")
-    code, tally, doubts = CODE[node], Tally(), list[Remark]()
-    plan = plan_for(scenario, code, faults, sizes)
-    shrinking = CONFINED_SHRINKING if node in CONFINED else SHRINKING
+        raise BadInput("only Python code in virtual time can be searched; for other programs, use playground sweep")
+    code = CODE[node] if class_file(scenario.spec) else None
+    sources = code.sources if code else PROGRAMS[node].sources
+    plan = replace(plan_for(scenario, sources, faults, sizes), checks_progress=checks_progress)
+    size, shrinking = OF_A_PROGRAM if code is None else IN_A_SANDBOX if node in CONFINED else OF_A_CLASS
     tasks = (
-        Task(plan, f"{seed}/{done}", min(BATCH, steps - done), shrinking) for done in range(0, max(1, steps), BATCH)
+        Task(plan, f"{seed}/{done}", min(size, steps - done), shrinking, has_long_run=number % LONG_RUNS == 0)
+        for number, done in enumerate(range(0, max(1, steps), size))
     )
-    with closing(_confined(code, tasks) if node in CONFINED else _spread(code, tasks, jobs)) as results:
+    findings = Findings(scenario.spec, plan, sources if code else ())
+    path, source = (code.path, code.source) if code else (node, None)
+    batches = _confined(code, tasks) if code and node in CONFINED else _spread(path, source, tasks, jobs)
+    with closing(batches) as results:
         for result in results:
-            failure = None
-            if isinstance(result, str):
-                doubts.append(Remark("search-ended", result, "look for what takes your code so much memory or time"))
-            else:
-                tally.add(result.tally)
-                if result.unrepeated:
-                    fact = f"{visible(result.unrepeated)} failed, and passed when the same steps were taken again"
-                    doubts.append(unrepeated(fact, code.sources))
-                try:
-                    failure = confirmed(scenario.spec, plan, result.lead) if result.lead else None
-                except BadInput as error:
-                    doubts.append(unrepeated(str(error), code.sources))
-            lines, saw_nothing = tuple(coverage(plan, tally.counts)), is_empty(plan, tally.counts)
-            troubles, evidence = tuple(doubt.fact for doubt in doubts), evidence_of(plan, tally, doubts[:1])
-            yield Searched(
-                tally.effort, failure, lines, tally.counts, saw_nothing, troubles, tally.cpu_seconds, evidence
-            )
-            if len(doubts) >= MOST_DOUBTS:
+            findings.take(result)
+            yield findings.so_far()
+            if findings.are_final(shrinking):
                 return
 
 
-def plan_for(scenario: Scenario, code: Code, faults: str | None, sizes: tuple[int, ...]) -> Plan:
+class Findings:
+    """What the batches of a search have come to.
+
+    `sources` are searched for what does not repeat. For a program, the runtime stands in for all of that.
+    """
+
+    def __init__(self, spec: Spec, plan: Plan, sources: tuple[str, ...]) -> None:
+        self._spec, self._plan, self._sources = spec, plan, sources
+        self._tally = Tally()
+        self._failure: Failure | None = None
+        self._found_at = 0
+        """The turns that had been taken when the first failure was confirmed."""
+        self._doubts: list[Remark] = []
+
+    def take(self, result: Result | str) -> None:
+        """A text says why a batch has no result."""
+        if isinstance(result, str):
+            self._doubts.append(Remark("search-ended", result, "look for what takes your code so much memory or time"))
+            return
+        self._tally.add(result.tally)
+        if result.refusal:
+            self._doubts.append(Remark("refused", visible(result.refusal), "add --real-time to sweep it in real time"))
+        if result.unrepeated:
+            fact = f"{visible(result.unrepeated)} failed, and passed when the same steps were taken again"
+            self._doubts.append(unrepeated(fact, self._sources))
+        if result.lead and (self._failure is None or len(result.lead.told.steps) < self._failure.steps):
+            self._confirm(result.lead)
+
+    def _confirm(self, lead: Lead) -> None:
+        """The simulator must repeat the moves, and the same check must fail there."""
+        check = lead.told.check
+        forget()
+        try:
+            run = realized(self._spec, self._plan, lead.setting, lead.moves)
+            has_failed = is_stuck(run) if check == LIVENESS else run.is_broken(check)
+            if not has_failed and check != LIVENESS:
+                raise BadInput("the check passed there")
+        except (BadInput, ValueError) as error:
+            fact = f"the simulator did not repeat a failure of {visible(check)} ({error})"
+            self._doubts.append(unrepeated(fact, self._sources))
+            return
+        if has_failed:
+            self._found_at = self._found_at or self._turns
+            self._failure = self._failure_of(lead, run)
+        else:  # The simulator has other timers and clients after the faults, and may be more patient.
+            fact = f"in one run, {visible_sentence(lead.sentence)}; in the simulator the cluster then recovered"
+            self._tally.remarks.setdefault("slow-recovery", Remark("slow-recovery", fact))
+
+    def _failure_of(self, lead: Lead, run: Run) -> Failure:
+        story, unfolded = (tuple(map(visible, lines)) for lines in (lead.story, lead.unfolded))
+        return Failure(
+            check=lead.told.check,
+            sentence=visible_sentence(lead.sentence),
+            servers=len(lead.setting.nodes),
+            steps=len(lead.told.steps),
+            story=story,
+            unfolded=unfolded,
+            recording=run.recording,
+            before_settling=(
+                run.recording_before_settling if any(move.kind == CALM for move in lead.moves) else run.recording
+            ),
+            settle=self._plan.settle,
+            told=lead.told,
+        )
+
+    @property
+    def _turns(self) -> int:
+        return self._tally.effort + self._tally.shrinking
+
+    def are_final(self, shrinking: int) -> bool:
+        """The longer the story of a failure, the longer the search goes on for a shorter one."""
+        if self._failure is None:
+            return len(self._doubts) >= MOST_DOUBTS
+        excess = min(self._failure.steps / READABLE - 1, MOST_EXCESS)
+        return self._turns >= self._found_at + excess * shrinking
+
+    def so_far(self) -> Searched:
+        plan, tally = self._plan, self._tally
+        lines, saw_nothing = tuple(coverage(plan, tally.counts)), is_empty(plan, tally.counts)
+        troubles = tuple(doubt.fact for doubt in self._doubts)
+        evidence = evidence_of(plan, tally, self._doubts[:1])
+        return Searched(
+            tally.effort, self._failure, lines, tally.counts, saw_nothing, troubles, tally.cpu_seconds, evidence
+        )
+
+
+def plan_for(scenario: Scenario, sources: Iterable[str], faults: str | None, sizes: tuple[int, ...]) -> Plan:
     """Raises BadInput if there is no such fault."""
     spec, service = scenario.spec, hosted(scenario.spec).name
     listed = scenario.chaos.kinds if scenario.chaos else ()
     unset = {name: getattr(MaelstromSettings(), name) for name in TARGETS}
-    settings = replace(settings_of(spec), **unset, duplicates="never")
+    settings = replace(settings_of(spec), **unset, duplicates="never", lasting=LASTING)
     init = msgspec.json.decode(settings.init)
-    reads_it = scenario.name.endswith(".py") and any(re.search("[\"']max_log[\"']", each) for each in code.sources)
+    reads_it = scenario.name.endswith(".py") and any(re.search("[\"']max_log[\"']", each) for each in sources)
     small = [encode(init | {"max_log": each}) for each in SMALL_LOGS if reads_it or "max_log" in init]
     return Plan(
         service=service,
@@ -98,17 +188,15 @@ def plan_for(scenario: Scenario, code: Code, faults: str | None, sizes: tuple[in
     )
 
 
-def _spread(code: Code, tasks: Iterator[Task], jobs: int) -> Generator[Result | str]:
+def _spread(node: str, source: str | None, tasks: Iterator[Task], jobs: int) -> Generator[Result | str]:
     with processes(jobs) as workers:
-        waiting = deque(
-            workers.submit(run_batch, code.path, code.source, each) for each in islice(tasks, workers.capacity)
-        )
+        waiting = deque(workers.submit(run_batch, node, source, task) for task in islice(tasks, workers.capacity))
         while waiting:
             try:
                 yield result_of(waiting.popleft())
             except workers.deaths:
                 yield "a process of the search has died, perhaps because memory ran out"
-            waiting.extend(workers.submit(run_batch, code.path, code.source, each) for each in islice(tasks, 1))
+            waiting.extend(workers.submit(run_batch, node, source, task) for task in islice(tasks, 1))
 
 
 def _confined(code: Code, tasks: Iterable[Task]) -> Generator[Result | str]:
@@ -124,19 +212,3 @@ def _confined(code: Code, tasks: Iterable[Task]) -> Generator[Result | str]:
             except MALFORMED:
                 result = f"the search {visible(output.end) or 'gave no result'}"
             yield result
-
-
-def confirmed(spec: Spec, plan: Plan, lead: Lead) -> Failure:
-    """Raises BadInput if the same check does not fail in the simulator."""
-    forget()
-    try:
-        run = realized(spec, plan, lead.setting, lead.moves)
-        if not run.is_broken(lead.check):
-            raise BadInput("the check passed there")
-    except (BadInput, ValueError) as error:
-        raise BadInput(f"the simulator did not repeat a failure of {visible(lead.check)} ({error})") from None
-    story, unfolded = (tuple(map(visible, each)) for each in (lead.story, lead.unfolded))
-    sentence, servers = visible_sentence(lead.sentence), len(lead.setting.nodes)
-    whole = run.recording
-    before = run.recording_before_settling if any(each.kind == CALM for each in lead.moves) else whole
-    return Failure(lead.check, sentence, servers, lead.steps, story, unfolded, whole, before, plan.settle)

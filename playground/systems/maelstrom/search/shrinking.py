@@ -5,7 +5,7 @@ Removing a step changes the later messages, so a step names its message by the s
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import count
 from typing import NamedTuple
 
@@ -27,8 +27,8 @@ from playground.systems.maelstrom.search.cluster import (
 )
 from playground.systems.maelstrom.search.plan import Setting
 
-TIDYING = 5_000
-"""The turns that are left for putting the steps in order, however many the shrinking took."""
+TIDYING = 12
+"""One part in so many of the effort is added for putting the steps in order, if the shrinking has taken all."""
 
 
 class Failing(NamedTuple):
@@ -60,7 +60,7 @@ def repeat(cluster: Cluster, steps: Sequence[Step]) -> None:
         elif step.node not in cluster.hosts:
             continue
         elif step.kind == FIRE:
-            cluster.fire(step.node, step.timer)
+            cluster.fire(step.node, step.timer, step.amount)
         elif step.request is not None:
             cluster.ask(step.node, step.request)
         elif step.kind == RESTART:
@@ -87,15 +87,18 @@ class Shrinker:
         self.best, self._attempt = failing, attempt
         self.effort = effort
         """How many turns all further attempts may take."""
+        self._tidying = effort // TIDYING
 
     def shrink(self) -> Failing:
-        """The shortest run that was found. Any check may fail in it: an earlier symptom is closer to the cause."""
+        """The shortest run that was found with the same failure."""
+        self._skip_idle_wakes()
+        self._remove_stretches(_halves(len(self.best.steps)))
         before = len(self.best.steps) + 1
         while len(self.best.steps) < before:
             before = len(self.best.steps)
             self._remove_families()
             self._simplify()
-            self._remove_stretches()
+            self._remove_stretches((16, 8, 5, 3, 2, 1))
         self._tidy()
         self.effort = max(self.effort, 1)
         self._try(_renumbered(self.best.steps), slack=1)
@@ -107,7 +110,9 @@ class Shrinker:
             return False
         cluster, broken = self._attempt(setting or self.best.setting, steps)
         self.effort -= cluster.turns + 5
-        if broken is None or len(chosen(cluster.steps)) >= len(self.best.steps) + slack:
+        if broken is None or (broken.check, broken.cause) != (self.best.broken.check, self.best.broken.cause):
+            return False
+        if len(chosen(cluster.steps)) >= len(self.best.steps) + slack:
             return False
         self.best = Failing(cluster.setting, chosen(cluster.steps), broken)
         return True
@@ -124,8 +129,21 @@ class Shrinker:
             if len(rest := [each for each in self.best.steps if each.id not in gone]) < len(self.best.steps):
                 self._try(rest)
 
-    def _remove_stretches(self) -> None:
-        for width in (16, 8, 5, 3, 2, 1):
+    def _skip_idle_wakes(self) -> None:
+        """Let programs sleep until they do something. That fails only with those that count their wake-ups."""
+        steps, first_idle = [], dict[str, int]()
+        for step in self.best.steps:
+            if step.is_idle:
+                first_idle.setdefault(step.node, step.at - step.amount)
+            elif (earliest := first_idle.pop(step.node, None)) is not None and step.kind == FIRE:
+                steps.append(replace(step, amount=step.at - earliest))
+            else:
+                steps.append(step)
+        if len(steps) < len(self.best.steps):
+            self._try(steps)
+
+    def _remove_stretches(self, widths: Iterable[int]) -> None:
+        for width in widths:
             start = len(self.best.steps) - width
             while start >= 0:
                 self._try(self.best.steps[:start] + self.best.steps[start + width :])
@@ -142,12 +160,17 @@ class Shrinker:
 
     def _tidy(self) -> None:
         """Let each message arrive as early as it can: after the step that sent it, and after its elder siblings."""
-        self.effort = max(self.effort, TIDYING)
+        self.effort = max(self.effort, self._tidying)
         for number in [each.id for each in self.best.steps if each.kind == DELIVER]:
             steps = self.best.steps
             place = next((place for place, each in enumerate(steps) if each.id == number), None)
             if place is not None and (target := _natural_place(steps, place)) < place:
                 self._try([*steps[:target], steps[place], *steps[target:place], *steps[place + 1 :]], slack=1)
+
+
+def _halves(length: int) -> Iterator[int]:
+    """The widths that make sense only in a long run, where each attempt is costly."""
+    return (length // parts for parts in (2, 4, 8) if length // parts > 32)
 
 
 def _with_simpler_request(steps: list[Step], number: int) -> Iterator[list[Step]]:

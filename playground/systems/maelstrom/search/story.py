@@ -7,95 +7,49 @@ a timer or a request, and the messages that it sets off, none of which is late o
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field, replace
-from itertools import chain, groupby
+from bisect import bisect_left
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from itertools import chain, groupby, islice
+from operator import attrgetter
 from typing import Any
 
-from algorithms.machine import Append, Effect, Erase, Event, Received, Save, Send, Started, Trim
-from algorithms.maelstrom.protocol import WORKLOADS, Message
+from algorithms.machine import Send, counted
+from algorithms.maelstrom.protocol import Message
 from playground.checks.histories.history import Operation
-from playground.checks.verdict import Finding
 from playground.io.wording import listed
+from playground.runs.result import LIVENESS
+from playground.search.told import Fact, Told, ToldStep
 from playground.session.language import write_duration
-from playground.systems.maelstrom.guests.python_class import ClassGuest
-from playground.systems.maelstrom.search.cluster import ASK, CALM, DELIVER, FIRE, RESTART, STALL, WAIT, Cluster, Step
-from playground.systems.maelstrom.search.values import Writer, changes, short, transaction
+from playground.systems.maelstrom.search.clients import READ
+from playground.systems.maelstrom.search.cluster import (
+    ASK,
+    CALM,
+    DELIVER,
+    FIRE,
+    RESTART,
+    STALL,
+    WAIT,
+    Broken,
+    Cluster,
+    Packet,
+    Step,
+)
+from playground.systems.maelstrom.search.narrator import Narrator, Scene, name_on_disk
+from playground.systems.maelstrom.search.values import as_json, changes, result_of
+from playground.systems.maelstrom.search.waiting import Standstill
+from playground.systems.maelstrom.server import WAKE
 from playground.systems.maelstrom.settings import SERVICES_NODE
-from playground.systems.maelstrom.workloads import json_of
-
-LENIENCE = 5_000
-"""Microseconds by which a timer may be late without being called so."""
-
-
-@dataclass
-class Scene:
-    """One turn, or a step without one. `before` and `after` are the server's attributes."""
-
-    step: Step
-    node: str
-    to_itself: Message | None = None
-    before: dict[str, Any] = field(default_factory=dict)
-    after: dict[str, Any] = field(default_factory=dict)
-    saved: list[str] = field(default_factory=list)
-    """The names on the disk that it has written."""
-    sent: list[Send] = field(default_factory=list)
-    """What has left the server. A message behind a stalled disk has not."""
-    overdue: list[str] = field(default_factory=list)
-    """The server's timers that should have run out by now."""
-    is_stalled: bool = False
-
-
-class Narrator:
-    """Watches a run once more, and notes for each turn what the server got and what that changed.
-
-    Give `observe` to a cluster. `shows_keys` says whether the run's requests have several keys.
-    """
-
-    def __init__(self, workload: str, shows_keys: bool) -> None:
-        self.writer = Writer(WORKLOADS[workload], shows_keys)
-        self._scenes: dict[int, list[Scene]] = {}
-        """By the time of their step."""
-        self.attributes: dict[str, dict[str, Any]] = {}
-        """By server: as they are now."""
-
-    def observe(self, cluster: Cluster, node: str, event: Event, effects: Sequence[Effect]) -> None:
-        if isinstance(event, Started) and not cluster.steps:
-            self.attributes[node] = self._look(cluster, node)
-        if not cluster.steps:
-            return
-        step = cluster.steps[-1]
-        scenes = self._scenes.setdefault(step.at, [])
-        scenes.append(scene := Scene(step, node))
-        if node == SERVICES_NODE:
-            scene.sent = [each for each in effects if type(each) is Send]
-            return
-        if isinstance(event, Received) and event.source == node and isinstance(event.message, Message):
-            scene.to_itself = event.message
-        host, scene.before = cluster.hosts[node], self.attributes[node]
-        scene.after = self.attributes[node] = self._look(cluster, node) or scene.before
-        scene.overdue = [name for name, each in host.timers.items() if each.latest < cluster.now - LENIENCE]
-        scene.is_stalled, is_fenced = host.is_stalled, host.is_fenced
-        for each in effects:
-            if isinstance(each, Save | Erase | Append | Trim):
-                scene.saved.append(each.cell if isinstance(each, Save | Erase) else each.journal)
-                is_fenced |= each.sync and host.is_stalled
-            elif type(each) is Send and not is_fenced:
-                scene.sent.append(each)
-
-    def _look(self, cluster: Cluster, node: str) -> dict[str, Any]:
-        guest = cluster.hosts[node].server.guest
-        return self.writer.attributes(guest.subject()) if isinstance(guest, ClassGuest) else {}
-
-    def scenes(self, steps: Sequence[Step]) -> list[Scene]:
-        return [scene for step in steps for scene in self._scenes.get(step.at) or [Scene(step, step.node)]]
-
 
 WIDTH = 100
 ENOUGH = 22
 """Folding stops when the steps take so many lines."""
 MARGIN = " " * 8
 MOST_FACTS = 8
+MOST_PRINTED = 4
+"""Lines under one entry of a folded story."""
+BEGINNING, END = 8, 40
+"""A folded story has at most so many entries before and after the middle that it leaves out."""
 
 
 @dataclass
@@ -111,16 +65,33 @@ class Entry:
     effects: list[str]
     lost: dict[str, list[str]]
     """By type: the targets of the messages that never arrive."""
+    printed: list[str]
 
     def lines(self) -> Iterator[str]:
+        """Without what was printed."""
+        return wrapped(f"{self.first if self.first == self.last else f'{self.first}-{self.last}':>6}  ", self.clauses())
+
+    def clauses(self) -> list[str]:
         head = f"{listed(self.nodes)} {self.what}".strip()
         if self.sources:
             head = f"{listed(self.nodes)} get{'s' * (len(self.nodes) == 1)} {self.what} from {listed(self.sources)}"
         lost = ", ".join(f"{kind} to {' '.join(targets)}" for kind, targets in self.lost.items())
         parts = [*self.effects, *([f"LOST: {lost}"] if lost else [])]
-        number = str(self.first) if self.first == self.last else f"{self.first}-{self.last}"
         clauses = [f"{head}{self.mark and f' {self.mark}'}{':' * bool(parts)}", *(f"{each}," for each in parts[:-1])]
-        return wrapped(f"{number:>6}  ", [*clauses, *parts[-1:]])
+        return [*clauses, *parts[-1:]]
+
+
+def quoted(printed: Sequence[str], folds: bool) -> Iterator[str]:
+    """What a server has printed or logged. A folded story has only the last lines, and one line for each."""
+    opening = f"{MARGIN}  | "
+    room = WIDTH - len(opening)
+    if folds and len(printed) > MOST_PRINTED:
+        printed = [f"({len(printed) - MOST_PRINTED + 1} more lines)", *printed[1 - MOST_PRINTED :]]
+    for line in printed:
+        if folds:
+            yield opening + (line if len(line) <= room else f"{line[: room - 1]}…")
+        else:
+            yield from (opening + line[start : start + room] for start in range(0, len(line), room))
 
 
 def wrapped(opening: str, clauses: Sequence[str]) -> Iterator[str]:
@@ -139,51 +110,104 @@ def wrapped(opening: str, clauses: Sequence[str]) -> Iterator[str]:
 class Story:
     """The story of a run that the narrator has watched."""
 
-    def __init__(self, cluster: Cluster, narrator: Narrator, finding: Finding) -> None:
-        self._cluster, self._writer, self._finding = cluster, narrator.writer, finding
-        self._attributes = narrator.attributes
+    def __init__(self, cluster: Cluster, narrator: Narrator, broken: Broken) -> None:
+        self._cluster, self._narrator, self._writer = cluster, narrator, narrator.writer
+        self._check, self._finding, self._cause = broken.check, broken.finding, broken.cause
         self._calm = next((each for each in cluster.steps if each.kind == CALM), None)
         steps = [each for each in cluster.steps if self._calm is None or each.at <= self._calm.at]
         self._scenes = narrator.scenes(steps)
         self._operations = cluster.clients.history.operations
         self._asks = {each.at: each for each in cluster.steps if each.kind == ASK}
         self._shows_saves = any(each.kind == RESTART for each in steps)
-        self._shows_time = any(_is_a_time(value) for each in self._scenes for value in each.after.values())
-
-    def __len__(self) -> int:
-        return len(self._scenes)
+        self._shows_time = any(scene.step.timer == WAKE or _is_a_time(scene.after) for scene in self._scenes)
+        self._entries = [self._entry(number, scene) for number, scene in enumerate(self._scenes, 1)]
 
     def lines(self, folds: bool) -> list[str]:
         """Each has 100 columns at most."""
-        entries = self._joined([self._entry(number, each) for number, each in enumerate(self._scenes, 1)])
-        if folds:
-            entries = self._folded(entries)
-        return [*(line for each in entries for line in each.lines()), *self._ending()]
+        entries, found = self._joined(self._entries), []
+        for node, boot in self._narrator.boots.items():
+            if boot.printed and not (folds and entries):
+                found += [f"{MARGIN}{node} starts", *quoted(boot.printed, folds)]
+        for entry in _abridged(self._folded(entries)) if folds else entries:
+            found += [*entry.lines(), *quoted(entry.printed, folds)]
+        facts = self._facts()
+        conclusion, *calls = self._conclusion(facts)
+        for sentence in (*(fact.text for fact in facts), f"✗ {conclusion}"):
+            found += wrapped("  ", sentence.split(" "))
+        return [*found, *(call if len(call) <= WIDTH else f"{call[: WIDTH - 1]}…" for call in calls)]
 
-    def _number(self, at: int | None) -> int:
-        """That of the first scene of the step at this time. All that follows the end of the faults is one step."""
-        found = (number for number, each in enumerate(self._scenes, 1) if at is not None and each.step.at >= at)
-        return next(found, len(self._scenes))
+    def told(self) -> Told:
+        boots, facts = self._narrator.boots, self._facts()
+        conclusion, *calls = self._conclusion(facts)
+        return Told(
+            check=self._check,
+            node=self._cluster.plan.settings.node,
+            servers=self._cluster.names,
+            start={node: as_json(boot.after) for node, boot in boots.items()},
+            start_timers={node: boot.timers for node, boot in boots.items()},
+            steps=tuple(self._told_steps()),
+            facts=tuple(facts),
+            conclusion=conclusion,
+            calls=tuple(calls),
+        )
+
+    def _told_steps(self) -> Iterator[ToldStep]:
+        latest = dict(self._narrator.boots)
+        for scene, entry in zip(self._scenes, self._entries, strict=True):
+            step, packet = scene.step, None if scene.to_itself else scene.step.packet
+            state = latest[scene.node] = latest[scene.node] if step.kind == STALL else scene
+            message = scene.to_itself or (packet and packet.message)
+            lost = [*self._never_delivered(entry.first, scene)]
+            yield ToldStep(
+                number=entry.first,
+                at=step.at,
+                kind=DELIVER if scene.to_itself else step.kind,
+                node=scene.node,
+                text=" ".join(entry.clauses()),
+                source=scene.node if scene.to_itself else packet.source if packet else step.client,
+                message_type=message.type_name if message else step.call.request if step.call else step.timer,
+                what=entry.what,
+                mark=self._mark(entry.first, packet) if packet else "",
+                sent_in=self._number(packet.sent_at) if packet else entry.first - 1 if scene.to_itself else 0,
+                changes=tuple(changes(scene.before, scene.after, with_old=step.kind == RESTART)),
+                printed=tuple(scene.printed),
+                sent=tuple((send.target, _type_of(send), "lost" * (send in lost)) for send in scene.sent),
+                attributes=as_json(state.after),
+                timers=state.timers,
+                role=state.status.role,
+                term=state.status.term,
+            )
+
+    def _number(self, at: int) -> int:
+        """That of the first scene of the step at this time; 0 for the boots. All after the faults is one step."""
+        if not self._scenes or at < self._cluster.steps[0].at:
+            return 0
+        return min(bisect_left(self._scenes, at, key=attrgetter("until")) + 1, len(self._scenes))
 
     # ------------------------------------------------------------ single steps
 
     def _entry(self, number: int, scene: Scene) -> Entry:
-        step, entry = scene.step, Entry(number, number, [scene.node], "", [], "", self._effects(scene), {})
+        step, entry = (
+            scene.step,
+            Entry(number, number, [scene.node], "", [], "", self._effects(scene), {}, scene.printed),
+        )
         if scene.to_itself is not None:
             entry.what, entry.sources = self._message(scene.to_itself), ["itself"]
         elif step.packet is not None:
             message = step.packet.message
             entry.nodes, entry.what = [message.dest or scene.node], self._message(message)
             entry.sources = [message.src if step.packet.source == SERVICES_NODE else step.packet.source]
-            entry.mark = self._mark(number, step)
+            if mark := self._mark(number, step.packet):
+                sent = f"step {cause}" if (cause := self._number(step.packet.sent_at)) else "the start"
+                entry.mark = f"AGAIN (a copy from {sent})" if mark == "copy" else f"LATE (from {sent})"
         elif step.kind == ASK:
             entry.what, entry.sources = self._request(step), [step.client]
         else:
             entry.what = self._happening(scene)
         if self._shows_time and step.kind in (FIRE, ASK, RESTART) and scene.to_itself is None:
             entry.mark = f"at {step.at / 1e6:.4g} s"
-        for kind, target in self._never_delivered(number, scene):
-            entry.lost.setdefault(kind, []).append(target)
+        for send in self._never_delivered(number, scene):
+            entry.lost.setdefault(_type_of(send), []).append(send.target)
         entry.lost = {
             kind: ["all"] if len({*each}) == len(self._cluster.names) - 1 > 1 else each
             for kind, each in entry.lost.items()
@@ -193,13 +217,14 @@ class Story:
     def _happening(self, scene: Scene) -> str:
         step = scene.step
         if step.kind == RESTART:
-            kept = f"all but {step.amount} of " if step.amount else ""
-            return f"loses power, with {kept}its unsynced saves, and RESTARTS" if step.loses_writes else "RESTARTS"
+            return f"loses power and RESTARTS ({_fate_of_saves(step)})" if step.loses_writes else "RESTARTS"
+        converge = f"the servers get {write_duration(self._cluster.plan.settle)} to converge"
+        then = "clients try one server after another" if self._check == LIVENESS else converge
         return {
-            FIRE: f"times out ({step.timer})",
+            FIRE: "wakes up" if step.timer == WAKE else f"times out ({step.timer})",
             STALL: "has a disk that STALLS: nothing that it sends after its next save leaves",
             WAIT: f"{write_duration(step.amount)} pass",
-            CALM: f"All faults end, and the servers get {write_duration(self._cluster.plan.settle)} to converge",
+            CALM: f"All faults end, and {then}",
         }[step.kind]
 
     def _message(self, message: Message) -> str:
@@ -210,41 +235,36 @@ class Story:
         assert step.call is not None, "A client has made it."
         return self._writer.request(step.call.body(self._cluster.plan.settings.workload))
 
-    def _mark(self, number: int, step: Step) -> str:
+    def _mark(self, number: int, packet: Packet) -> str:
         """A message is late if another has overtaken it, or a timeout, a request or a restart came meanwhile."""
-        packet = step.packet
-        assert packet is not None, "It is a delivery."
-        between = [each.step for each in self._scenes[: number - 1] if each.step.at > packet.sent_at]
-        sent = f"step {self._number(packet.sent_at)}" if packet.sent_at else "the start"
+        since = self._scenes[self._number(packet.sent_at) : number - 1]
+        between = [scene.step for scene in since if scene.step.at > packet.sent_at]
         if any(each.packet is packet for each in between):
-            return f"AGAIN (a copy from {sent})"
+            return "copy"
         link = self._cluster.links[packet.source, packet.target]
         is_overtaken = any(each.packet in link[packet.place :] for each in between)
         is_late = is_overtaken or any(each.kind in (FIRE, WAIT, RESTART, ASK) for each in between)
-        return f"LATE (from {sent})" if is_late else ""
+        return "late" if is_late else ""
 
     def _effects(self, scene: Scene) -> list[str]:
         found = changes(scene.before, scene.after, with_old=scene.step.kind == RESTART)
         if scene.saved and self._shows_saves:
-            found.append(f"saves {' and '.join(dict.fromkeys(scene.saved))}{' (not synced)' * scene.is_stalled}")
+            found.append(f"saves {listed([*dict.fromkeys(scene.saved)])}{' (not synced)' * scene.is_stalled}")
         for each in scene.sent:
             if each.target in self._cluster.clients.callers and each.target != SERVICES_NODE:
-                answered = (one for one in self._operations if one.ended_at == scene.step.at)
-                found += [f"ANSWERS {one.client}: {_result(one)}" for one in answered if one.client == each.target]
+                answered = (one for one in self._operations if scene.covers(one.ended_at))
+                found += [f"ANSWERS {one.client}: {result_of(one)}" for one in answered if one.client == each.target]
         return list(dict.fromkeys(found))
 
-    def _never_delivered(self, number: int, scene: Scene) -> Iterator[tuple[str, str]]:
-        """The type and target of each lost message. What the last steps send is merely still under way."""
-        later = [each.step for each in self._scenes[number:]]
-        if not any(each.kind != DELIVER for each in later):
+    def _never_delivered(self, number: int, scene: Scene) -> Iterator[Send]:
+        """What the last steps send is merely still under way."""
+        if all(later.step.kind == DELIVER for later in islice(self._scenes, number, None)):
             return
         for send in scene.sent:
             link = self._cluster.links.get((scene.node, send.target), ())
-            packet = next(
-                (each for each in link if each.message is send.message and each.sent_at == scene.step.at), None
-            )
+            packet = next((each for each in link if each.message is send.message and scene.covers(each.sent_at)), None)
             if packet is not None and not packet.deliveries and SERVICES_NODE not in (packet.source, packet.target):
-                yield packet.message.type_name, send.target
+                yield send
 
     # ------------------------------------------------------------ folding
 
@@ -253,7 +273,13 @@ class Story:
         found: list[Entry] = []
         for each in entries:
             last = found[-1] if found else None
-            if last is None or not each.sources or (last.what, last.mark) != (each.what, each.mark):
+            if (
+                last is None
+                or not each.sources
+                or last.printed
+                or each.printed
+                or (last.what, last.mark) != (each.what, each.mark)
+            ):
                 found.append(each)
             elif last.sources == each.sources and last.effects == each.effects and each.nodes[0] not in last.nodes:
                 found[-1] = replace(last, last=each.last, nodes=last.nodes + each.nodes, lost=_lost((last, each)))
@@ -281,22 +307,32 @@ class Story:
     def _folded(self, entries: list[Entry]) -> list[Entry]:
         """Early exchanges are folded first: they set the stage, and the harm is done later."""
         found: list[Entry] = []
-        if sum(len([*each.lines()]) for each in entries) <= ENOUGH:
+        if _height(entries) <= ENOUGH:
             return entries
         exchanges = self._exchanges([each for each in entries if not self._is_idle(each)] or entries)
-        for place, exchange in enumerate(exchanges):
-            is_long = sum(len([*each.lines()]) for each in chain(found, *exchanges[place:])) > ENOUGH
-            can_fold = len(exchange) > 2 and exchange[-1] is not entries[-1]
-            found += [self._fold(exchange)] if is_long and can_fold else exchange
+        height = _height(chain(*exchanges))
+        for exchange in exchanges:
+            if height > ENOUGH and len(exchange) > 2 and exchange[-1] is not entries[-1]:
+                found.append(self._fold(exchange))
+                height -= _height(exchange) - _height(found[-1:])
+            else:
+                found += exchange
         return [
             replace(each, first=last + 1)
             for each, last in zip(found, (0, *(each.last for each in found)), strict=False)
         ]
 
     def _is_idle(self, entry: Entry) -> bool:
-        """A timer that does nothing only has to run out because a later one does. It joins the next line."""
+        """A timer that does nothing only has to run out because a later one does. It joins the next line.
+
+        So does one that changes nothing, and only repeats messages that are lost again.
+        """
         scene = self._scenes[entry.first - 1]
-        return scene.step.kind == FIRE and not (entry.effects or scene.sent or entry.last == len(self._scenes))
+        if scene.step.kind != FIRE or entry.effects or entry.printed or entry.last == len(self._scenes):
+            return False
+        earlier = (other for other in self._entries[: entry.first - 1] if other.nodes == entry.nodes)
+        is_unheard = len([*self._never_delivered(entry.first, scene)]) == len(scene.sent)
+        return not scene.sent or (is_unheard and any(other.lost.keys() == entry.lost.keys() for other in earlier))
 
     def _exchanges(self, entries: list[Entry]) -> list[list[Entry]]:
         found: list[list[Entry]] = []
@@ -323,47 +359,100 @@ class Story:
         for same, nodes in groupby((name for name in net if net[name] and not are_voters), key=net.__getitem__):
             effects += [f"on {listed(list(nodes))}: {same[0]}", *same[1:]]
         mark = f"{first.mark} {how}".strip()
-        return replace(first, last=last.last, mark=mark, effects=effects, lost={})
+        printed = [f"{entry.nodes[0]}: {line}" for entry in exchange for line in entry.printed]
+        return replace(first, last=last.last, mark=mark, effects=effects, lost={}, printed=printed)
 
     # ------------------------------------------------------------ the ending
 
-    def _ending(self) -> Iterator[str]:
+    def _conclusion(self, facts: Sequence[Fact]) -> list[str]:
+        """The last sentence, and then the lines of a traceback."""
         finding, last = self._finding, len(self._scenes)
         sentence, *calls = finding.sentence.split("\n")
-        facts = [f"Step {self._last_number(each.at)}: {each.text}." for each in reversed(finding.leads)]
-        proof = [each for each in finding.evidence if isinstance(each, Operation)]
-        facts += [self._fact(each) for each in proof[-MOST_FACTS:]]
         if not facts and finding.nodes:
             sentence = f"{f'Step {last}' if last else 'At the start'}: {finding.nodes[0]} {sentence}"
-        for each in (*facts, *self._overdue(), f"✗ {_without_lines(sentence)}"):
-            yield from wrapped("  ", each.split(" "))
-        yield from (each if len(each) <= WIDTH else f"{each[: WIDTH - 1]}…" for each in calls)
+        return [_without_lines(sentence), *calls]
+
+    def _facts(self) -> list[Fact]:
+        finding, last, facts = self._finding, len(self._scenes), []
+        if self._check == LIVENESS:
+            standstill = Standstill(self._cluster, self._narrator, finding.at or 0, self._cause, self._number)
+            return [Fact(text, last, last, node) for node, text in standstill.waits()]
+        for lead in reversed(finding.leads):
+            number = self._last_number(lead.at)
+            facts.append(Fact(f"Step {number}: {lead.text}.", number, number, lead.node))
+        proof = [part for part in finding.evidence if isinstance(part, Operation)][-MOST_FACTS:]
+        return [*facts, *map(self._fact, (*self._refused_and_seen(proof), *proof)), *self._overdue()]
+
+    def _refused_and_seen(self, proof: Sequence[Operation]) -> Iterator[Operation]:
+        """A checker leaves out the requests that have failed. One whose value a client has seen is the cause."""
+        seen = {int(number) for part in proof for number in re.findall(r"\d+", f"{part.argument} {part.result}")}
+        known = {part.invoked_at for part in proof}
+        for operation in self._operations:
+            request = self._asks[operation.invoked_at or 0].request
+            if operation.outcome in ("fail", "refused") and operation.invoked_at not in known and request is not None:
+                parts = request.parts or [(request.kind, request.key, request.value)]
+                if any(kind != READ and value in seen for kind, _, value in parts):
+                    yield operation
 
     def _last_number(self, at: int) -> int:
         return sum(each.step.at <= at for each in self._scenes)
 
-    def _fact(self, operation: Operation) -> str:
+    def _fact(self, operation: Operation) -> Fact:
         """The checker may have its own copy of the operation, so it is found by its time."""
         step = self._asks[operation.invoked_at or 0]
         whole = next(each for each in self._operations if each.invoked_at == step.at)
         began, asked = self._number(step.at), f"{step.client}'s {self._request(step)} at {step.node}"
         if whole.ended_at is None:
-            return f"Step {began}: {asked} begins, and is never answered."
+            return Fact(f"Step {began}: {asked} begins, and is never answered.", began, began, step.node)
         ended = self._last_number(whole.ended_at)
-        fact = (
-            f"Step{f' {began}' if began == ended else f's {began} to {ended}'}: {asked} is answered: {_result(whole)}."
-        )
+        steps = f"Step {began}" if began == ended else f"Steps {began} to {ended}"
+        text = f"{steps}: {asked} is answered: {result_of(whole)}."
+        if whole.outcome == "fail":
+            text += " That error promises that the request has no effect, now or later."
         if self._calm is not None and step.at > self._calm.at:
-            fact += f" {step.node} then has {', '.join(changes({}, self._attributes[step.node])) or 'no attributes'}."
-        return fact
+            attributes = changes({}, self._narrator.latest[step.node].after)
+            text += f" {step.node} then has {', '.join(attributes)}." if attributes else ""
+        return Fact(text, began, ended, step.node)
 
-    def _overdue(self) -> Iterator[str]:
+    def _overdue(self) -> Iterator[Fact]:
         """A server that answers while one of its timers is overdue may have relied on that timer."""
         ends = [each.ended_at for each in self._finding.evidence if isinstance(each, Operation)]
         for number, scene in enumerate(self._scenes, 1):
             if scene.step.kind == ASK and scene.step.at in ends and scene.overdue and scene.to_itself is None:
                 timers = f"timer{'s' * (len(scene.overdue) > 1)} {listed(scene.overdue)}"
-                yield f"Step {number}: {scene.node}'s {timers} had not fired yet. Timers may be late, as after a pause."
+                text = f"Step {number}: {scene.node}'s {timers} had not fired yet."
+                text += " Timers may be late, as after a pause."
+                yield Fact(text, number, number, scene.node)
+
+
+def _height(entries: Iterable[Entry]) -> int:
+    return sum(1 for entry in entries for _ in entry.lines())
+
+
+def _abridged(entries: list[Entry]) -> list[Entry]:
+    """A server that stops after hundreds of requests has a story of as many lines."""
+    middle = entries[BEGINNING:-END]
+    if len(middle) < BEGINNING:
+        return entries
+    answers = sum(effect.startswith("ANSWERS") for entry in middle for effect in entry.effects)
+    gap = Entry(
+        middle[0].first, middle[-1].last, [], f"(left out, with {counted(answers, 'answer')})", [], "", [], {}, []
+    )
+    return [*entries[:BEGINNING], gap, *entries[-END:]]
+
+
+def _fate_of_saves(restart: Step) -> str:
+    """Where one name was saved several times, the disk may keep an older value."""
+    names = [*map(name_on_disk, restart.unsynced)]
+    kept, lost = ([*dict.fromkeys(part)] for part in (names[: restart.amount], names[restart.amount :]))
+    losses = listed([f"the last {name}" if name in kept else name for name in lost])
+    kept = [name for name in kept if name not in lost]
+    return f"of its unsynced saves, it {f'keeps {listed(kept)} and ' if kept else ''}LOSES {losses}"
+
+
+def _type_of(send: Send) -> str:
+    assert isinstance(send.message, Message), "Servers and services send nothing else."
+    return send.message.type_name
 
 
 def _is_a_time(value: Any) -> bool:
@@ -375,19 +464,6 @@ def _lost(entries: Sequence[Entry]) -> dict[str, list[str]]:
     for kind, targets in (pair for each in entries for pair in each.lost.items()):
         found[kind] = [*dict.fromkeys((*found.get(kind, ()), *targets))]
     return found
-
-
-def _result(operation: Operation) -> str:
-    if operation.outcome in ("fail", "info"):
-        return str(dict(operation.details).get("error", "error")).partition(":")[0]
-    value = json_of(operation.result)
-    if operation.outcome == "refused":
-        return "refused"
-    if operation.f == "txn":
-        return transaction(value)
-    if operation.f in ("send", "poll"):
-        return f"offset {value[0][2][0]}" if operation.f == "send" else short(value[0][1])
-    return "no value" if value is None and operation.f == "get" else "ok" if value is None else short(value)
 
 
 def _without_lines(sentence: str) -> str:

@@ -4,18 +4,26 @@ from __future__ import annotations
 
 import re
 from collections import deque
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from enum import Enum
+from math import isfinite
 from typing import Any
 
 import msgspec
 
 from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import Rpc
+from playground.checks.histories.history import Operation
+from playground.systems.maelstrom.workloads import json_of
 
 DEEPEST, MOST_ITEMS = 7, 200
 LONGEST = 76
-"""Characters of one value."""
+"""Characters of a value in a message."""
+LONGEST_CHANGE = 200
+"""Characters of the part of an attribute that has changed."""
+CONTEXT = 12
+"""Characters on each side of the part of a long text that has changed."""
+QUOTE = '"'
 ADDRESSING = ("type", "src", "msg_id", "in_reply_to")
 """The fields of a message that say nothing about an algorithm."""
 
@@ -24,6 +32,10 @@ class Words(str):
     """A value that is written as it is."""
 
     __slots__ = ()
+
+
+class Tupled(list[Any]):
+    """The items of a tuple, which comes back from the disk as a list."""
 
 
 class Writer:
@@ -43,6 +55,8 @@ class Writer:
         """The value as dicts, lists and single values. No address in memory gets into it."""
         if isinstance(value, Enum):
             return Words(value.name)
+        if isinstance(value, str) and re.fullmatch(r"-?\d+(\.\d+)?", value):  # JSON turns the key 0 into this.
+            return Words(f'"{value}"')
         if isinstance(value, str | int | float | bytes | None):
             return value
         if not depth or callable(value):
@@ -50,10 +64,11 @@ class Writer:
         if isinstance(value, set | frozenset):
             return Words(f"{{{', '.join(sorted(text(self.plain(each, depth - 1)) for each in value))}}}")
         if isinstance(value, list | tuple | deque):
-            return [self.plain(each, depth - 1) for each in list(value)[:MOST_ITEMS]]
+            items = [self.plain(each, depth - 1) for each in list(value)[:MOST_ITEMS]]
+            return Tupled(items) if isinstance(value, tuple) else items
         if isinstance(value, dict) and {*value} == {"type", "fields", "module"}:  # The record of a machine.
             return self.plain(value["fields"], depth)
-        if isinstance(value, dict) and (words := self.request(value)):
+        if isinstance(value, dict) and "term" not in value and (words := self.request(value)):
             return Words(words)
         fields = value if isinstance(value, Mapping) else _fields(value)
         if fields is None:
@@ -70,7 +85,7 @@ class Writer:
         values = {name: self.plain(body[name]) for name in rpc.fields}
         if kind == "txn":
             return f"txn {transaction(values['txn'])}"
-        key = f"k{text(values.pop('key'))}" if "key" in values else ""
+        key = f"k{text(values.pop('key')).strip(QUOTE)}" if "key" in values else ""
         arguments = "→".join(map(text, values.values()))
         return " ".join(filter(None, (kind, key * self._shows_keys, arguments)))
 
@@ -100,6 +115,8 @@ def transaction(steps: Any) -> str:
 
 def text(value: Any) -> str:
     """A result of `plain` in words."""
+    if isinstance(value, Tupled):
+        return f"({', '.join(map(text, value))})"
     if isinstance(value, list):
         return f"[{', '.join(map(text, value))}]"
     if isinstance(value, dict):
@@ -116,10 +133,34 @@ def _grouped(values: dict[str, Any]) -> dict[str, Any]:
     return {" ".join(key for key in values if values[key] == each): each for each in values.values()}
 
 
-def short(value: Any) -> str:
+def as_json(value: Any) -> Any:
+    """A result of `plain` with only JSON's own types."""
+    if isinstance(value, dict):
+        return {str(key): as_json(item) for key, item in value.items()}
+    if isinstance(value, list):
+        return [*map(as_json, value)]
+    is_infinite = isinstance(value, float) and not isfinite(value)
+    return str(value) if is_infinite or isinstance(value, str | bytes) else value
+
+
+def result_of(operation: Operation) -> str:
+    """The answer to a request."""
+    if operation.outcome in ("fail", "info"):
+        return str(dict(operation.details).get("error", "error")).partition(":")[0]
+    value = json_of(operation.result)
+    if operation.outcome == "refused":
+        return "refused"
+    if operation.f == "txn":
+        return transaction(value)
+    if operation.f in ("send", "poll"):
+        return f"offset {value[0][2][0]}" if operation.f == "send" else short(value[0][1])
+    return "no value" if value is None and operation.f == "get" else "ok" if value is None else short(value)
+
+
+def short(value: Any, longest: int = LONGEST) -> str:
     """`text` without its middle, if it is long."""
     whole = text(value)
-    return whole if len(whole) <= LONGEST else f"{whole[: LONGEST // 2]}…{whole[-LONGEST // 2 :]}"
+    return whole if len(whole) <= longest else f"{whole[: longest // 2]}…{whole[-longest // 2 :]}"
 
 
 def changes(before: Mapping[str, Any], after: Mapping[str, Any], with_old: bool = False) -> list[str]:
@@ -128,14 +169,40 @@ def changes(before: Mapping[str, Any], after: Mapping[str, Any], with_old: bool 
 
 
 def _changes(name: str, old: Any, new: Any, with_old: bool) -> Iterator[str]:
-    if old == new:
+    """`old` is `...` for a new attribute. Of a long value, only the part that differs is written."""
+    if old == new and not (with_old and text(old) != text(new)):
         return
-    if isinstance(old, list) and isinstance(new, list) and old and new[: len(old)] == old:
-        yield f"{name}+={short(new[len(old) :])}"
-    elif isinstance(old, dict) and isinstance(new, dict) and old and old.keys() <= new.keys():
-        differing = {key: each for key, each in new.items() if old.get(key, ...) != each}
-        for key, each in (differing if with_old else _grouped(differing)).items():
-            yield from _changes(f"{name}[{key}]", old.get(key, ...), each, with_old)
+    are_lists = isinstance(old, list) and type(new) is type(old)
+    are_dicts = isinstance(old, dict) and isinstance(new, dict)
+    is_long = max(len(text(old)), len(text(new))) > LONGEST
+    if are_lists and old and len(new) > len(old) and new[: len(old)] == old:
+        yield f"{name}+={short(new[len(old) :], LONGEST_CHANGE)}"
+    elif are_dicts and old and (old.keys() <= new.keys() or (is_long and old.keys() & new.keys())):
+        yield from (f"{name}[{key}] is gone" for key in old if key not in new)
+        differing = {key: item for key, item in new.items() if with_old or old.get(key, ...) != item}
+        for key, item in (differing if with_old else _grouped(differing)).items():
+            yield from _changes(f"{name}[{key}]", old.get(key, ...), item, with_old)
+    elif are_lists and is_long and len(old) == len(new):
+        for index, (old_item, new_item) in enumerate(zip(old, new, strict=True)):
+            yield from _changes(f"{name}[{index}]", old_item, new_item, with_old=True)
+    elif are_lists and is_long and (same := _in_common(old, new)):
+        yield f"{name}[{same}:]={short(new[same:], LONGEST_CHANGE)} (was {short(old[same:], LONGEST_CHANGE)})"
+    elif is_long and isinstance(old, str) and isinstance(new, str):
+        yield f"{name}={_differing(new, old)} (was {_differing(old, new)})"
     else:
-        shrinks = isinstance(old, list) and isinstance(new, list) and len(new) < len(old) and bool(new)
-        yield f"{name}={short(new)}{f' (was {short(old)})' if (with_old or shrinks) and old is not ... else ''}"
+        shrinks = are_lists and 0 < len(new) < len(old)
+        was = f" (was {short(old, LONGEST_CHANGE)})" if (with_old or shrinks) and old is not ... else ""
+        yield f"{name}={short(new, LONGEST_CHANGE)}{was}"
+
+
+def _in_common(one: Sequence[Any], other: Sequence[Any]) -> int:
+    """The length of their common beginning."""
+    pairs = enumerate(zip(one, other, strict=False))
+    return next((index for index, (mine, theirs) in pairs if mine != theirs), min(len(one), len(other)))
+
+
+def _differing(whole: str, other: str) -> str:
+    """The text without most of the beginning and the end that it shares with the other."""
+    same = _in_common(whole, other)
+    start, tail = max(0, same - CONTEXT), max(0, _in_common(whole[same:][::-1], other[same:][::-1]) - CONTEXT)
+    return f"{'…' * bool(start)}{short(whole[start : len(whole) - tail], LONGEST_CHANGE)}{'…' * bool(tail)}"

@@ -150,7 +150,7 @@ def test_a_stalled_disk_holds_messages_back_and_loses_its_writes_here_and_in_the
     assert not cluster.links
     with pytest.raises(Broken):
         cluster.finish()
-    run = realized(load(written(TICKING)).spec, cluster.plan, cluster.setting, moves_of(cluster.steps))
+    run = realized(load(written(TICKING)).spec, cluster.plan, cluster.setting, moves_of(cluster))
     assert run.is_broken("consistency")
     assert len(run.session.world.node("n0").disk.saved("maelstrom").cells) == spared
 
@@ -210,7 +210,7 @@ def test_a_failure_that_the_simulator_does_not_repeat_is_not_the_users(monkeypat
 
 def test_a_node_that_reads_max_log_gets_small_ones() -> None:
     failure = searched(subclass("Node", 'def on_start(self):\n    assert self.init.get("max_log", 9) > 3')).failure
-    assert failure.check == "no-crash"
+    assert failure.check == "assertions"
 
 
 def test_a_node_may_inherit_from_a_neighbouring_file() -> None:

@@ -1,0 +1,108 @@
+"""Watches a failing run once more, and notes for each turn what the server got and what that changed."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from algorithms.machine import CancelTimer, Effect, Erase, Event, Note, Received, Save, Send, SetTimer, TimerFired
+from algorithms.maelstrom.protocol import WORKLOADS, Message
+from playground.search.told import Timers
+from playground.systems.maelstrom.guests.python_class import ClassGuest
+from playground.systems.maelstrom.local_services import Status
+from playground.systems.maelstrom.search.cluster import Cluster, Step, Write
+from playground.systems.maelstrom.search.values import Writer
+from playground.systems.maelstrom.server import HANDSHAKE, WAKE
+from playground.systems.maelstrom.settings import SERVICES_NODE
+
+LENIENCE = 5_000
+"""Microseconds by which a timer may be late without being called so."""
+
+
+@dataclass
+class Scene:
+    """One turn, or a step without one. `before` and `after` are the server's attributes.
+
+    The turns that a program needs to read its input belong to the same scene, which lasts `until` the last of them.
+    """
+
+    step: Step
+    node: str
+    until: int
+    to_itself: Message | None = None
+    before: dict[str, Any] = field(default_factory=dict)
+    after: dict[str, Any] = field(default_factory=dict)
+    saved: list[str] = field(default_factory=list)
+    """The names on the disk that it has written."""
+    sent: list[Send] = field(default_factory=list)
+    """What has left the server. A message behind a stalled disk has not."""
+    printed: list[str] = field(default_factory=list)
+    overdue: list[str] = field(default_factory=list)
+    """The server's timers that should have run out by now."""
+    timers: Timers = field(default_factory=dict)
+    status: Status = field(default_factory=Status)
+    is_stalled: bool = False
+
+    def covers(self, at: int | None) -> bool:
+        return at is not None and self.step.at <= at <= self.until
+
+
+class Narrator:
+    """Give `observe` to a cluster. `shows_keys` says whether the run's requests have several keys."""
+
+    def __init__(self, workload: str, shows_keys: bool) -> None:
+        self.writer = Writer(WORKLOADS[workload], shows_keys)
+        self._scenes: dict[int, list[Scene]] = {}
+        """By the time of their step."""
+        self.boots: dict[str, Scene] = {}
+        self.latest: dict[str, Scene] = {}
+        """By server: its first scene, and its last so far."""
+
+    def observe(self, cluster: Cluster, node: str, event: Event, effects: Sequence[Effect]) -> None:
+        scene = self._scene_for(cluster, node, event)
+        scene.until = cluster.now
+        if node == SERVICES_NODE:
+            scene.sent = [effect for effect in effects if type(effect) is Send]
+            return
+        host, guest = cluster.hosts[node], cluster.hosts[node].server.guest
+        if isinstance(guest, ClassGuest):
+            scene.after = self.writer.attributes(guest.subject()) or scene.after
+        timers = {name: timer for name, timer in host.timers.items() if name != HANDSHAKE}
+        scene.timers = {name: (timer.set_at, timer.latest) for name, timer in timers.items()}
+        scene.overdue = [name for name in timers if name != WAKE and timers[name].latest < cluster.now - LENIENCE]
+        scene.status, scene.is_stalled, is_fenced = host.server.status, host.is_stalled, host.is_fenced
+        for effect in effects:
+            if isinstance(effect, Write):
+                scene.saved.append(name_on_disk(effect))
+                is_fenced |= effect.sync and host.is_stalled
+            elif type(effect) is Send and not is_fenced:
+                scene.sent.append(effect)
+            elif type(effect) is Note and not effect.rule and effect.words is None:
+                scene.printed.append(effect.text)
+            elif type(effect) is SetTimer and effect.name != HANDSHAKE:
+                scene.timers[effect.name] = cluster.now, cluster.now + effect.longest
+            elif type(effect) is CancelTimer:
+                scene.timers.pop(effect.name, None)
+        self.latest[node] = scene
+
+    def _scene_for(self, cluster: Cluster, node: str, event: Event) -> Scene:
+        if not cluster.steps:
+            return self.boots.setdefault(node, Scene(Step(0, "", node, 0), node, 0))
+        step = cluster.steps[-1]
+        scenes = self._scenes.setdefault(step.at, [])
+        if not scenes or type(event) is not TimerFired:
+            attributes = self.latest[node].after if node in self.latest else {}
+            scenes.append(Scene(step, node, step.at, before=attributes, after=attributes))
+        if isinstance(event, Received) and event.source == node and isinstance(event.message, Message):
+            scenes[-1].to_itself = event.message
+        return scenes[-1]
+
+    def scenes(self, steps: Sequence[Step]) -> list[Scene]:
+        """Without the wake-ups of programs that have done nothing and printed nothing, unless the run ends with one."""
+        found = (scene for step in steps for scene in self._scenes.get(step.at) or [Scene(step, step.node, step.at)])
+        return [scene for scene in found if scene.printed or not scene.step.is_idle or scene.step is steps[-1]]
+
+
+def name_on_disk(write: Write) -> str:
+    return write.cell if isinstance(write, Save | Erase) else write.journal

@@ -1,0 +1,162 @@
+"""Checks that a cluster without faults serves its clients, and goes on doing so.
+
+Every message arrives at once, timers run out in their order, and clients try one server after another. Nothing is
+demanded of a request from the time of the faults: its messages may be lost, and it is the client's job to ask again.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from random import Random
+
+from algorithms.units import MS, SECOND
+from playground.checks.verdict import Finding
+from playground.runs.result import LIVENESS
+from playground.session.language import write_duration
+from playground.systems.maelstrom.retrying import allowance, attempts
+from playground.systems.maelstrom.search.clients import CAS, READ, WRITE, Request
+from playground.systems.maelstrom.search.cluster import Broken, Cluster, Timer
+from playground.systems.maelstrom.search.driver import LEADING, Experience
+from playground.systems.maelstrom.server import WAKE
+
+LONGEST_WAIT = 2_000
+"""Steps. A busy cluster is given up before its time is over, and the simulator then gives it all of that time."""
+SHORTEST_WAIT = 2 * SECOND
+"""If those steps cover less time than this, they prove nothing."""
+AGE = 600 * SECOND
+"""How long a long run lasts."""
+
+
+class Progress:
+    """The calm part of one run. `patience` is how long a request may take to succeed (us), besides the servers' own
+    timers. Its methods raise `Broken`."""
+
+    def __init__(self, cluster: Cluster, experience: Experience, patience: int) -> None:
+        self._cluster, self._experience, self._patience = cluster, experience, patience
+        self._clients, self._workload = cluster.clients, cluster.plan.settings.workload
+        self._rng = Random(0)
+        self._due: dict[tuple[str, str, Timer], int] = {}
+        self._turn = 0
+        """The place of the server that is asked first."""
+        self._last_step = 0
+        """No timer runs out once the run has so many steps."""
+
+    def recover(self) -> None:
+        """End the faults, and demand everything that has worked."""
+        self._cluster.heal()
+        self._demand_everything()
+
+    def endure(self, steps: int) -> None:
+        """Make a long run of about so many steps: first many requests, and then much time."""
+        cluster = self._cluster
+        for kind in sorted(self._experience.worked - {READ}):
+            self._serve(kind, 0)
+        for _ in range(steps):
+            if len(cluster.steps) > 0.6 * steps or not self._demand_everything():
+                break
+        while len(cluster.steps) < steps and cluster.now < AGE:
+            self._last_step = steps
+            self._pass(2 * cluster.now + SECOND, lambda: False)
+            self._demand_everything()
+        if cluster.now < AGE and cluster.plan.tolerance.pauses and cluster.wait(AGE):
+            self._demand_everything()
+
+    def _demand_everything(self) -> bool:
+        """Returns False if the servers are too busy to tell."""
+        cluster, slowest = self._cluster, 0
+        place, calm_since = len(cluster.steps), cluster.now
+        for kind, key in self._demands():
+            began = cluster.now
+            is_served, waited = self._serve(kind, key), cluster.now - began
+            if not is_served and waited < min(self._patience, SHORTEST_WAIT) + allowance(cluster.longest_timer):
+                return False
+            if not is_served:
+                cluster.mark_calm(place, calm_since)
+                sentence = f"for {write_duration(round(waited, -5))} without any fault, {self._missing(kind, key)}"
+                raise Broken(LIVENESS, Finding(sentence, began), cause=kind)
+            slowest = max(slowest, waited)
+        cluster.recoveries.append(slowest)
+        return True
+
+    def _demands(self) -> list[tuple[str, int]]:
+        """Each kind and key that has worked in this run, and the simplest request if it has worked in any.
+
+        The settle phase of the simulator demands no less.
+        """
+        worked = [*self._clients.worked]
+        if self._workload == "election":
+            return [("", 0)] * self._experience.has_leaders
+        if self._workload == "kafka":  # Which request about offsets a client makes depends on its earlier polls.
+            return [(kind, key) for kind, key in worked if kind != CAS]
+        if self._workload == "lock":
+            return [(WRITE, 0)] * (WRITE in self._experience.worked)
+        if READ in self._experience.worked and all(kind != READ for kind, _ in worked):
+            return [(READ, worked[0][1] if worked else 0), *worked]
+        return worked
+
+    def _missing(self, kind: str, key: int) -> str:
+        if not kind:
+            return "no server became leader"
+        call = self._clients.last_call
+        assert call is not None, "A client has asked."
+        name = "acquire" if self._workload == "lock" else call.request
+        others = any(other != key for _, other in self._clients.worked) and self._workload != "lock"
+        return f"no {name}{f' of the key {key}' * others} succeeded at any server"
+
+    def _serve(self, kind: str, key: int) -> bool:
+        """Whether a request of this kind succeeds in time. With none, a server must lead."""
+        cluster, worked, names = self._cluster, self._clients.worked, self._cluster.names
+        before, end = worked[kind, key], cluster.now + self._patience + allowance(cluster.longest_timer)
+        self._last_step = len(cluster.steps) + LONGEST_WAIT
+        if not kind:
+            return self._pass(end, lambda: self._leader() is not None)
+        self._pass(cluster.now, lambda: False)
+        self._turn += 1
+        for count, (node, wait, rest) in enumerate(attempts(names, self._leader() or names[self._turn % len(names)])):
+            if self._workload == "lock":
+                self._release_locks(is_impatient=count >= len(names))
+            caller = cluster.ask(node, Request(kind, key, self._clients.last_value + 1, is_impatient=True))
+            self._pass(cluster.now + wait, lambda: caller is None or caller.call is None)  # noqa: B023
+            if self._pass(cluster.now + rest, lambda: worked[kind, key] > before):
+                return True
+            if cluster.now >= end or len(cluster.steps) >= self._last_step:
+                break
+        return False
+
+    def _leader(self) -> str | None:
+        return next((host.name for host in self._cluster.hosts.values() if host.server.status.role in LEADING), None)
+
+    def _release_locks(self, is_impatient: bool) -> None:
+        """A client that has waited for long does not know whether it holds the lock, so it releases it too."""
+        for caller in [*self._clients.callers.values()]:
+            if caller.may_hold_lock if caller.call is None else is_impatient:
+                self._cluster.ask(caller.server, Request(READ, 0, 0, is_impatient=is_impatient))
+                self._pass(self._cluster.now, lambda: False)
+
+    def _pass(self, until: int, is_done: Callable[[], bool]) -> bool:
+        """Let time pass up to `until`, or until it `is_done`. Returns whether it is."""
+        cluster = self._cluster
+        while True:
+            while cluster.fresh:
+                cluster.deliver(cluster.fresh.popleft())
+            if is_done():
+                return True
+            if len(cluster.steps) >= self._last_step:
+                return False
+            timers = ((host.name, *timer) for host in cluster.hosts.values() for timer in host.timers.items())
+            first = min(((self._due_time(*timer), *timer) for timer in timers), default=None)
+            if first is None or first[0] > until:
+                if until > cluster.now + MS:
+                    cluster.wait(until - cluster.now)
+                return False
+            due, node, name, timer = first
+            if not cluster.fire(node, name, due - timer.earliest) and not cluster.fresh:
+                return False
+
+    def _due_time(self, node: str, name: str, timer: Timer) -> int:
+        """A random length for each timer, because servers may need that to break a tie."""
+        if name == WAKE:
+            return timer.earliest + self._cluster.lateness(node, 0.25)
+        if (node, name, timer) not in self._due:
+            self._due[node, name, timer] = self._rng.randint(timer.earliest, timer.latest)
+        return self._due[node, name, timer]
