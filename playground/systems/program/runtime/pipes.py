@@ -16,6 +16,8 @@ SHORT_WAIT, IDLE_WAKE_UPS = 20_000, 8
 """A program polls if it wakes up so many times in a row, after so many microseconds at most, and writes nothing."""
 SHORTEST_STRIDE, LONGEST_STRIDE = 5_000, 100_000
 """Microseconds between two turns of an idle program that polls. In between, it is an eighth of the silence so far."""
+SPINNING_STEPS = 25
+"""A main loop that never sleeps is common, and nearly all its rounds find nothing to do."""
 LONGEST_NAP = 200_000
 """Microseconds. A program that leaves its input unread for longer is busy, and does not poll."""
 
@@ -98,4 +100,4 @@ def begin(launch: Launch) -> None:
     if launch.is_piped:
         TABLE[1], outgoing.references = outgoing, 1
         SCHEDULER.handlers[Piped] = incoming.take
-        SCHEDULER.next_turn = Pace(incoming, outgoing).next_turn
+        SCHEDULER.next_turn, SCHEDULER.spinning_steps = Pace(incoming, outgoing).next_turn, SPINNING_STEPS

@@ -88,6 +88,8 @@ class Scheduler:
         """Called by each thread that starts or continues."""
         self.next_turn: Callable[[int | None], int | None] | None = None
         """Makes of the time of the next timeout a later one, which the machine is told instead."""
+        self.spinning_steps = PAID_STEPS
+        """The steps between the longest pauses of a program with one thread."""
         self.gains = 0
         """How often a descriptor may have become ready. While this stays the same, a selector need not look again."""
         self.rng = Random(0)
@@ -230,7 +232,9 @@ class Scheduler:
     def _take_pause(self) -> None:
         if self.line is not None:
             self._rest(min(self.now + self._pause, self._next_due() or self.now + self._pause))
-        self._pause_at, self._pause = self._steps + PAID_STEPS, min(2 * self._pause, LONGEST_PAUSE)
+        only_spins = self._pause == LONGEST_PAUSE and len(self.strands) == 1
+        steps = self.spinning_steps if only_spins else PAID_STEPS
+        self._pause_at, self._pause = self._steps + steps, min(2 * self._pause, LONGEST_PAUSE)
 
     def _collect(self) -> None:
         self._collect_at, self._collections = self._steps + YOUNG_COLLECTION, self._collections + 1
