@@ -422,4 +422,5 @@ MOVED = {
     "tui.systems.maelstrom.pane": "tui.systems.maelstrom.display",
     "playground.runs.effort": "playground.checks.evidence",
     "playground.runs.effort:Effort": "playground.checks.evidence:Evidence",
+    "playground.teaching.labs.submissions": "playground.teaching.labs.archives playground.teaching.labs.layouts",
 }

@@ -38,6 +38,13 @@ Its first group names the record, the lock or the term.
 @with_option
 @real_time_option
 @click.option("--verbose", "-v", is_flag=True, help="Tell every step of a story, and all that a pass has tried.")
+@click.option(
+    "--pdb",
+    is_flag=False,
+    flag_value="",
+    metavar="[STEP]",
+    help="Repeat the failure in Python's debugger, and stop at its last step, at this one, or at this time.",
+)
 @json_option("the result")
 @click.option("--junit", metavar="FILE", help="Write the result as JUnit XML.")
 @click.option(
@@ -117,9 +124,19 @@ def test(**options: Any) -> int:
     from playground.cli.handlers.test import test_code
 
     context = click.get_current_context()
-    typed = (
-        (str(parameter.name), parameter.opts[0])
+    typed = {
+        name: _words(parameter, options[name])
         for parameter in context.command.params
-        if context.get_parameter_source(str(parameter.name)) is ParameterSource.COMMANDLINE
-    )
-    return test_code(options, dict(typed))
+        if context.get_parameter_source(name := str(parameter.name)) is ParameterSource.COMMANDLINE
+    }
+    return test_code(options, typed)
+
+
+def _words(parameter: click.Parameter, value: Any) -> list[str]:
+    """How the value is typed."""
+    if isinstance(parameter, click.Argument):
+        return list(value)
+    if isinstance(value, bool):
+        return [parameter.opts[0] if value else parameter.secondary_opts[0]]
+    values = value if parameter.multiple else [value]
+    return [word for single in values for word in (parameter.opts[0], str(single))]

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from algorithms.machine import Note
 from nodes.observation import Observation, Turn, Watch
 from playground.checks.decision import decide
-from playground.checks.evidence import Evidence
+from playground.checks.evidence import Evidence, Remark
 from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible
@@ -55,10 +55,10 @@ class ProgramWatcher:
         self._look()
         return self._gateways
 
-    def gap(self, result: RunResult) -> str:
-        """A request that is not simulated, and may be why the programs have failed; empty if there is none."""
+    def gap(self, result: RunResult) -> Remark | None:
+        """A request that is not simulated, and may be why the programs have failed."""
         is_blamed = any(each.verdict != "pass" and each.service in ("", *self._services) for each in result.checks)
-        return _first_gap(self.gateways()) if is_blamed and self._services else ""
+        return _first_gap(self.gateways()) if is_blamed and self._services else None
 
     def clients(self) -> list[Any]:
         """What each client has gone through."""
@@ -70,25 +70,32 @@ def refuse_gaps(gateways: Iterable[Any], failure: str) -> None:
     refuse_gap(_first_gap(gateways), failure)
 
 
-def refuse_gap(request: str, failure: str) -> None:
+def refuse_gap(gap: Remark | None, failure: str) -> None:
     """Like `refuse_gaps`, for the result of `ProgramWatcher.gap`."""
-    if request:
-        name = visible(brief(request))
-        raise BadInput(f"{failure} after a request that the playground does not serve, {name}; that is no verdict")
+    if gap is not None:
+        instead = f"; {gap.advice}" if gap.advice else ""
+        raise BadInput(f"{failure} after {gap.fact}; that is no verdict{instead}")
 
 
-def _first_gap(gateways: Iterable[Any]) -> str:
-    return next((name for each in gateways for name, is_optional in each.unserved if not is_optional), "")
+def _first_gap(gateways: Iterable[Any]) -> Remark | None:
+    for gateway in gateways:
+        for request, is_optional in gateway.unserved:
+            if not is_optional:
+                fact = f"a request that the playground does not serve, {visible(brief(request))}"
+                return Remark("unserved", fact, gateway.instead.get(request, ""))
+    return None
 
 
-def evidence_of(run: Run, result: RunResult, real_clients: Iterable[Any] = (), wants_faults: bool = False) -> Evidence:
-    """The evidence of a run that has ended. `real_clients` have counted their `requests` and `failures` at the wire.
+def evidence_of(
+    run: Run, result: RunResult, programs: ProgramWatcher | None = None, wants_faults: bool = False
+) -> Evidence:
+    """The evidence of a run that has ended. `programs` knows the gateways of nodes that have restarted since.
 
     Where there are real clients or programs, only their requests count. Otherwise the probes of the settle phase
     do not, unless the workload has hardly begun before that phase. `wants_faults` is for random faults that are
     not the scenario's.
     """
-    spec = run.scenario.spec
+    spec, programs = run.scenario.spec, programs or ProgramWatcher(run)
     real = _real_nodes(spec)
     counts = dict.fromkeys(countable(spec, bool(real)), 0) | injected(result.faults, spec) | run.script.own_faults
     operations, which, end = list(run.operations), "", run.session.world.now
@@ -102,13 +109,15 @@ def evidence_of(run: Run, result: RunResult, real_clients: Iterable[Any] = (), w
     requests = len(operations)
     succeeded = sum(each.outcome in ("ok", "refused") and (each.ended_at or 0) <= end for each in operations)
     if not requests:  # A history has only the requests that its checks can use.
-        clients = list(real_clients)
+        clients = list(result.clients) or programs.clients()
         requests = sum(each.requests for each in clients)
         succeeded = max(0, requests - sum(each.failures for each in clients))
     has_adapter = any(run.session.system(each.name).adapter for each in spec.services)
     wants_work = has_adapter if real else bool(busy_clients(spec))
     wants_faults = wants_faults or run.scenario.chaos is not None
     evidence = Evidence(tuple(counts.items()), requests, succeeded, wants_faults, wants_work, which, runs=1)
+    for gateway in programs.gateways():
+        evidence = evidence.plus(Evidence(remarks=tuple(gateway.remarks())))
     for check in result.checks:
         if check.seen is not None:
             evidence = evidence.plus(check.seen)

@@ -50,11 +50,17 @@ MARKS = {
 
 
 def print_report(
-    result: RunResult, wall_seconds: float, console: Console, verbose: bool = False, story: Sequence[str] = ()
+    result: RunResult,
+    wall_seconds: float,
+    console: Console,
+    verbose: bool = False,
+    story: Sequence[str] = (),
+    advice: str = "",
 ) -> None:
     """Print the report. Without `verbose`, checks that pass are only counted, and most statistics are left out.
 
-    `story` is what led to a failure: a heading, and a line for each event.
+    `story` is what led to a failure: a heading, and a line for each event. `advice` replaces the usual next
+    command.
     """
     mark, colour = MARKS[result.outcome]
     ended = " (interrupted; checked up to that moment)" if result.interrupted else ""
@@ -76,7 +82,7 @@ def print_report(
         _print_line(visible(line), console)
         _print_notation(notations.new_in([line]), console)
     # Commands are never broken into lines, so that they can be copied.
-    if advice := next_command(result):
+    if advice := advice or next_command(result):
         console.print(Text(f"  next: {advice}", "bold"), soft_wrap=True)
     console.print(Text(f"  digest {result.digest}", "dim"), soft_wrap=True)
     if result.typed:

@@ -72,7 +72,7 @@ class Drivers:
         if program is not None and not ports.accepted:
             detail = f"no client connected; a program finds the addresses in {', '.join(ports.variables())}"
             result = with_checks(result, CheckResult("connected", "fail", detail, rule="connected"))
-        evidence = evidence_of(remote.run, own, own.clients, wants_faults=self._chaos is not None)
+        evidence = evidence_of(remote.run, own, wants_faults=self._chaos is not None)
         remote.report.set_result(remote.as_json(decided(result, evidence)))
         if program is None:
             return own, decided(result, evidence)

@@ -74,7 +74,7 @@ def _evidence(served: Served, result: RunResult, wants_faults: bool) -> Evidence
     """None for a test that has left the cluster alone and asked for no faults, as under a fixture for all tests."""
     if not served.server.ports.accepted and not wants_faults:
         return None
-    return evidence_of(served.run, result, result.clients, wants_faults)
+    return evidence_of(served.run, result, wants_faults=wants_faults)
 
 
 def _options(given: Mapping[str, Any], config: pytest.Config) -> dict[str, Any]:

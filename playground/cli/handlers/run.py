@@ -19,7 +19,7 @@ from playground.cli.handlers.run_files import history_of, saved_after_an_error
 from playground.debug.reports.cases import Suite, annotate, junit, suite_of
 from playground.io.console import Report
 from playground.io.errors import BadInput
-from playground.io.escaping import visible
+from playground.io.escaping import as_argument, visible
 from playground.io.garbage import freeze_loaded_code, with_lazy_collector
 from playground.io.output_file import Output, outputs
 from playground.io.signals import interrupts_noted
@@ -30,6 +30,8 @@ from playground.runs.result import RunResult, as_json
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario, load
 from playground.runs.what_if import edited
+from playground.session.debugging import before_each_stop, debugging_on_a_terminal
+from playground.session.own_code import node_of
 from playground.session.recording import save
 from playground.session.spec import Spec
 
@@ -120,6 +122,7 @@ def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], j
     if first := _first_run() if options.verify else None:
         observers = (*observers, first.observe)
     with (
+        debugging_on_a_terminal(),
         Run.guarded(scenario, options.seed, observers=observers, given=options.given) as running,
         saved_after_an_error(
             lambda: running, outputs, {FILE: lambda: _events_so_far(recorder, running, options, outputs)}
@@ -133,7 +136,7 @@ def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], j
         interrupted = _play(running, scenario.name)
         result = running.result(interrupted=interrupted)
     if not interrupted and (options.tells_effort or must_show_work(running)):
-        result = decided(result, evidence_of(running, result, programs.clients()))
+        result = decided(result, evidence_of(running, result, programs))
     counted: dict[str, Any] = {}
     if recorder is not None:
         from playground.cli.handlers.events import hand_out
@@ -173,6 +176,7 @@ def _play(running: Run, name: str) -> bool:
     bar_is_due = time.perf_counter() + QUICK
     move: Move | None = None
     with contextlib.ExitStack() as shown, interrupts_noted() as interrupted:
+        before_each_stop(shown.close)
         for now in running.go_on():
             if move is not None:
                 move(now)
@@ -213,7 +217,22 @@ def _hand_out(
         say_json(as_json(result, wall_seconds, counted).decode())
     else:
         failed = result.verdict == "fail" and not options.events.shown
-        print_report(result, wall_seconds, Report(), options.verbose, _story(running, result) if failed else ())
+        story, advice = _story(running, result) if failed else (), _advice_if_unique(running, result, outputs)
+        print_report(result, wall_seconds, Report(), options.verbose, story, advice)
+
+
+def _advice_if_unique(running: Run, result: RunResult, outputs: dict[str, Output]) -> str:
+    """A failure that its seed does not repeat can only be explained from its recording, so that is saved."""
+    if result.verdict != "fail" or all(getattr(section.facts, "reproducible", True) for section in result.sections):
+        return ""
+    from playground.testing.own_code.saving import written
+
+    try:
+        name = node_of(running.scenario.spec)
+        path = outputs["--save"].path if "--save" in outputs else written(save(running.recording), None, name, ".json")
+    except BadInput:
+        return f"{result.repeat} --save run.json"
+    return f"playground why {as_argument(path)}"
 
 
 def _recorder(spec: Spec, measured: bool = False) -> Recorder:

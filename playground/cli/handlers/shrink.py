@@ -41,8 +41,6 @@ OTHER_SEEDS = range(900_000, 900_020)
 """The seeds under which a shrunk scenario is tried."""
 FEW = 10
 """A result with this many commands and operations can be read at a glance."""
-SAFETY = {"no-crash": "crash", "protocol": "protocol", **dict.fromkeys(("one-leader", "same-store", "consistency"), "")}
-"""The checks of a user's class that the fast search has, each with its family. A bug may show in any check of one."""
 LATE, LAST = 0.7, 0.9
 """Shares of the limit: after the first the draws are named, and after the second the other seeds are tried."""
 
@@ -83,23 +81,21 @@ def _shrink(shrinker: Shrinker, used: Callable[[], float], show: Callable[[str],
 def shrink_class(
     name: str, run: Recording | Scenario, check: str, seconds: float, output: Output | None, any_run: bool
 ) -> bool:
-    """Look for a short run in place of this one, if it has a user's class under random faults. Returns whether one was
-    written. With `any_run`, the user has named no seed, and the run itself need not fail."""
+    """Look for a short run that fails the same check, if this one has a user's node under random faults. Returns
+    whether one was written.
+
+    With `any_run`, the user has named no seed, and the run itself need not fail."""
     if isinstance(run, Recording) or run.chaos is None or run.expect.fails or not can_search(run):
         return False
-    asked, plan = check, plan_of_scenario(name.partition("@")[0])
+    plan = plan_of_scenario(name.partition("@")[0])
     if not any_run or "@" in name:
         plan = plan._replace(scenario=run, alone=None)
         with crash_handler(run.spec, run.seed):
             check = violation(checked(run), check, expectations_of(run)).name
-    if check and check not in SAFETY:
-        return False
     found = Examination(plan, Limits(cores(), search_time=seconds / 2)).run()
     if found.is_interrupted:
         raise KeyboardInterrupt
-    if found.failure is None or asked not in ("", found.failure.check):
-        return False
-    if check and SAFETY[check] != SAFETY[found.failure.check]:
+    if found.failure is None or check not in ("", found.failure.check):
         return False
     tell(f"The search of `playground test` has found this run:\n{search_text(found)}")
     if output is None:

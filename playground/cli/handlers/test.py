@@ -15,12 +15,13 @@ from playground.cli.habits import STANDARD_OUTPUT, read_seconds
 from playground.debug.reports.cases import junit
 from playground.io.console import Report
 from playground.io.errors import BadInput
-from playground.io.escaping import as_argument, brief, visible
+from playground.io.escaping import as_command, brief, visible
 from playground.io.output_file import Output, outputs
 from playground.io.processes import cores
 from playground.io.ranges import WHOLE
 from playground.io.terminal import say_json, tell
 from playground.search.causes import refuse_empty
+from playground.search.own_nodes import can_search
 from playground.serving.remedies import remedy_for
 from playground.session.language import read_duration
 from playground.session.own_code import NodeOptions
@@ -41,12 +42,15 @@ SEARCH_TIME, SWEEP_TIME, SHORT_SHRINK_TIME = 18.0, 28.0, 10.0
 STYLES = {"heading": "bold", "failure": "bold red", "fault": "yellow", "faint": "dim", "success": "bold green", "": ""}
 
 OF_A_NODE = ("workload", "varied", "real_time")
-FOR_ALL = ("programs", "kind", "seeds", "seed", "time", "jobs", "to", "force", "nodes", "json", "junit", "verbose")
-"""The options that are in neither tuple are for plain programs."""
+OF_THE_REPORT = ("to", "force", "json", "junit", "verbose", "pdb")
+FOR_ALL = ("programs", "kind", "seeds", "seed", "time", "jobs", "nodes", *OF_THE_REPORT)
+"""The options that are in none of these tuples are for plain programs."""
 
 
-def test_code(options: dict[str, Any], given: dict[str, str]) -> int:
-    """Returns the exit code. `given` has the spelling of each option that the user has typed. Raises BadInput."""
+def test_code(options: dict[str, Any], given: dict[str, list[str]]) -> int:
+    """Returns the exit code. `given` has the words of each option that the user has typed. Raises BadInput."""
+    if options["pdb"] and os.path.isfile(options["pdb"].split()[0]):  # As in `test --pdb raft.py`.
+        options |= {"pdb": "", "programs": (options["pdb"], *options["programs"])}
     if not options["programs"] and not options["servers"]:
         raise BadInput('name the code to test, as in "playground test raft.py"')
     kind = recognise(options["programs"], options["kind"])
@@ -64,24 +68,35 @@ def test_code(options: dict[str, Any], given: dict[str, str]) -> int:
     console = Report(stderr=prints_json)
     _print(report.opening_rows(plan.opening), console)
     examination = Examination(plan, limits).run()
-    rows, saved_at = _told(examination, files.get("--to"), options)
+    again = _command(options["programs"], given)
+    rows, saved_at = _told(examination, files.get("--to"), options, again)
     _print(rows, console)
-    _write(examination, rows, saved_at, files, prints_json)
+    _write(examination, rows, saved_at, files, prints_json, again)
+    if options["pdb"] is not None and not examination.is_interrupted:
+        from playground.testing.own_code.debugger import debug
+
+        debug(examination, options["pdb"])
     return examination.exit_code
 
 
 # ---------------------------------------------------------------- options
 
 
-def _refuse_useless_options(kind: Kind, programs: Sequence[str], given: dict[str, str]) -> None:
+def _refuse_useless_options(kind: Kind, programs: Sequence[str], given: dict[str, list[str]]) -> None:
     """An option that is dropped in silence would make a pass say more than it does."""
-    for name, option in given.items():
+    for name, words in given.items():
         if name in FOR_ALL or (name in OF_A_NODE) == (kind != "programs"):
             continue
         if kind == "programs":
-            raise BadInput(f"{option} is for a class or a Maelstrom program; if this is one, add --as node")
+            raise BadInput(f"{words[0]} is for a class or a Maelstrom program; if this is one, add --as node")
         what = f"{visible(programs[0])} is {IN_WORDS[kind]}"
-        raise BadInput(f"{option} is for plain programs, and {what}; if it is a plain program, add --as programs")
+        raise BadInput(f"{words[0]} is for plain programs, and {what}; if it is a plain program, add --as programs")
+
+
+def _command(programs: Sequence[str], given: dict[str, list[str]]) -> str:
+    """The command that makes the same runs, for hints that add an option to it."""
+    words = (word for name, words in given.items() if name not in ("programs", *OF_THE_REPORT) for word in words)
+    return visible(f"playground test {as_command((*programs, *words))}")
 
 
 def _limits(options: dict[str, Any], kind: Kind) -> Limits:
@@ -138,7 +153,9 @@ def _time(option: str, text: str) -> int:
 # ---------------------------------------------------------------- the result
 
 
-def _told(examination: Examination, output: Output | None, options: dict[str, Any]) -> tuple[list[Row], list[str]]:
+def _told(
+    examination: Examination, output: Output | None, options: dict[str, Any], again: str
+) -> tuple[list[Row], list[str]]:
     """The report, and the path of each failure. That is empty if it could not be saved: the report still counts."""
     plan, failure = examination.plan, examination.failure
     if failure is None and not examination.sweep.found:
@@ -152,7 +169,7 @@ def _told(examination: Examination, output: Output | None, options: dict[str, An
         except BadInput as error:
             paths.append("")
             tell(f"playground: {error}")
-        return rows, paths
+        return [*rows, *_debugger_hint(plan, options, again)], paths
     for number, found in enumerate(examination.sweep.found):
         try:
             file = _numbered(output, number, options["force"])
@@ -161,8 +178,14 @@ def _told(examination: Examination, output: Output | None, options: dict[str, An
             paths.append("")
             tell(f"playground: {error}")
         rows += [Row(""), *report.seed_rows(examination, found, paths[-1])]
-        rows += _hints(found, plan, options["restart"] is not None)
-    return [*rows, *report.closing_rows(examination)], paths
+        rows += _hints(found, plan, options["restart"] is not None, again)
+    return [*rows, *_debugger_hint(plan, options, again), *report.closing_rows(examination, again)], paths
+
+
+def _debugger_hint(plan: Plan, options: dict[str, Any], again: str) -> list[Row]:
+    if options["pdb"] is not None or not (plan.programs or can_search(plan.scenario)):
+        return []
+    return [Row(f"To stop there in the debugger: {again} --pdb")]
 
 
 def _numbered(first: Output | None, number: int, force: bool) -> Output | None:
@@ -173,22 +196,27 @@ def _numbered(first: Output | None, number: int, force: bool) -> Output | None:
     return Output("--to", f"{stem}-{number + 1}{suffix}", force, ())
 
 
-def _hints(found: Found, plan: Plan, knows_restart: bool) -> Iterator[Row]:
+def _hints(found: Found, plan: Plan, knows_restart: bool, again: str) -> Iterator[Row]:
     """The options that take a test of programs past this failure."""
     check = found.smallest.check
     if plan.programs is None:
         return
     is_assertion = AssertionError.__name__ in check.detail
     if check.name == "no-crash" and found.smallest.faults and not knows_restart and not is_assertion:
-        yield Row("If a supervisor restarts this program, add --restart to look for worse than a crash.", "faint")
+        yield Row(f"If a supervisor restarts this program, look for worse than a crash: {again} --restart", "faint")
     elif check.service not in ("", PROGRAM):
         if remedy := remedy_for(check, plan.scenario.spec):
             yield Row(f"To prevent {check.name}, {remedy}.", "faint")
-        yield Row(f"If your programs can bear this, add --allow {check.name}.", "faint")
+        yield Row(f"If your programs can bear this: {again} --allow {check.name}", "faint")
 
 
 def _write(
-    examination: Examination, rows: list[Row], saved_at: list[str], files: dict[str, Output], prints_json: bool
+    examination: Examination,
+    rows: list[Row],
+    saved_at: list[str],
+    files: dict[str, Output],
+    prints_json: bool,
+    again: str,
 ) -> None:
     if prints_json or "--json" in files:
         text = json.dumps(report.facts(examination, saved_at), ensure_ascii=False)
@@ -197,7 +225,6 @@ def _write(
         else:
             files["--json"].write(f"{text}\n".encode())
     if "--junit" in files:
-        again = f"playground test {as_argument(examination.plan.name)}"
         files["--junit"].write(junit([report.suite(examination, rows, again)]))
 
 

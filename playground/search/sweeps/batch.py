@@ -14,7 +14,7 @@ from typing import Literal, NamedTuple
 import msgspec
 
 from nodes.observation import Observer
-from playground.checks.evidence import Evidence
+from playground.checks.evidence import Evidence, Remark
 from playground.debug.reports.cases import complaint_of
 from playground.io.errors import BadInput, RunFailed
 from playground.io.escaping import visible_lines
@@ -40,7 +40,7 @@ class Details(NamedTuple):
     sometimes: tuple[tuple[str, bool], ...] = ()
     crash: str = ""
     """What has ended the first program that failed."""
-    gap: str = ""
+    gap: Remark | None = None
     """A request that is not simulated, and may be why the programs have failed."""
     is_undecided: bool = False
     """Whether it has not passed although no check has failed."""
@@ -141,7 +141,7 @@ def _checked(scenario: Scenario, seed: int, observers: Sequence[Observer]) -> Se
         programs = ProgramWatcher(running)
         result = running.play().result()
     failed = [each for each in result.checks if each.verdict != "pass"]
-    causes, evidence = tuple(map(cause_of, failed_checks(failed))), evidence_of(running, result, programs.clients())
+    causes, evidence = tuple(map(cause_of, failed_checks(failed))), evidence_of(running, result, programs)
     return SeedResult(
         scenario.typed,
         seed,

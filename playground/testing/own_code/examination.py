@@ -79,7 +79,8 @@ class Examination:
         limits, progress = self.limits, self._progress
 
         def goes_on(so_far: Searched) -> bool:
-            progress.show_words(f"{so_far.steps:,} steps without a failure")
+            doing = "without a failure" if so_far.failure is None else "and a failure; looking for a shorter story"
+            progress.show_words(f"{so_far.steps:,} steps {doing}")
             self.is_interrupted = interrupted()
             has_time = progress.elapsed < share * limits.search_time and so_far.cpu_seconds < share * limits.search_cpu
             return has_time and not self.is_interrupted

@@ -138,13 +138,13 @@ def _unrepeated_rows(examination: Examination) -> Iterator[Row]:
         yield Row("  The code depends on something besides its seed, such as the real clock or a file that changes.")
 
 
-def closing_rows(examination: Examination) -> Iterator[Row]:
-    """What follows the failures of a sweep."""
+def closing_rows(examination: Examination, again: str) -> Iterator[Row]:
+    """What follows the failures of a sweep. `again` is the command that has made it."""
     if examination.limits.keeps_going:
         yield from (Row(""), *cause_rows(examination.sweep))
     elif examination.plan.programs is not None:
         known = visible(as_argument(examination.sweep.found[0].cause))
-        yield Row(f"To look for other failures, add --keep-going or --known {known}.", "faint")
+        yield Row(f"To look for other failures, add --keep-going, or run: {again} --known {known}", "faint")
 
 
 # ---------------------------------------------------------------- for programs that read it

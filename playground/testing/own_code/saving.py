@@ -5,14 +5,13 @@ from __future__ import annotations
 from hashlib import blake2b
 from pathlib import Path
 
-from playground.debug.stored.saving import origin_of
 from playground.debug.travel.sharing import as_scenario, tidied
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
 from playground.io.folders import state_folder
 from playground.io.output_file import Output
 from playground.search.own_nodes import Failure
-from playground.session.recording import save
+from playground.search.stored_story import save_with_story
 from playground.testing.programs.setup import stem_of
 
 NUMBERED = "Its steps name messages by their numbers, so it fits only this version of the code."
@@ -21,7 +20,7 @@ NUMBERED = "Its steps name messages by their numbers, so it fits only this versi
 def content_of(failure: Failure, path: str) -> bytes:
     """A failure of the fast search: a scenario for a path that ends with `.toml`, and otherwise a recording."""
     if not path.endswith(".toml"):
-        return save(failure.recording, origin_of(failure.recording))
+        return save_with_story(failure.recording, failure.told)
     story = "".join(f"{line}\n" for line in (NUMBERED, *failure.story))
     title = f"A small run that breaks {failure.check}"
     return tidied(as_scenario(failure.before_settling, title, failure.settle, story)).encode()
