@@ -21,7 +21,7 @@ class ToldStep(Struct, frozen=True):
     number: int
     at: int
     kind: str
-    """`deliver`, `fire`, `ask`, `restart`, `stall`, `wait` or `calm`. The last two have no `node`."""
+    """`deliver`, `fire`, `ask`, `restart`, `stall`, `members`, `wait` or `calm`. The last two have no `node`."""
     node: str
     text: str
     """Its line in the story, without the number and what was printed."""

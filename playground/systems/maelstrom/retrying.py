@@ -3,18 +3,23 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from itertools import count
+from random import Random
 from typing import Any, NamedTuple
 
 from algorithms.machine import Failed, Record, Unknown
-from algorithms.maelstrom.protocol import encode
+from algorithms.maelstrom.protocol import OWN, ErrorCode, encode
 from algorithms.units import MS, SECOND
 from playground.checks.histories.history import Operation
+from playground.systems.maelstrom.rules.declared import declared_in
+from playground.systems.maelstrom.rules.requests import drawn
+from playground.systems.maelstrom.settings import MaelstromSettings
 from playground.systems.maelstrom.workloads import is_refusal, json_of
 
 FIRST_WAIT, LONGEST_WAIT = 125 * MS, 2 * SECOND
 LONGEST_TIMER = 60 * SECOND
 """A timer beyond this is not waited for in full. It is hardly meant to bring a cluster back."""
-MOST_KEYS = 3
+MOST_KEYS = 4
 """For each type of request."""
 
 Words = tuple[str | int | float, ...]
@@ -49,8 +54,10 @@ class Demand(NamedTuple):
     def __str__(self) -> str:
         return f'"{self.request}"{"" if self.key is None else f" of the key {encode(self.key)}"}'
 
-    def words(self, value: int) -> Words:
+    def words(self, settings: MaelstromSettings, value: int) -> Words:
         """As the command `rpc` takes them. Nobody else writes `value`."""
+        if settings.workload == OWN:
+            return own_words(settings, self.request, value, self.key)
         fields: dict[str, Words] = {
             "read": (self.key,),
             "write": (self.key, value),
@@ -63,11 +70,24 @@ class Demand(NamedTuple):
         }
         return self.request, *fields.get(self.request, (self.part,) if self.part else ())
 
-    def is_met_by(self, outcome: Record) -> bool:
-        """A `cas` may find another value, but a lock must be granted."""
-        if isinstance(outcome, Failed | Unknown):
-            return False
-        return self.request != "acquire" or not is_refusal(outcome)
+
+def is_served(workload: str, request: str, outcome: Record) -> bool:
+    """A `cas` may find another value, but a lock must be granted. In a workload of the user's own, an error may be the
+    right answer, unless it says to try again."""
+    if isinstance(outcome, Failed):
+        return workload == OWN and not outcome.reason.startswith(f"error {ErrorCode.TEMPORARILY_UNAVAILABLE:d} ")
+    return not isinstance(outcome, Unknown) and not (
+        workload == "lock" and request == "acquire" and is_refusal(outcome)
+    )
+
+
+def own_words(settings: MaelstromSettings, request: str, value: int, key: Any = None) -> Words:
+    """A request of the user's own workload, which depends only on the arguments. With no type, it has a random one."""
+    request, *values = drawn(settings, Random(value).randrange, count(value, 100_000).__next__, request)
+    fields = declared_in(settings).requests[request]
+    if isinstance(keys := fields.get("key"), list) and key in keys:
+        values[[*fields].index("key")] = key
+    return request, *values
 
 
 def demands_of(workload: str, operations: Iterable[Operation]) -> list[Demand]:
@@ -78,13 +98,15 @@ def demands_of(workload: str, operations: Iterable[Operation]) -> list[Demand]:
     by_type: dict[tuple[str, str], dict[Any, Demand]] = {}
     for operation in operations:
         for demand in _like(workload, operation) if operation.outcome in ("ok", "refused") else ():
-            latest = by_type.setdefault((demand.request, demand.part if workload != "kafka" else ""), {})
+            latest = by_type.setdefault((demand.request, demand.part if demand.request == "txn" else ""), {})
             latest.pop(demand.key, None)
             latest[demand.key] = demand
     return [demand for latest in by_type.values() for demand in [*latest.values()][-MOST_KEYS:]]
 
 
 def _like(workload: str, operation: Operation) -> list[Demand]:
+    if workload == OWN:
+        return [Demand(operation.f, None if operation.key == "" else operation.key)]
     argument = json_of(operation.argument)
     match operation.f:
         case "get" | "put" | "cas":

@@ -2,7 +2,7 @@
 
 Maelstrom sleeps for ten seconds before its final reads. Here the reads are repeated until they are right, so a good
 node is done at once, and a slow one has all the time that the scenario allows. The setting `recovery` gives Maelstrom's
-way, in which a wrong read gets no second chance. With the setting `lasting`, a user's servers must first answer again
+way, in which a wrong read gets no second chance. With the setting `lasting`, a user's servers must then answer again
 every type of request that they have answered before, and go on doing so.
 """
 
@@ -13,12 +13,21 @@ from itertools import count, islice
 from typing import TYPE_CHECKING
 
 from algorithms.machine import Failed, Record, Unknown
-from algorithms.maelstrom.protocol import CONVERGENT, encode
+from algorithms.maelstrom.protocol import CONVERGENT, OWN, encode
 from playground.io.wording import listed
 from playground.session.language.values import Ask, PluginRequest
 from playground.systems.maelstrom.consistency import consistency
 from playground.systems.maelstrom.report import Ledger, lives, servers
-from playground.systems.maelstrom.retrying import Demand, Words, allowance, attempts, demands_of, possible_holders
+from playground.systems.maelstrom.retrying import (
+    Demand,
+    Words,
+    allowance,
+    attempts,
+    demands_of,
+    is_served,
+    own_words,
+    possible_holders,
+)
 from playground.systems.maelstrom.server import HANDSHAKE
 from playground.systems.maelstrom.settings import SERVICES_NODE
 from playground.systems.maelstrom.workloads import json_of, positions_after
@@ -88,7 +97,9 @@ class Settling:
         ledger = session.ledgers[service]
         assert isinstance(ledger, Ledger), "The system keeps one."
         self._session, self._service, self._ledger = session, service, ledger
-        self._nodes = session.spec.members(service)
+        self._shared = lives(session.world, service)[0].shared
+        changes = self._shared.referee.declared.handles_members
+        self._nodes = self._shared.members if changes else session.spec.members(service)
         self._own_clients = _own_clients(session.spec, service)
         self._silent: list[str] = []
         """The servers that left the last probe unanswered."""
@@ -121,11 +132,17 @@ class Settling:
             if not any(getattr(world.view(each, self._service), "outstanding", 0) for each in clients):
                 break
             yield missing
-        if self._lasting:
-            yield from self._keep_serving()
         if workload in (*CONVERGENT, "kafka"):
             yield from self._wait(began + settings.recovery - world.now, "the time for recovery was not over")
         yield from self._last_requests()
+        if self._lasting:  # Not earlier, because a new write may repair or hide what the faults have done.
+            yield from self._agree()
+            yield from self._keep_serving()
+        if workload in CONVERGENT and not settings.recovery:
+            yield from self._ask("final-read", self._nodes, (), "some server had not answered a read")
+        yield from self._agree()
+
+    def _agree(self) -> Iterator[str]:
         while missing := self._disagreement():
             yield missing
 
@@ -140,7 +157,7 @@ class Settling:
                 yield from self._probe(("read", key))
         elif workload == "lock" and settings.node:  # A lock may refuse a release by a client that does not hold it.
             yield from self._demand(Demand("acquire"), 'no "acquire" had been granted')
-        elif workload != "election":
+        elif workload not in ("election", OWN):
             yield from self._probe(PROBES.get(workload, ("txn", '[["r",0,null]]')))
 
     def _wait(self, duration: int, missing: str) -> Iterator[str]:
@@ -164,13 +181,15 @@ class Settling:
 
     def _keep_serving(self) -> Iterator[str]:
         """Demand all that has worked, again and again. The last round begins when the time `lasting` is over."""
-        world, since = self._session.world, None
-        demands = demands_of(self._ledger.settings.workload, self._ledger.history.operations)
+        world, workload, since = self._session.world, self._ledger.settings.workload, None
+        demands = demands_of(workload, self._ledger.history.operations)
         while True:
             is_last = since is not None and world.now >= since + self._lasting
             for demand in demands:
-                when = "before" if since is None else "again after the faults, and then stopped"
+                when = "before" if since is None else "after the faults too"
                 yield from self._demand(demand, f"no {demand} had succeeded, although that had worked {when}")
+            if workload in CONVERGENT:
+                yield from self._converge()
             if is_last:
                 return
             since = world.now if since is None else since
@@ -178,15 +197,17 @@ class Settling:
 
     def _demand(self, demand: Demand, missing: str) -> Iterator[str]:
         """Ask one server after another, until any of these requests succeeds."""
-        world, asked = self._session.world, dict[int, str]()
+        world, settings, asked = self._session.world, self._ledger.settings, dict[int, str]()
         for attempt, (node, wait, rest) in enumerate(attempts(self._nodes, self._first)):
-            if demand.request == "acquire":
+            if settings.workload == "lock":
                 yield from self._release_locks(attempt, wait, missing)
-            asked[request := self._send("rpc", node, demand.words(next(self._values)))] = node
+            elif settings.workload == OWN and attempt >= len(self._nodes):  # It may be waiting for another request.
+                self._send("rpc", node, own_words(settings, "", next(self._values)))
+            asked[request := self._send("rpc", node, demand.words(settings, next(self._values)))] = node
             patience, end = world.now + wait, world.now + wait + rest
             while world.now < end:
                 for server, outcome in self._take_outcomes(asked):
-                    if demand.is_met_by(outcome):
+                    if is_served(settings.workload, demand.request, outcome):
                         self._first = server
                         return
                 if request not in asked and world.now < patience:
@@ -246,7 +267,6 @@ class Settling:
                     break
                 missing = "the reads were still wrong"
             yield from self._wait(ROUND, missing)
-        yield from self._ask("final-read", self._nodes, (), missing)
 
     def _read_once(self) -> Iterator[str]:
         for node in self._nodes:
@@ -271,8 +291,12 @@ class Settling:
                 yield from self._wait(ROUND if positions == before else 0, missing)
 
     def _disagreement(self) -> str:
-        """What is missing among servers that report their status."""
-        reported = {name: each.status for name, each in servers(self._session.world, self._service).items()}
+        """What is missing among servers that report their status, or for the user's rules."""
+        if unmet := self._shared.referee.unmet():
+            return unmet[0].sentence
+        former = {name for members in self._shared.epochs for name in members} - {*self._shared.members}
+        up = servers(self._session.world, self._service)
+        reported = {name: server.status for name, server in up.items() if name not in former}
         leaders = sum(each.role == "leader" for each in reported.values())
         if self._ledger.settings.workload == "election" and leaders != 1:
             return f"there were {leaders} leaders"

@@ -12,11 +12,11 @@ import msgspec
 
 from algorithms.machine import Record
 from algorithms.units import SECOND
-from playground.runs.result import LIVENESS
 from playground.search.told import Told
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output
 from playground.systems.maelstrom.guests.python_class import TURN, Code, EndlessTurn
-from playground.systems.maelstrom.search.cluster import Abandoned, Broken, Cluster, Onlooker, Step
+from playground.systems.maelstrom.rules.declared import declared_in, requests_of
+from playground.systems.maelstrom.search.cluster import Abandoned, Broken, Cluster, Onlooker, Step, Stuck
 from playground.systems.maelstrom.search.coverage import Tally
 from playground.systems.maelstrom.search.driver import Driver, Experience
 from playground.systems.maelstrom.search.guests import Guests, guests_of
@@ -32,8 +32,8 @@ from playground.systems.program.process import Refused
 
 BY_ROUNDS = 0.5, 0.85
 """The share of the runs that are chosen round by round, on up to three servers and on more."""
-WITH_RECOVERY = 0.15
-"""The share of the runs after which the cluster must serve its clients again."""
+WITH_RECOVERY = 0.15, 0.6
+"""The share of the runs after which the cluster must recover, without and with rules for the end."""
 SHORT = 15
 """A failure of at most this many steps is good enough. After a longer one, the batch looks for another."""
 ANOTHER = 0.25
@@ -59,6 +59,7 @@ class Lead(Record, frozen=True):
     told: Told
     story: tuple[str, ...]
     unfolded: tuple[str, ...]
+    is_stuck: bool
 
 
 class Result(Record, frozen=True):
@@ -77,29 +78,30 @@ class Batch:
         self._guests, self._task, self._plan = guests, task, task.plan
         self._rng, self._tally, self._experience = Random(task.seed), Tally(), Experience()
         self._failures: list[Failing] = []
-        self._checks_progress = task.plan.checks_progress
+        has_end_rules = any(rule.when == "in_the_end" for rule in declared_in(task.plan.settings).rules)
+        self._with_recovery = WITH_RECOVERY[has_end_rules] * (has_end_rules or task.plan.checks_progress)
         self._is_over = False
 
     def search(self) -> Result:
         """Make runs until they have the task's steps, and tell the shortest failure. Safety goes before progress."""
         task = self._task
-        if task.has_long_run and self._checks_progress:
+        if task.has_long_run and self._plan.checks_progress:
             self._search_until(task.steps // 2)
             if not self._failures:
                 self._try(lambda cluster: self._progress(cluster).endure(task.steps // 2))
         self._search_until(task.steps)
-        self._failures.sort(key=lambda failing: (failing.broken.check == LIVENESS, len(failing.steps)))
+        self._failures.sort(key=lambda failing: (isinstance(failing.broken, Stuck), len(failing.steps)))
         lead = next(filter(None, map(self._told, self._failures)), None)
         return Result(self._tally, lead, self._failures[0].broken.check if self._failures and lead is None else "")
 
     def _search_until(self, effort: int) -> None:
         while self._tally.effort < effort and not self._is_over:
-            recovers = self._checks_progress and self._rng.random() < WITH_RECOVERY
+            recovers = self._rng.random() < self._with_recovery
             self._try(partial(self._choose, self._rng.getrandbits(64), recovers))
 
     def _choose(self, seed: int, recovers: bool, cluster: Cluster) -> None:
         driver = Driver(cluster, Random(seed), self._experience)
-        has_rounds = driver.allows.loses and len(cluster.names) > 1
+        has_rounds = driver.allows.loses and len(cluster.names) > 1 and (not driver.changes or driver.chance(0.3))
         (Rounds if has_rounds and driver.chance(BY_ROUNDS[len(cluster.names) > 3]) else Packets)(driver).play()
         if recovers:
             cluster.check_history()
@@ -125,26 +127,27 @@ class Batch:
 
     def _shrink(self, failing: Failing) -> None:
         """A stuck cluster gets less patience meanwhile. If it then only seems stuck, the long run is told."""
-        task, tally, is_stuck = self._task, self._tally, failing.broken.check == LIVENESS
+        task, tally, is_stuck = self._task, self._tally, isinstance(failing.broken, Stuck)
         patience = min(SECOND + 2 * self._experience.slowest_recovery, self._plan.settle) if is_stuck else 0
         effort = task.shrinking - tally.shrinking
         shrinker = Shrinker(failing, partial(self._repeat, patience=patience), effort)
         self._failures.append(shortest := shrinker.shrink())
         tally.shrinking += effort - shrinker.effort
-        self._checks_progress = False
+        self._with_recovery = 0
         self._is_over = len(shortest.steps) <= SHORT or tally.shrinking > ANOTHER * task.shrinking
 
     def _told(self, failing: Failing) -> Lead | None:
         """None if the same steps do not fail again, as with a node that reads the real time."""
         keys = {step.request.key for step in failing.steps if step.request is not None}
-        narrator = Narrator(self._plan.settings.workload, shows_keys=len(keys) > 1)
-        patience = self._plan.settle if failing.broken.check == LIVENESS else 0
+        narrator = Narrator(requests_of(self._plan.settings), shows_keys=len(keys) > 1)
+        patience = self._plan.settle if isinstance(failing.broken, Stuck) else 0
         cluster, broken = self._repeat(failing.setting, failing.steps, patience, narrator.observe)
         if broken is None:
             return None
         story = Story(cluster, narrator, broken)
         folded, unfolded = (tuple(story.lines(folds)) for folds in (True, False))
-        return Lead(broken.finding.sentence, failing.setting, moves_of(cluster), story.told(), folded, unfolded)
+        sentence, is_stuck = broken.finding.sentence, isinstance(broken, Stuck)
+        return Lead(sentence, failing.setting, moves_of(cluster), story.told(), folded, unfolded, is_stuck)
 
     def _repeat(
         self, setting: Setting, steps: list[Step], patience: int, onlooker: Onlooker | None = None
@@ -181,6 +184,7 @@ def run_batch(node: str, source: str | None, task: Task) -> Result:
     """What a worker does. `source` is the text of a class, and None for the command of a program."""
     clock = monotonic if source is None else process_time  # The processes of a program take turns with this one.
     began = clock()
+    task.plan.rules.admit(task.plan.settings)
     try:
         result = Batch(guests_of(node, source), task).search()
     except Refused as refused:

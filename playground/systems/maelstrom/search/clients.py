@@ -5,14 +5,18 @@ from __future__ import annotations
 
 from collections import Counter
 from operator import attrgetter
+from random import Random
 from typing import Any, NamedTuple
 
 from algorithms.machine import Answer, Asked, Event, Failed, Record, Send, Started, Unknown
-from algorithms.maelstrom.protocol import encode
+from algorithms.maelstrom.protocol import OWN, encode
 from nodes.observation import Turn
 from playground.checks.histories.history import HistoryRecorder
 from playground.systems.maelstrom.client import Call, ClientLives, MaelstromClient, WindDown
+from playground.systems.maelstrom.retrying import Words, is_served, own_words
+from playground.systems.maelstrom.rules.declared import declared_in
 from playground.systems.maelstrom.settings import SERVICES_NODE, Setup
+from playground.systems.maelstrom.shared import Shared
 from playground.systems.maelstrom.workloads import MaelstromReading, is_refusal, json_of, positions_after
 
 NAMES = (*(f"c{number}" for number in range(1, 41)), SERVICES_NODE)
@@ -38,9 +42,9 @@ class Request(NamedTuple):
 class Caller:
     """A client, and what its answers have told it."""
 
-    def __init__(self, name: str, server: str, nodes: tuple[str, ...], setup: Setup) -> None:
+    def __init__(self, name: str, server: str, nodes: tuple[str, ...], setup: Setup, shared: Shared) -> None:
         self.name, self.server = name, server
-        self.machine: MaelstromClient = ClientLives(name, nodes, setup)()
+        self.machine: MaelstromClient = ClientLives(name, nodes, setup, shared)()
         self.machine.handle(Started(), 0)
         self.call: Call | None = None
         """The request in progress."""
@@ -55,8 +59,8 @@ class Caller:
 class Clients:
     """All of them, with their history."""
 
-    def __init__(self, service: str, nodes: tuple[str, ...], setup: Setup) -> None:
-        self._service, self._nodes, self._setup = service, nodes, setup
+    def __init__(self, service: str, nodes: tuple[str, ...], setup: Setup, shared: Shared) -> None:
+        self._service, self._nodes, self._setup, self._shared = service, nodes, setup, shared
         self._workload = setup.settings.workload
         self.callers: dict[str, Caller] = {}
         self.history = HistoryRecorder(service, NAMES, MaelstromReading())
@@ -69,7 +73,7 @@ class Clients:
         self.succeeded: Counter[str] = Counter()
         """Both count requests by type."""
         self.worked: Counter[tuple[str, int]] = Counter()
-        """The successes by kind and key. To be refused a lock is none."""
+        """The requests that were served, by kind and key."""
         self.last_value = FIRST_VALUE - 1
         self.has_given_up = False
         """Whether a client has stopped waiting for an answer."""
@@ -83,7 +87,7 @@ class Clients:
     def named(self, name: str, server: str = "") -> Caller:
         """The client of this name, which boots when it is first needed."""
         if name not in self.callers:
-            self.callers[name] = Caller(name, server, self._nodes, self._setup)
+            self.callers[name] = Caller(name, server, self._nodes, self._setup, self._shared)
         return self.callers[name]
 
     def begin(self, server: str, request: Request, now: int) -> tuple[Caller, Record] | None:
@@ -128,14 +132,16 @@ class Clients:
         request, call = self._requests[number - 1]
         if number == caller.last_request:
             caller.call, caller.outcome = None, outcome
-        if call.request == "acquire":
+        if is_served(self._workload, call.request, outcome):
+            for kind, key, *_ in request.parts or (request,):
+                self.worked[call.request if self._workload == OWN else kind, key] += 1
+        if self._workload == "lock" and call.request == "acquire":
             caller.may_hold_lock = not isinstance(outcome, Failed) and not is_refusal(outcome)
         if isinstance(outcome, Failed | Unknown):
             return
         self.succeeded[call.request] += 1
-        if call.request != "acquire" or not is_refusal(outcome):
-            for kind, key, *_ in request.parts or (request,):
-                self.worked[kind, key] += 1
+        if self._workload == OWN:
+            return
         if call.request == "release":
             caller.may_hold_lock = False
         elif call.request == "poll":
@@ -159,6 +165,8 @@ class Clients:
                 write = "append" if self._workload == "txn-list-append" else "w"
                 steps = parts or ((kind, key, value),)
                 return "txn", encode([("r", key, None) if f == READ else (write, key, new) for f, key, new in steps])
+            case "own":
+                return self._of_own_workload(request)
             case "kafka":
                 return _of_logs(caller, request)
             case "lock":
@@ -173,6 +181,18 @@ class Clients:
                 return "add", 1 + value % 4 if self._workload == "g-counter" else (value % 4 + 1) * (-1) ** (value % 3)
             case _:
                 return "add" if self._workload == "g-set" else "broadcast", value
+
+    def _of_own_workload(self, request: Request) -> Words:
+        """Its kind is one of the user's types. In place of a read, any type will do that brings no new value."""
+        settings, kind = self._setup.settings, request.kind
+        types = declared_in(settings).requests
+        if kind not in types:
+            fitting = [
+                name for name in types if all(type(field) is list for field in types[name].values()) == (kind == READ)
+            ]
+            kind = Random(request.value).choice(fitting or [*types])
+        keys = types[kind].get("key")
+        return own_words(settings, kind, request.value, keys[request.key % len(keys)] if type(keys) is list else None)
 
 
 def _of_logs(caller: Caller, request: Request) -> tuple[Any, ...]:

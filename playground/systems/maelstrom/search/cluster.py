@@ -41,8 +41,10 @@ from playground.systems.maelstrom.search.clients import NAMES, READ, Caller, Cli
 from playground.systems.maelstrom.search.plan import Plan, Setting
 from playground.systems.maelstrom.server import FLOOD, FLOODED, HANDSHAKE, WAKE, Lives, Offence, Server
 from playground.systems.maelstrom.settings import SERVICES_NODE, MaelstromClientSettings, Setup
+from playground.systems.maelstrom.shared import MembersChanged, Shared
 
 DELIVER, FIRE, ASK, RESTART, STALL, WAIT, CALM = "deliver", "fire", "ask", "restart", "stall", "wait", "calm"
+MEMBERS = "members"
 STEP = 100
 """Virtual microseconds between two steps."""
 MOST_TO_ITSELF = 200
@@ -81,7 +83,8 @@ class Step(Struct, gc=False):
     timer: str = ""
     request: Request | None = None
     amount: int = 0
-    """How long a wait takes or how late a timer is (us), or how many of the `unsynced` writes a restart spares."""
+    """How long a wait takes or how late a timer is (us), how many of the `unsynced` writes a restart spares, or 1 if a
+    change of members is a join."""
     unsynced: tuple[Write, ...] = ()
     client: str = ""
     call: Call | None = None
@@ -98,6 +101,10 @@ class Broken(Exception):
 
     def __init__(self, check: str, finding: Finding, cause: str = "") -> None:
         self.check, self.finding, self.cause = check, finding, cause
+
+
+class Stuck(Broken):
+    """Raised when a cluster without faults has not got somewhere in time."""
 
 
 class Abandoned(Exception):
@@ -172,8 +179,9 @@ class Cluster:
         self.plan, self.setting, self.names, self._allows = plan, setting, setting.nodes, plan.tolerance
         self._guest, self._onlooker = guest, onlooker
         setup = Setup(replace(plan.settings, init=setting.init), CLIENT, NAMES, f"{setting.seed}:{plan.service}")
-        self.hosts = {name: Host(Lives(name, self.names, setup)) for name in self.names}
-        self.clients = Clients(plan.service, self.names, setup)
+        self.shared = Shared(setup.settings, self.names)
+        self.hosts = {name: Host(Lives(name, self.names, setup, self.shared)) for name in self.names}
+        self.clients = Clients(plan.service, self.names, setup, self.shared)
         self.now = 0
         self.steps: list[Step] = []
         self.wakes: list[tuple[int, str]] = []
@@ -271,8 +279,9 @@ class Cluster:
         return max(0, timer.set_at + nap - timer.earliest)
 
     def ask(self, node: str, request: Request) -> Caller | None:
-        """Returns the client that has asked."""
-        begun = self.clients.begin(node, request, self.now + STEP) if self._keep_time() else None
+        """Returns the client that has asked. Only a member is asked."""
+        is_possible = node in self.shared.members and self._keep_time()
+        begun = self.clients.begin(node, request, self.now + STEP) if is_possible else None
         if begun is None:
             return None
         caller, message = begun
@@ -301,6 +310,16 @@ class Cluster:
         step.amount = min(spared, len(host.unsynced)) if self._allows.loses_power else len(host.unsynced)
         host.keep(step.amount)
         self._boot(host)
+        return True
+
+    def change_members(self, node: str) -> bool:
+        """The server leaves, or joins again. Each server hears of that when its timer `NEWS` runs out."""
+        if self.shared.members == (node,) or not self._keep_time():
+            return False
+        self.shared.toggle(node)
+        self._begin(MEMBERS, node).amount = node in self.shared.members
+        for host in self.hosts.values():
+            self._turns(host, Received(host.name, MembersChanged()))
         return True
 
     def wait(self, duration: int) -> bool:
@@ -504,7 +523,7 @@ class Cluster:
         end, pause = self.now + self.plan.settle, 250 * MS
         while True:
             self._run_calmly(min(end, self.now + pause))
-            for name in self.names:
+            for name in self.shared.members:
                 if not self.ask(name, Request(READ, 0, 0)):
                     return None
             self._run_calmly(self.now)

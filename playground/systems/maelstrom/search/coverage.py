@@ -9,13 +9,14 @@ from collections.abc import Iterator, Mapping, Sequence
 from msgspec import Struct, field
 
 from algorithms.machine import counted
-from algorithms.maelstrom.protocol import WORKLOADS
-from playground.checks.evidence import MOST_REMARKS, Evidence, Remark, Seen, heard, leaders
+from algorithms.maelstrom.protocol import OWN
+from playground.checks.evidence import Evidence, Remark, Seen, heard, leaders
 from playground.io.wording import listed
 from playground.runs.result import LIVENESS
 from playground.systems.maelstrom.checks import NOTHING_SEEN, ONE_LEADER, SAME_STORE
 from playground.systems.maelstrom.consistency import CONSISTENCY
-from playground.systems.maelstrom.evidence import of_type
+from playground.systems.maelstrom.evidence import of_servers, of_type
+from playground.systems.maelstrom.rules.declared import requests_of
 from playground.systems.maelstrom.search.clients import CAS
 from playground.systems.maelstrom.search.cluster import ASK, FIRE, RESTART, STALL, Cluster
 from playground.systems.maelstrom.search.plan import Plan, Tolerance
@@ -35,8 +36,8 @@ class Tally(Struct):
     made: dict[str, int] = field(default_factory=dict)
     succeeded: dict[str, int] = field(default_factory=dict)
     """Both count requests by type."""
-    remarks: dict[str, Remark] = field(default_factory=dict)
-    """The first of each kind."""
+    evidence: Evidence = Evidence()
+    """What the user's rules have seen, and the remarks."""
     shrinking: int = 0
     """The turns that went into shrinking, which are no part of the `effort`."""
     cpu_seconds: float = 0.0
@@ -53,16 +54,17 @@ class Tally(Struct):
             recoveries=len(cluster.recoveries), sent=deliveries.total(), abandoned=int(bool(cluster.broken_off))
         )
         effort = cluster.turns + BOOT * len(cluster.names)
-        remarks = {kind: remark for host in cluster.hosts.values() for kind, remark in host.lives.remarks.items()}
+        evidence = of_servers([host.lives for host in cluster.hosts.values()])
         if cluster.broken_off:
-            remarks["broken-off"] = Remark("broken-off", f"a run was broken off, because {cluster.broken_off}")
-        self.add(Tally(effort, counts, clients.made, clients.succeeded, remarks))
+            remark = Remark("broken-off", f"a run was broken off, because {cluster.broken_off}")
+            evidence = evidence.plus(Evidence(remarks=(remark,)))
+        self.add(Tally(effort, counts, clients.made, clients.succeeded, evidence))
 
     def add(self, other: Tally) -> None:
         self.effort += other.effort
         self.shrinking += other.shrinking
         self.cpu_seconds += other.cpu_seconds
-        self.remarks |= {kind: remark for kind, remark in other.remarks.items() if kind not in self.remarks}
+        self.evidence = self.evidence.plus(other.evidence)
         for sums, more in ((self.counts, other.counts), (self.made, other.made), (self.succeeded, other.succeeded)):
             for name, count in more.items():
                 sums[name] = sums.get(name, 0) + count
@@ -71,7 +73,7 @@ class Tally(Struct):
 def evidence_of(plan: Plan, tally: Tally, doubts: Sequence[Remark]) -> Evidence:
     """Every type of request that the workload has must have succeeded, even if the search ended before it made one."""
     counts, workload = Counter(tally.counts), plan.settings.workload
-    types = (kind for kind in WORKLOADS[workload] if kind != CAS or plan.has_cas)
+    types = [kind for kind in requests_of(plan.settings) if kind != CAS or plan.has_cas or workload == OWN]
     seen = [of_type(kind, tally.succeeded.get(kind, 0), tally.made.get(kind, 0)) for kind in types]
     if counts["leaders"] or workload == "election":
         seen.append(leaders(counts["leaders"], is_needed=workload == "election"))
@@ -85,14 +87,13 @@ def evidence_of(plan: Plan, tally: Tally, doubts: Sequence[Remark]) -> Evidence:
         faults=tuple((noun, counts[key]) for is_allowed, noun, key in _faults(plan.tolerance) if is_allowed),
         requests=counts[ASK],
         succeeded=counts["succeeded"],
-        wants_work=bool(WORKLOADS[workload]),
+        wants_work=bool(types),
         seen=tuple(seen),
         runs=counts["runs"],
         broken_off=counts["abandoned"],
         steps=tally.effort,
         doubts=tuple(doubts),
-        remarks=tuple(tally.remarks.values())[:MOST_REMARKS],
-    )
+    ).plus(tally.evidence)
 
 
 def _faults(allows: Tolerance) -> tuple[tuple[bool, str, str], ...]:

@@ -12,19 +12,21 @@ from itertools import chain
 from random import Random
 
 from algorithms.machine import Failed
-from algorithms.maelstrom.protocol import CONVERGENT
+from algorithms.maelstrom.protocol import CONVERGENT, OWN
 from algorithms.units import MS
 from nodes.disk import Image
 from playground.systems.maelstrom.local_services import Stored
+from playground.systems.maelstrom.rules.declared import requests_of
 from playground.systems.maelstrom.search.clients import CAS, FIRST_VALUE, READ, WRITE, Caller, Request
 from playground.systems.maelstrom.search.cluster import Cluster, Packet
-from playground.systems.maelstrom.server import WAKE
+from playground.systems.maelstrom.server import NEWS, WAKE
 from playground.systems.maelstrom.settings import SERVICES_NODE
 
 LEADING = ("leader", "primary")
 NOT_LEADING = ("follower", "candidate", "pre_candidate", "pre-candidate", "precandidate", "backup")
 KEYS = {
     "lin-kv": (1, 1, 1, 1, 2, 3),
+    OWN: (1, 1, 2, 3),
     "kafka": (1, 1, 2),
     "txn-list-append": (1, 2, 2, 3),
     "txn-rw-register": (1, 2, 2, 3),
@@ -69,9 +71,15 @@ class Driver:
             self.majority -= 1
         if self.chance(self.rate(self.allows.loses_power, 0, 0, 1)):
             cluster.cuts_power = partial(self._choose_gap, rng.choice((0.1, 0.3, 0.6)))
-        self.keys = rng.sample(range(4), rng.choice(KEYS.get(self.workload, (1,))))
+        self.changes = rng.choice((0, 1, 1, 2, 2, 3)) if cluster.shared.referee.declared.handles_members else 0
+        """How often the members may still change. That moves only some keys, so such a run has more."""
+        counts = (2, 3, 4) if self.changes else KEYS.get(self.workload, (1,))
+        self.keys = rng.sample(range(16 if self.changes else 4), rng.choice(counts))
         has_cas = self.workload == "kafka" or (self.workload == "lin-kv" and cluster.plan.has_cas)
         self._kinds = [WRITE, WRITE, *[READ] * rng.choice((1, 1, 2)), *[CAS] * rng.choice((0, 0, 2)) * has_cas]
+        self._types = [*requests_of(cluster.plan.settings)]
+        if self.workload == OWN:
+            self._kinds = [kind for kind in self._types for _ in range(rng.choice((1, 1, 3)))]
         self._value = FIRST_VALUE - 1
         self._election, self._probes = rng.choice(ELECTIONS), self.chance(0.8)
         """For servers that report no role: the hops of an election, and whether a request then tests who leads."""
@@ -91,9 +99,9 @@ class Driver:
 
     def ask(self, node: str, kind: str = "", key: int | None = None) -> Caller | None:
         """Make a request, by default of a random kind."""
-        if self.workload == "election":
+        if not self._types:
             return None
-        rng, parts = self.rng, None
+        rng, parts, members = self.rng, None, self.cluster.shared.members
         if self.workload.startswith("txn"):
             most = min(3, self.cluster.plan.settings.max_txn_length)
             keys = rng.sample(self.keys, min(most, len(self.keys)))
@@ -102,7 +110,7 @@ class Driver:
         request = Request(
             kind or rng.choice(self._kinds), rng.choice(self.keys) if key is None else key, self._unique(), parts or ()
         )
-        return self.cluster.ask(node, request)
+        return self.cluster.ask(node if node in members else rng.choice(members), request)
 
     def _unique(self) -> int:
         self._value += 1
@@ -171,6 +179,19 @@ class Driver:
     def restart(self, node: str) -> None:
         unsynced = len(self.cluster.hosts[node].unsynced)
         self.cluster.restart(node, self.rng.randrange(unsynced) if unsynced else 0)
+
+    def change_members(self) -> None:
+        """One that has left often comes back. Most servers hear of it at once, and the others later."""
+        cluster, rng = self.cluster, self.rng
+        former = [name for name in self.names if name not in cluster.shared.members]
+        self.changes -= 1
+        cluster.change_members(rng.choice(former if former and self.chance(0.6) else self.names))
+        share = rng.choice((0.5, 0.8, 1))
+        for name in rng.sample(self.names, len(self.names)):
+            if self.chance(share):
+                for _ in range(PATIENCE):
+                    if NEWS not in cluster.hosts[name].timers or cluster.fire(name, NEWS) or not self.time_out(name):
+                        break
 
     def _choose_gap(self, share: float, gaps: range) -> int | None:
         return self.rng.choice(gaps) if self.chance(share) else None
@@ -254,7 +275,7 @@ class Driver:
 
         It has the ignorant servers, and then the preferred. So many of them try to take over, beginning with `first`.
         """
-        if self.workload in (*CONVERGENT, "election"):
+        if self.workload in CONVERGENT or not self._types:
             return
         self.loss, self.copies, self._election, self._probes = 0, 0, QUIET, True
         for node in [each for each in self.names if self.cluster.hosts[each].is_stalled]:

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
 from algorithms.machine import CancelTimer, Effect, Erase, Event, Note, Received, Save, Send, SetTimer, TimerFired
-from algorithms.maelstrom.protocol import WORKLOADS, Message
+from algorithms.maelstrom.protocol import Message, Rpc
 from playground.search.told import Timers
 from playground.systems.maelstrom.guests.python_class import ClassGuest
 from playground.systems.maelstrom.local_services import Status
@@ -15,6 +15,7 @@ from playground.systems.maelstrom.search.cluster import Cluster, Step, Write
 from playground.systems.maelstrom.search.values import Writer
 from playground.systems.maelstrom.server import HANDSHAKE, WAKE
 from playground.systems.maelstrom.settings import SERVICES_NODE
+from playground.systems.maelstrom.shared import MembersChanged
 
 LENIENCE = 5_000
 """Microseconds by which a timer may be late without being called so."""
@@ -51,8 +52,8 @@ class Scene:
 class Narrator:
     """Give `observe` to a cluster. `shows_keys` says whether the run's requests have several keys."""
 
-    def __init__(self, workload: str, shows_keys: bool) -> None:
-        self.writer = Writer(WORKLOADS[workload], shows_keys)
+    def __init__(self, requests: Mapping[str, Rpc], shows_keys: bool) -> None:
+        self.writer = Writer(requests, shows_keys)
         self._scenes: dict[int, list[Scene]] = {}
         """By the time of their step."""
         self.boots: dict[str, Scene] = {}
@@ -60,6 +61,8 @@ class Narrator:
         """By server: its first scene, and its last so far."""
 
     def observe(self, cluster: Cluster, node: str, event: Event, effects: Sequence[Effect]) -> None:
+        if isinstance(event, Received) and isinstance(event.message, MembersChanged):
+            return
         scene = self._scene_for(cluster, node, event)
         scene.until = cluster.now
         if node == SERVICES_NODE:

@@ -60,6 +60,8 @@ class Packets:
                 driver.restart(name)
         elif driver.chance(self._stalls):
             self._cluster.stall(rng.choice(driver.names))
+        elif driver.changes and driver.chance(0.04):
+            driver.change_members()
         elif driver.chance(self._waits):
             driver.wait()
         else:

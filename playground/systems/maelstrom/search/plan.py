@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from algorithms.machine import Record
+from playground.systems.maelstrom.rules.rulebook import Sources
 from playground.systems.maelstrom.settings import MaelstromSettings
 
 LOSING = (
@@ -48,6 +49,7 @@ class Plan(Record, frozen=True):
     settle: int
     """How long servers may take to recover once the faults have ended (us)."""
     checks_progress: bool = True
+    rules: Sources = Sources()
 
 
 class Setting(Record, frozen=True):

@@ -9,13 +9,14 @@ from __future__ import annotations
 from collections.abc import Callable
 from random import Random
 
+from algorithms.maelstrom.protocol import OWN
 from algorithms.units import MS, SECOND
 from playground.checks.verdict import Finding
 from playground.runs.result import LIVENESS
 from playground.session.language import write_duration
 from playground.systems.maelstrom.retrying import allowance, attempts
 from playground.systems.maelstrom.search.clients import CAS, READ, WRITE, Request
-from playground.systems.maelstrom.search.cluster import Broken, Cluster, Timer
+from playground.systems.maelstrom.search.cluster import Cluster, Stuck, Timer
 from playground.systems.maelstrom.search.driver import LEADING, Experience
 from playground.systems.maelstrom.server import WAKE
 
@@ -42,14 +43,16 @@ class Progress:
         """No timer runs out once the run has so many steps."""
 
     def recover(self) -> None:
-        """End the faults, and demand everything that has worked."""
+        """End the faults, wait for the user's rules for the end, and demand everything that has worked."""
         self._cluster.heal()
-        self._demand_everything()
+        self._await_rules()
+        if self._cluster.plan.checks_progress:
+            self._demand_everything()
 
     def endure(self, steps: int) -> None:
         """Make a long run of about so many steps: first many requests, and then much time."""
         cluster = self._cluster
-        for kind in sorted(self._experience.worked - {READ}):
+        for kind in sorted(self._experience.worked):
             self._serve(kind, 0)
         for _ in range(steps):
             if len(cluster.steps) > 0.6 * steps or not self._demand_everything():
@@ -61,19 +64,35 @@ class Progress:
         if cluster.now < AGE and cluster.plan.tolerance.pauses and cluster.wait(AGE):
             self._demand_everything()
 
+    def _await_rules(self) -> None:
+        cluster, unmet = self._cluster, self._cluster.shared.referee.unmet
+        place, began = len(cluster.steps), cluster.now
+        self._last_step = place + LONGEST_WAIT
+        if not self._pass(self._deadline(), lambda: not unmet()) and self._is_long(cluster.now - began):
+            cluster.mark_calm(place, began)
+            raise Stuck(unmet()[0].check, Finding(unmet()[0].sentence, began))
+
+    def _deadline(self) -> int:
+        return self._cluster.now + self._patience + allowance(self._cluster.longest_timer)
+
+    def _is_long(self, waited: int) -> bool:
+        return waited >= min(self._patience, SHORTEST_WAIT) + allowance(self._cluster.longest_timer)
+
     def _demand_everything(self) -> bool:
-        """Returns False if the servers are too busy to tell."""
-        cluster, slowest = self._cluster, 0
+        """Returns False if there is nothing to demand, or the servers are too busy to tell."""
+        cluster, demands, slowest = self._cluster, self._demands(), 0
+        if not demands:
+            return False
         place, calm_since = len(cluster.steps), cluster.now
-        for kind, key in self._demands():
+        for kind, key in demands:
             began = cluster.now
             is_served, waited = self._serve(kind, key), cluster.now - began
-            if not is_served and waited < min(self._patience, SHORTEST_WAIT) + allowance(cluster.longest_timer):
+            if not is_served and not self._is_long(waited):
                 return False
             if not is_served:
                 cluster.mark_calm(place, calm_since)
                 sentence = f"for {write_duration(round(waited, -5))} without any fault, {self._missing(kind, key)}"
-                raise Broken(LIVENESS, Finding(sentence, began), cause=kind)
+                raise Stuck(LIVENESS, Finding(sentence, began), cause=kind)
             slowest = max(slowest, waited)
         cluster.recoveries.append(slowest)
         return True
@@ -83,7 +102,9 @@ class Progress:
 
         The settle phase of the simulator demands no less.
         """
-        worked = [*self._clients.worked]
+        worked = sorted(self._clients.worked, key=lambda pair: pair[0] != READ)  # A write could hide a lost one.
+        if self._workload == OWN:
+            return worked
         if self._workload == "election":
             return [("", 0)] * self._experience.has_leaders
         if self._workload == "kafka":  # Which request about offsets a client makes depends on its earlier polls.
@@ -99,14 +120,13 @@ class Progress:
             return "no server became leader"
         call = self._clients.last_call
         assert call is not None, "A client has asked."
-        name = "acquire" if self._workload == "lock" else call.request
-        others = any(other != key for _, other in self._clients.worked) and self._workload != "lock"
-        return f"no {name}{f' of the key {key}' * others} succeeded at any server"
+        others = any(other != key for _, other in self._clients.worked) and self._workload not in ("lock", OWN)
+        return f"no {call.request}{f' of the key {key}' * others} succeeded at any server"
 
     def _serve(self, kind: str, key: int) -> bool:
         """Whether a request of this kind succeeds in time. With none, a server must lead."""
-        cluster, worked, names = self._cluster, self._clients.worked, self._cluster.names
-        before, end = worked[kind, key], cluster.now + self._patience + allowance(cluster.longest_timer)
+        cluster, worked, names = self._cluster, self._clients.worked, self._cluster.shared.members
+        before, end = worked[kind, key], self._deadline()
         self._last_step = len(cluster.steps) + LONGEST_WAIT
         if not kind:
             return self._pass(end, lambda: self._leader() is not None)
@@ -115,6 +135,8 @@ class Progress:
         for count, (node, wait, rest) in enumerate(attempts(names, self._leader() or names[self._turn % len(names)])):
             if self._workload == "lock":
                 self._release_locks(is_impatient=count >= len(names))
+            elif self._workload == OWN and count >= len(names):  # It may be waiting for another request.
+                cluster.ask(node, Request(self._rng.choice((READ, WRITE)), key, self._clients.last_value + 1, (), True))
             caller = cluster.ask(node, Request(kind, key, self._clients.last_value + 1, is_impatient=True))
             self._pass(cluster.now + wait, lambda: caller is None or caller.call is None)  # noqa: B023
             if self._pass(cluster.now + rest, lambda: worked[kind, key] > before):
@@ -124,7 +146,8 @@ class Progress:
         return False
 
     def _leader(self) -> str | None:
-        return next((host.name for host in self._cluster.hosts.values() if host.server.status.role in LEADING), None)
+        hosts, members = self._cluster.hosts, self._cluster.shared.members
+        return next((name for name in members if hosts[name].server.status.role in LEADING), None)
 
     def _release_locks(self, is_impatient: bool) -> None:
         """A client that has waited for long does not know whether it holds the lock, so it releases it too."""

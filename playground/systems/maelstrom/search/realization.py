@@ -20,8 +20,9 @@ from playground.search.director import Director
 from playground.session.language import write_duration
 from playground.session.language.values import Ask, PluginRequest
 from playground.session.spec import DiskSpec, NetworkSpec, Spec
+from playground.systems.maelstrom.members import ADD, REMOVE
 from playground.systems.maelstrom.search.clients import NAMES
-from playground.systems.maelstrom.search.cluster import ASK, CALM, CLIENT, DELIVER, FIRE, RESTART, STALL, STEP
+from playground.systems.maelstrom.search.cluster import ASK, CALM, CLIENT, DELIVER, FIRE, MEMBERS, RESTART, STALL, STEP
 from playground.systems.maelstrom.search.moves import WOKEN, Move
 from playground.systems.maelstrom.search.plan import Plan, Setting
 from playground.systems.maelstrom.settings import SERVICES_NODE
@@ -119,6 +120,8 @@ class Stage:
         elif move.kind == ASK and move.call is not None:
             words = tuple(each for each in astuple(move.call) if each is not None)
             director.do(Ask(PluginRequest("rpc", words), move.other, self._plan.service))
+        elif move.kind == MEMBERS:
+            director.do(f"{self._plan.service}: {ADD if move.number else REMOVE} {node}")
         elif move.kind == STALL:
             self._stalled.add(node)
             director.do(f"disk {node} slow {write_duration(self._end)}")

@@ -209,6 +209,8 @@ class Rounds:
         self._restarted = [each for each in concerned if driver.chance(self._restarts)]
         self._restart(self._restarted)
         self._restart(each for each in self._audience if self._cluster.hosts[each].is_stalled)
+        if driver.changes and driver.chance(0.5):
+            driver.change_members()
         driver.audit_if_suspicious()
 
     def _stall(self, group: list[str]) -> None:

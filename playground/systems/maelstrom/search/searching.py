@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from algorithms.maelstrom.protocol import MALFORMED, encode
 from algorithms.units import SECOND
-from playground.checks.evidence import Remark
+from playground.checks.evidence import Evidence, Remark
 from playground.io.errors import BadInput
 from playground.io.escaping import visible, visible_sentence
 from playground.io.processes import processes, result_of
@@ -26,6 +26,7 @@ from playground.systems.maelstrom.guests.guest import Input
 from playground.systems.maelstrom.guests.python_class import Code
 from playground.systems.maelstrom.hosting import CODE, CONFINED, PROGRAMS, class_file, forget, simulated_node
 from playground.systems.maelstrom.options import kinds_named
+from playground.systems.maelstrom.rules.rulebook import Sources
 from playground.systems.maelstrom.search.batch import Lead, Result, Searcher, Task, run_batch
 from playground.systems.maelstrom.search.cluster import CALM
 from playground.systems.maelstrom.search.coverage import Tally, coverage, evidence_of, is_empty
@@ -113,11 +114,13 @@ class Findings:
     def _confirm(self, lead: Lead) -> None:
         """The simulator must repeat the moves, and the same check must fail there."""
         check = lead.told.check
+        # Further requests could hide any other failure.
+        plan = replace(self._plan, settings=replace(self._plan.settings, lasting=LASTING * (check == LIVENESS)))
         forget()
         try:
-            run = realized(self._spec, self._plan, lead.setting, lead.moves)
+            run = realized(self._spec, plan, lead.setting, lead.moves)
             has_failed = is_stuck(run) if check == LIVENESS else run.is_broken(check)
-            if not has_failed and check != LIVENESS:
+            if not has_failed and not lead.is_stuck:
                 raise BadInput("the check passed there")
         except (BadInput, ValueError) as error:
             fact = f"the simulator did not repeat a failure of {visible(check)} ({error})"
@@ -128,7 +131,7 @@ class Findings:
             self._failure = self._failure_of(lead, run)
         else:  # The simulator has other timers and clients after the faults, and may be more patient.
             fact = f"in one run, {visible_sentence(lead.sentence)}; in the simulator the cluster then recovered"
-            self._tally.remarks.setdefault("slow-recovery", Remark("slow-recovery", fact))
+            self._tally.add(Tally(evidence=Evidence(remarks=(Remark("slow-recovery", fact),))))
 
     def _failure_of(self, lead: Lead, run: Run) -> Failure:
         story, unfolded = (tuple(map(visible, lines)) for lines in (lead.story, lead.unfolded))
@@ -173,7 +176,7 @@ def plan_for(scenario: Scenario, sources: Iterable[str], faults: str | None, siz
     spec, service = scenario.spec, hosted(scenario.spec).name
     listed = scenario.chaos.kinds if scenario.chaos else ()
     unset = {name: getattr(MaelstromSettings(), name) for name in TARGETS}
-    settings = replace(settings_of(spec), **unset, duplicates="never", lasting=LASTING)
+    settings = replace(settings_of(spec), **unset, duplicates="never")
     init = msgspec.json.decode(settings.init)
     reads_it = scenario.name.endswith(".py") and any(re.search("[\"']max_log[\"']", each) for each in sources)
     small = [encode(init | {"max_log": each}) for each in SMALL_LOGS if reads_it or "max_log" in init]
@@ -185,6 +188,7 @@ def plan_for(scenario: Scenario, sources: Iterable[str], faults: str | None, siz
         inits=(*[settings.init] * max(1, len(small)), *small),
         has_cas=bool(getattr(spec.work(service), "cas", 1)),
         settle=scenario.expect.settle + settings.recovery,
+        rules=Sources.of(settings),
     )
 
 

@@ -17,6 +17,7 @@ from playground.systems.maelstrom.search.cluster import (
     CALM,
     DELIVER,
     FIRE,
+    MEMBERS,
     RESTART,
     STALL,
     WAIT,
@@ -65,6 +66,8 @@ def repeat(cluster: Cluster, steps: Sequence[Step]) -> None:
             cluster.ask(step.node, step.request)
         elif step.kind == RESTART:
             cluster.restart(step.node, step.amount)
+        elif step.kind == MEMBERS:
+            cluster.change_members(step.node)
         elif step.kind == STALL:
             cluster.stall(step.node)
     cluster.next_id = max((each.id for each in steps), default=0) + 1

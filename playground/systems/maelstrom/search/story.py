@@ -21,12 +21,14 @@ from playground.io.wording import listed
 from playground.runs.result import LIVENESS
 from playground.search.told import Fact, Told, ToldStep
 from playground.session.language import write_duration
+from playground.systems.maelstrom.rules.declared import requests_of
 from playground.systems.maelstrom.search.clients import READ
 from playground.systems.maelstrom.search.cluster import (
     ASK,
     CALM,
     DELIVER,
     FIRE,
+    MEMBERS,
     RESTART,
     STALL,
     WAIT,
@@ -38,7 +40,7 @@ from playground.systems.maelstrom.search.cluster import (
 from playground.systems.maelstrom.search.narrator import Narrator, Scene, name_on_disk
 from playground.systems.maelstrom.search.values import as_json, changes, result_of
 from playground.systems.maelstrom.search.waiting import Standstill
-from playground.systems.maelstrom.server import WAKE
+from playground.systems.maelstrom.server import NEWS, WAKE
 from playground.systems.maelstrom.settings import SERVICES_NODE
 
 WIDTH = 100
@@ -155,7 +157,7 @@ class Story:
         latest = dict(self._narrator.boots)
         for scene, entry in zip(self._scenes, self._entries, strict=True):
             step, packet = scene.step, None if scene.to_itself else scene.step.packet
-            state = latest[scene.node] = latest[scene.node] if step.kind == STALL else scene
+            state = latest[scene.node] = latest[scene.node] if step.kind in (STALL, MEMBERS) else scene
             message = scene.to_itself or (packet and packet.message)
             lost = [*self._never_delivered(entry.first, scene)]
             yield ToldStep(
@@ -218,10 +220,12 @@ class Story:
         step = scene.step
         if step.kind == RESTART:
             return f"loses power and RESTARTS ({_fate_of_saves(step)})" if step.loses_writes else "RESTARTS"
+        epoch = sum(other.kind == MEMBERS and other.at <= step.at for other in self._cluster.steps)
         converge = f"the servers get {write_duration(self._cluster.plan.settle)} to converge"
         then = "clients try one server after another" if self._check == LIVENESS else converge
         return {
-            FIRE: "wakes up" if step.timer == WAKE else f"times out ({step.timer})",
+            FIRE: {WAKE: "wakes up", NEWS: "hears of the new members"}.get(step.timer, f"times out ({step.timer})"),
+            MEMBERS: f"{'JOINS' if step.amount else 'LEAVES'} (epoch {epoch})",
             STALL: "has a disk that STALLS: nothing that it sends after its next save leaves",
             WAIT: f"{write_duration(step.amount)} pass",
             CALM: f"All faults end, and {then}",
@@ -233,7 +237,11 @@ class Story:
 
     def _request(self, step: Step) -> str:
         assert step.call is not None, "A client has made it."
-        return self._writer.request(step.call.body(self._cluster.plan.settings.workload))
+        settings = self._cluster.plan.settings
+        return self._writer.request(step.call.body(settings.workload, requests_of(settings)))
+
+    def _result(self, operation: Operation) -> str:
+        return result_of(operation, self._cluster.plan.settings.workload)
 
     def _mark(self, number: int, packet: Packet) -> str:
         """A message is late if another has overtaken it, or a timeout, a request or a restart came meanwhile."""
@@ -243,7 +251,7 @@ class Story:
             return "copy"
         link = self._cluster.links[packet.source, packet.target]
         is_overtaken = any(each.packet in link[packet.place :] for each in between)
-        is_late = is_overtaken or any(each.kind in (FIRE, WAIT, RESTART, ASK) for each in between)
+        is_late = is_overtaken or any(each.kind in (FIRE, WAIT, RESTART, ASK, MEMBERS) for each in between)
         return "late" if is_late else ""
 
     def _effects(self, scene: Scene) -> list[str]:
@@ -253,7 +261,7 @@ class Story:
         for each in scene.sent:
             if each.target in self._cluster.clients.callers and each.target != SERVICES_NODE:
                 answered = (one for one in self._operations if scene.covers(one.ended_at))
-                found += [f"ANSWERS {one.client}: {result_of(one)}" for one in answered if one.client == each.target]
+                found += [f"ANSWERS {one.client}: {self._result(one)}" for one in answered if one.client == each.target]
         return list(dict.fromkeys(found))
 
     def _never_delivered(self, number: int, scene: Scene) -> Iterator[Send]:
@@ -328,7 +336,7 @@ class Story:
         So does one that changes nothing, and only repeats messages that are lost again.
         """
         scene = self._scenes[entry.first - 1]
-        if scene.step.kind != FIRE or entry.effects or entry.printed or entry.last == len(self._scenes):
+        if scene.step.timer in ("", NEWS) or entry.effects or entry.printed or entry.last == len(self._scenes):
             return False
         earlier = (other for other in self._entries[: entry.first - 1] if other.nodes == entry.nodes)
         is_unheard = len([*self._never_delivered(entry.first, scene)]) == len(scene.sent)
@@ -406,7 +414,7 @@ class Story:
             return Fact(f"Step {began}: {asked} begins, and is never answered.", began, began, step.node)
         ended = self._last_number(whole.ended_at)
         steps = f"Step {began}" if began == ended else f"Steps {began} to {ended}"
-        text = f"{steps}: {asked} is answered: {result_of(whole)}."
+        text = f"{steps}: {asked} is answered: {self._result(whole)}."
         if whole.outcome == "fail":
             text += " That error promises that the request has no effect, now or later."
         if self._calm is not None and step.at > self._calm.at:

@@ -11,9 +11,9 @@ from typing import Any
 
 import msgspec
 
-from algorithms.maelstrom.node import Node
-from algorithms.maelstrom.protocol import Rpc
+from algorithms.maelstrom.protocol import OWN, Rpc
 from playground.checks.histories.history import Operation
+from playground.systems.maelstrom.guests.attributes import attributes_of
 from playground.systems.maelstrom.workloads import json_of
 
 DEEPEST, MOST_ITEMS = 7, 200
@@ -46,10 +46,7 @@ class Writer:
 
     def attributes(self, subject: object) -> dict[str, Any]:
         """A copy of the object's attributes that later turns cannot change."""
-        fields = _fields(subject) or {}
-        hidden = Node.__annotations__ if isinstance(subject, Node) else ()
-        names = (name for name in fields if name not in hidden and not name.startswith("_Node__"))
-        return {name: self.plain(fields[name]) for name in names if not callable(fields[name])}
+        return {name: self.plain(value) for name, value in attributes_of(subject).items()}
 
     def plain(self, value: Any, depth: int = DEEPEST) -> Any:
         """The value as dicts, lists and single values. No address in memory gets into it."""
@@ -83,10 +80,10 @@ class Writer:
         if rpc is None or not all(name in body for name in rpc.fields):
             return ""
         values = {name: self.plain(body[name]) for name in rpc.fields}
-        if kind == "txn":
+        if kind == "txn" and "txn" in values:
             return f"txn {transaction(values['txn'])}"
         key = f"k{text(values.pop('key')).strip(QUOTE)}" if "key" in values else ""
-        arguments = "→".join(map(text, values.values()))
+        arguments = ("→" if kind == "cas" else " ").join(map(text, values.values()))
         return " ".join(filter(None, (kind, key * self._shows_keys, arguments)))
 
     def message(self, body: Mapping[str, Any]) -> str:
@@ -143,13 +140,15 @@ def as_json(value: Any) -> Any:
     return str(value) if is_infinite or isinstance(value, str | bytes) else value
 
 
-def result_of(operation: Operation) -> str:
+def result_of(operation: Operation, workload: str) -> str:
     """The answer to a request."""
     if operation.outcome in ("fail", "info"):
         return str(dict(operation.details).get("error", "error")).partition(":")[0]
     value = json_of(operation.result)
     if operation.outcome == "refused":
         return "refused"
+    if workload == OWN:
+        return "ok" if value is None else short(value)
     if operation.f == "txn":
         return transaction(value)
     if operation.f in ("send", "poll"):

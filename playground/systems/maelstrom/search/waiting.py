@@ -44,7 +44,7 @@ class Standstill:
         asked = f"{step.client}'s {step.call.request}"
         if operation.ended is None:
             return f"{node} never answers {asked}."
-        return f"{node} answers {asked}: {result_of(operation)}."
+        return f"{node} answers {asked}: {result_of(operation, self._cluster.plan.settings.workload)}."
 
     def _traffic(self, node: str) -> str:
         sent = [packet for packet in self._packets if packet.source == node]
