@@ -36,6 +36,7 @@ STORING = frozenset((
     "geosearchstore",
 ))  # fmt: skip
 ENDS = {b"LEFT": "lpop", b"RIGHT": "rpop", b"MIN": "zpopmin", b"MAX": "zpopmax"}
+STORE = (b"STORE", b"STOREDIST")
 LONGEST_OPTION = 16
 TIME_OPTIONS = {b"EX", b"PX", b"EXAT", b"PXAT"}
 
@@ -187,7 +188,7 @@ class Write:
         if name in STORING or name == "bitop":
             key = words[name == "bitop"]
         elif name in ("sort", "georadius", "georadiusbymember") and isinstance(result, int):
-            key = words[max(place for place, word in enumerate(self._options[:-1]) if word.startswith(b"STORE")) + 1]
+            key = next(after for word, after in zip(self._options[1:], words[2:], strict=False) if word in STORE)
         else:
             return
         if result or key in self._before:

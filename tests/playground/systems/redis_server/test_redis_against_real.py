@@ -133,7 +133,7 @@ def test_the_settings_have_the_defaults_of_a_real_redis_and_read_back_as_there(c
     real, ours = connect(), Cluster().connect()
     names = [name for name in (*served.SETTABLE, *served.FIXED) if name not in ("hz", "appendonly")]
     assert [ours("CONFIG", "GET", name) for name in names] == [real("CONFIG", "GET", name) for name in names]
-    for flags in ("KEA", "Ex", "gE$lK", "nAE", "Eg$lshzxetd", "Eq", ""):
+    for flags in ("KEA", "Ex", "gE$lK", "nE$", "Eg$lshzxetd", "Eq", ""):
         replies = [
             (comparable("", side("CONFIG", "SET", "notify-keyspace-events", flags)), side("CONFIG", "GET", "notify-*"))
             for side in (real, ours)
