@@ -13,7 +13,7 @@ from algorithms.channels.channels import Arrived, Channels, Happened
 from algorithms.channels.segment import Segment
 from algorithms.keeper.client.replies import outcome_of
 from algorithms.keeper.client.session import CHANGES
-from algorithms.keeper.commands import CloseSession
+from algorithms.keeper.commands import CloseSession, Create
 from algorithms.keeper.errors import Error
 from algorithms.keeper.messages import ClientRequest, ConnectResponse, Gone, Ping, Pong, Reply, WatchEvent
 from algorithms.keeper.status import Status, StatusRequest
@@ -147,6 +147,8 @@ class KeeperGateway(Gateway[KeeperConnection]):
             connection.pings.append(xid)
             self._send(connection, Ping())
             return
+        if code == Op.SASL:
+            self.lacks("sasl", instead="there are no accounts; connect without SASL")
         kind, content = KINDS.get(code, ""), read.peek(TELLING)
         if not self.admit(connection, kind, lambda error: protocol.frame(xid, 0, Error[error]), content=content):
             return
@@ -157,6 +159,8 @@ class KeeperGateway(Gateway[KeeperConnection]):
                 self.lacks("reconfig")
             self.reply(connection, self.expect(connection), protocol.frame(xid, 0, declined.error))
             return
+        if isinstance(request.operation, Create) and request.operation.path.startswith("/zookeeper/quota/"):
+            self.without_effect["quotas"] = None
         # The keeper's xids grow throughout a session, which may outlive this gateway. Clients use theirs again.
         self._xid = max(self._xid + 1, self.now)
         connection.requests[self._xid] = request, self.expect(connection)

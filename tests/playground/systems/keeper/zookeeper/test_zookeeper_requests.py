@@ -146,6 +146,14 @@ def test_the_system_znodes_cannot_be_deleted_and_survive_a_snapshot() -> None:
     assert settled(run) == {}
 
 
+def test_the_gateway_names_quotas_as_without_effect_and_sasl_as_not_served(run: Run) -> None:
+    caller, gateway = Caller(run.session), run.session.world.machine("app", "keeper")
+    caller.call(create("/zookeeper/quota/a"))
+    caller.send(framed(jute(1, kazoo.SASL.type, "")))
+    caller.frame()
+    assert ([*gateway.without_effect], [*gateway.unserved]) == (["quotas"], [("sasl", False)])
+
+
 def test_the_times_of_a_znode_are_unix_times(run: Run) -> None:
     run.session.feed("app", "keeper", SocketClock(1_700_000_000_000))
     caller = Caller(run.session)
