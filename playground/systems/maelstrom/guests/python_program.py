@@ -7,8 +7,10 @@ from __future__ import annotations
 
 import marshal
 import os
+import platform
 import re
 import shlex
+import shutil
 import sys
 import warnings
 from contextlib import suppress
@@ -23,6 +25,7 @@ from algorithms.maelstrom.protocol import DISK, MALFORMED, OPERATOR, encode
 from algorithms.units import SECOND
 from playground.checks.evidence import Remark
 from playground.io.errors import BadInput
+from playground.io.escaping import as_argument
 from playground.io.fresh.libraries import HARMLESS, has_unknown_imports
 from playground.io.input_file import written
 from playground.io.notices import inform
@@ -50,8 +53,14 @@ class Invocation(NamedTuple):
     """What follows the interpreter in a command. The script may be `-m` and a module."""
 
     arguments: tuple[str, ...]
-    names_interpreter: bool
-    """Whether the command or the script's first line asks for a Python, which may have other libraries than ours."""
+    interpreter: str = ""
+    """The Python that the command or the script's first line asks for; empty for a file that ends in `.py`."""
+
+    @property
+    def has_another_python(self) -> bool:
+        """Whether that is installed elsewhere than ours, and so may have another version and other libraries."""
+        found = shutil.which(self.interpreter) if self.interpreter else None
+        return found is not None and os.path.dirname(os.path.abspath(found)) != os.path.dirname(sys.executable)
 
 
 def invocation_of(command: str) -> Invocation | None:
@@ -61,18 +70,18 @@ def invocation_of(command: str) -> Invocation | None:
     except ValueError:
         return None
     if words and INTERPRETER.fullmatch(os.path.basename(words[0])):
-        del words[0]
+        interpreter = words.pop(0)
         while words and HARMLESS_OPTIONS.fullmatch(words[0]):
             del words[0]
         is_script = bool(words) and (os.path.isfile(words[0]) or (words[0] == "-m" and len(words) > 1))
-        return Invocation(tuple(words), True) if is_script else None
+        return Invocation(tuple(words), interpreter) if is_script else None
     if not words or not os.path.isfile(words[0]):
         return None
     if words[0].endswith(".py"):
-        return Invocation(tuple(words), False)
+        return Invocation(tuple(words))
     with suppress(OSError), open(words[0], "rb") as file:
-        if re.match(rb"#!.*\bpython", file.readline(1_000)):
-            return Invocation(tuple(words), True)
+        if found := re.match(rb"#!.*?(\S*\bpython[\d.]*)(\s|$)", file.readline(1_000)):
+            return Invocation(tuple(words), os.fsdecode(found[1]))
     return None
 
 
@@ -129,14 +138,23 @@ class PythonProgram:
         return False
 
     def try_out(self) -> None:
-        """Send it `init`, and fall back to real time if it cannot start in virtual time."""
+        """Send it `init`, and fall back to real time if it cannot start in virtual time.
+
+        Raises BadInput if a module is missing or does not compile. That is no bug for a check to find.
+        """
         try:
             end = self._greeting().end
         except Refused as refused:
             self.fall_back(refused.predicate)
-        else:
-            if self._invocation.names_interpreter and re.match("raised (ModuleNotFound|Syntax)Error", end):
-                self.fall_back(f"{end} under the playground's Python")
+            return
+        if not re.match("raised (ModuleNotFound|Import|Syntax|Indentation|Tab)Error", end):
+            return
+        predicate = f"{end} under the playground's Python {platform.python_version()}"
+        if not self._invocation.has_another_python:
+            script = calls.script_of(self._invocation.arguments)
+            other = as_argument(shlex.join(("/path/to/python", *self._invocation.arguments)))
+            raise BadInput(f"{script} {predicate}; if it needs another one, give the command {other}")
+        self.fall_back(predicate)
 
     def _greeting(self) -> Output:
         """Its first turn with output, or else its last one within a second."""

@@ -10,6 +10,7 @@ from helpers.own_nodes import failures, scenario
 from msgspec.structs import replace
 
 from playground.debug.travel.sharing import played
+from playground.io.errors import BadInput
 from playground.io.notices import listening
 from playground.runs.run import run
 from playground.session import recording
@@ -194,6 +195,15 @@ def test_a_program_that_is_refused_runs_in_real_time_and_is_told_why(is_at_once:
     assert not result.sections[0].facts.reproducible
     for text in (*heard, result.sections[0].lines[0]):
         assert "node.py starts another process (node.py, line" in text
+
+
+@pytest.mark.parametrize("line", ["import no_such_library", "import broken"])
+def test_a_program_that_our_python_cannot_load_is_bad_input_unless_it_names_another(line: str) -> None:
+    Path("broken.py").write_text("def broken(:", encoding="utf-8")
+    with pytest.raises(BadInput, match=r"node.py raised \w+Error.*line 11.* under the playground's Python 3"):
+        with_program(line)
+    Path("python3").symlink_to(sys.executable)
+    assert settings_of(with_program(line, command="./python3 node.py").spec).mode == "real-time"
 
 
 def test_real_time_can_be_asked_for() -> None:
