@@ -93,7 +93,7 @@ def test_a_breakpoint_stops_a_single_run_and_changes_nothing_in_it(with_line, ty
     passed = run(found)
     remarks = [remark for check in passed.checks if check.seen for remark in check.seen.remarks]
     assert "a breakpoint (mine.py, line 5) was passed over" in remarks[0].fact
-    typing(*["p text", "c"] * 9)  # The final healing makes further requests.
+    typing(*["p text", "c"] * 1_000)  # The final healing makes further requests.
     with debugging():
         stopped = run(found)
     assert (failures(stopped), stopped.digest) == ({}, passed.digest)
