@@ -20,6 +20,7 @@ from playground.systems.maelstrom.search.cluster import Abandoned, Broken, Clust
 from playground.systems.maelstrom.search.coverage import Tally
 from playground.systems.maelstrom.search.driver import Driver, Experience
 from playground.systems.maelstrom.search.guests import Guests, guests_of
+from playground.systems.maelstrom.search.leases import Leases
 from playground.systems.maelstrom.search.moves import Move, moves_of
 from playground.systems.maelstrom.search.narrator import Narrator
 from playground.systems.maelstrom.search.packets import Packets
@@ -32,6 +33,8 @@ from playground.systems.program.process import Refused
 
 BY_ROUNDS = 0.5, 0.85
 """The share of the runs that are chosen round by round, on up to three servers and on more."""
+FOR_LEASES = 0.25
+"""The share of the runs that look for a bad lease, once a server has been seen to read on its own."""
 WITH_RECOVERY = 0.15, 0.6
 """The share of the runs after which the cluster must recover, without and with rules for the end."""
 SHORT = 15
@@ -102,7 +105,12 @@ class Batch:
     def _choose(self, seed: int, recovers: bool, cluster: Cluster) -> None:
         driver = Driver(cluster, Random(seed), self._experience)
         has_rounds = driver.allows.loses and len(cluster.names) > 1 and (not driver.changes or driver.chance(0.3))
-        (Rounds if has_rounds and driver.chance(BY_ROUNDS[len(cluster.names) > 3]) else Packets)(driver).play()
+        if has_rounds and len(cluster.names) > 2 and self._experience.reads_locally and driver.chance(FOR_LEASES):
+            Leases(driver).play()
+        elif has_rounds and driver.chance(BY_ROUNDS[len(cluster.names) > 3]):
+            Rounds(driver).play()
+        else:
+            Packets(driver).play()
         if recovers:
             cluster.check_history()
             self._progress(cluster).recover()

@@ -49,6 +49,8 @@ class Experience:
     worked: set[str] = field(default_factory=set)
     """The kinds of requests that have succeeded."""
     has_leaders: bool = False
+    reads_locally: bool = False
+    """Whether a server has answered a read of a key without asking another."""
     slowest_recovery: int = 0
     """Microseconds."""
     wakes_in_vain: int = 0
@@ -57,6 +59,8 @@ class Experience:
     def learn(self, cluster: Cluster) -> None:
         self.worked.update(kind for kind, _ in cluster.clients.worked)
         self.has_leaders |= bool(cluster.agreement.leaders)
+        reads = (operation for operation in cluster.clients.history.operations if operation.f == "get")
+        self.reads_locally |= any(read.outcome == "ok" and read.ended_at == read.invoked_at for read in reads)
         self.slowest_recovery = max((self.slowest_recovery, *cluster.recoveries))
 
 
@@ -298,25 +302,26 @@ class Driver:
 
     def _read_everything(self, node: str, group: Sequence[str]) -> bool:
         """A lost write may only show in what the next one gets. And those outside may not know that they are behind."""
-        if not all(self._is_served(node, group, READ, key) for key in self._keys_to_read()):
+        if not all(self.is_served(node, group, READ, key) for key in self._keys_to_read()):
             return False
-        if (self.workload != "lin-kv" or self.chance(0.5)) and self._is_served(node, group, WRITE):
+        if (self.workload != "lin-kv" or self.chance(0.5)) and self.is_served(node, group, WRITE):
             self.read_at(each for each in self.names if each not in group)
             if self.workload != "lin-kv":
-                self._is_served(node, group, READ)
+                self.is_served(node, group, READ)
         return True
 
     def _keys_to_read(self) -> Sequence[int]:
         """A transaction reads all at once."""
         return self.keys[:1] if self.workload.startswith("txn") else self.keys
 
-    def read_at(self, nodes: Iterable[str]) -> None:
+    def read_at(self, nodes: Iterable[str], key: int | None = None) -> None:
         """Ask each of these servers, which hears nobody else."""
         for node in nodes if self.workload == "lin-kv" else ():
             if self.leads(node) is not False or self.chance(0.2):
-                self.ask(node, READ)
+                self.ask(node, READ, key)
 
-    def _is_served(self, node: str, group: Sequence[str], kind: str, key: int | None = None) -> bool:
+    def is_served(self, node: str, group: Sequence[str], kind: str, key: int | None = None) -> bool:
+        """Make a request, and let the group talk until it is answered."""
         caller = self.ask(node, kind, key)
         if caller is None:
             return self.workload == "lock"  # Nobody there has a lock to release.

@@ -1,0 +1,50 @@
+"""Chooses a run in which a leader is replaced as fast as its rival's timers allow, and is then asked to read.
+
+This finds the leases that outlast a leader: those that are too long, that are counted from a late reply or renewed by a
+minority, and those that the followers do not honour or forget in a restart.
+"""
+
+from __future__ import annotations
+
+from playground.systems.maelstrom.search.clients import WRITE
+from playground.systems.maelstrom.search.driver import QUIET, Driver
+
+
+class Leases:
+    """One run. It needs a node that survives the loss of messages."""
+
+    def __init__(self, driver: Driver) -> None:
+        self._driver, self._cluster = driver, driver.cluster
+        self._leader, self._rival = driver.rng.sample(driver.names, 2)
+
+    def play(self) -> None:
+        driver, leader, rival, key = self._driver, self._leader, self._rival, self._driver.keys[0]
+        if not (driver.take_over(leader, driver.names) and driver.is_served(leader, driver.names, WRITE, key)):
+            return
+        others = [name for name in driver.names if name not in (leader, rival)]
+        supporters, voters = (driver.around(first, driver.majority, others) for first in (leader, rival))
+        self._renew(supporters, driver.rng.choice((1, 2, 4, 7)))
+        if driver.chance(0.3):
+            for name in voters[1:]:
+                driver.restart(name)
+        if driver.take_over(rival, voters) and driver.is_served(rival, voters, WRITE, key):
+            self._ask_the_deposed([name for name in driver.names if name not in voters], key)
+
+    def _renew(self, group: list[str], times: int) -> None:
+        """Meanwhile the rival hears nothing, and its timers become due. The last replies may stay under way."""
+        for left in reversed(range(times)):
+            self._driver.time_out(self._leader)
+            self._driver.talk(group, 1 if not left and self._driver.chance(0.4) else QUIET)
+        self._cluster.fresh.clear()
+
+    def _ask_the_deposed(self, unaware: list[str], key: int) -> None:
+        """At once, after the replies that were under way, and after those who know no better have answered again."""
+        driver, cluster, leader = self._driver, self._cluster, self._leader
+        driver.read_at((leader,), key)
+        for name in driver.names:
+            first = next((packet for packet in cluster.links.get((name, leader), ()) if not packet.deliveries), None)
+            if first is not None and name != self._rival:
+                cluster.deliver(first)
+        driver.read_at((leader,), key)
+        self._renew(unaware, 1)
+        driver.read_at(unaware, key)
