@@ -70,6 +70,9 @@ class BrokerClientSettings(Record, frozen=True):
     rejoin_backoff: Microseconds = 0
     """How long a classic member waits to join again when the coordinator has moved or cannot store the group. Kafka's
     client waits 100 ms. With 0, such a group rebalances as fast as its messages travel."""
+    revoke_time: Microseconds = 0
+    """How long an eager member's application takes to let go of its partitions in a rebalance, as when it saves its
+    state in `onPartitionsRevoked`. The group waits for it, and reads nothing meanwhile."""
     partition_assignment_strategy: Literal["range", "round_robin", "sticky", "cooperative_sticky"] = "range"
     """How partitions are assigned to members. `sticky` moves as few as it can (KIP-54); with `cooperative_sticky`
     members also keep working on those that do not move (KIP-429)."""

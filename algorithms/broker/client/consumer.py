@@ -265,6 +265,9 @@ class Consumer:
                 return  # The answer to the commit makes another turn.
             self._membership.remember(tuple(self._fetcher.positions))
             self._fetcher.positions = {}
+            if revoke_time := self._session.settings.revoke_time:
+                self._membership.back_off(revoke_time)
+                return
         self._membership.join(tuple(self._fetcher.positions))
 
     def _assigned(self, partitions: tuple[TopicPartition, ...]) -> None:

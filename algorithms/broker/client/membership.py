@@ -95,8 +95,12 @@ class Membership:
         """
         self.state, self.is_asking, self.must_join = "joining", False, True
         if is_for_now and (backoff := self._session.settings.rejoin_backoff):
-            self.is_backing_off = True
-            self._session.timer("consumer rejoin", backoff)
+            self.back_off(backoff)
+
+    def back_off(self, time: int) -> None:
+        """Join no sooner than `time` from now."""
+        self.is_backing_off = True
+        self._session.timer("consumer rejoin", time)
 
     @property
     def is_join_due(self) -> bool:
