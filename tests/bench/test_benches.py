@@ -25,7 +25,7 @@ SMALL = {
     "sweep.py": (["--seeds", "10", "--rows", "overhead"], "ms a seed"),
     "memory.py": (["--seconds", "1", "--systems", "raft"], "Memory after"),
     "etcd_failover.py": (["--kills", "0", "--simulated", "3"], "p90: simulated"),
-    "travel.py": (["--turns", "2000", "--moments", "1"], "any moment, median"),
+    "travel.py": (["--turns", "2000", "--minutes", "0.1", "--moments", "1"], "any moment, median"),
     "grading.py": (["--lab", "echo-lab"], "100 of 100 points"),
     "election_time.py": (["--trials", "4", "--no-plot", "--svg", "figure.svg"], "150-155 ms"),
     "ring_lookup.py": (["--nodes", "10", "--keys", "1000", "--rounds", "1"], "ours beside uhashring"),

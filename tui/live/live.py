@@ -17,7 +17,7 @@ from algorithms.machine import Record
 from nodes.observation import Lost, Observation, Turn
 from playground.debug.travel.branches import Branches
 from playground.debug.travel.chronicle import Chronicle
-from playground.debug.travel.keyframes import Keyframe
+from playground.debug.travel.keyframes import Contents, Keyframe
 from playground.runs.story.monitor import Monitor
 from playground.runs.story.steps import NextStep
 from playground.session.events.happening import Happening
@@ -48,8 +48,10 @@ BLANK_STEPS = 1_000
 """A step skips at most this many agenda items without a visible effect, such as timers that were set again."""
 
 
-WORK_PER_KEYFRAME = 7
-"""A keyframe is due when the world has run this many times as long as the last one took to make."""
+TIME_PER_KEYFRAME = 7
+"""The next keyframe waits until the run has gone on this many times as long as the last one took to make."""
+QUICK_REPLAY = 0.11
+"""Real seconds of the world's work between two keyframes, where there is time for them. Going back repeats it."""
 FEWEST_TURNS = 500
 """Between two keyframes. A slow-motion run spends its time between turns, and needs none for that."""
 
@@ -91,8 +93,9 @@ class LiveRun:
         self.finale: Finale | None = None
         """Set for a scenario that is presented: it stops at its end, on its result."""
         self.branches = Branches(session.spec)
-        self._work_until_keyframe = 0.0
-        """Real seconds."""
+        self._contents: Contents = {}
+        self._time_until_keyframe = self._work_until_keyframe = 0.0
+        """Real seconds: in all, and of the world's work."""
         self.pace, self.paused = pace, paused
         self.stops = Stops()
         self.rushing_to: int | None = None
@@ -202,13 +205,15 @@ class LiveRun:
 
     def _keep_keyframe(self) -> None:
         """Keep one if it is due. Where the run has been before, there are some already."""
-        if self._work_until_keyframe > 0 or not self.can_go_back:
+        if max(self._time_until_keyframe, self._work_until_keyframe) > 0 or not self.can_go_back:
             return
         keyframes, began = self.branches.keyframes, perf_counter()
         known = self.branches.current.interventions if self.is_past else self.session.interventions
         last = keyframes.before(self.end, known)
         is_due = self.session.world.turns >= (last.turns if last is not None else 0) + FEWEST_TURNS
-        self._work_until_keyframe = inf if is_due and not self.keep() else WORK_PER_KEYFRAME * (perf_counter() - began)
+        is_impossible = is_due and not self.keep()
+        self._time_until_keyframe = TIME_PER_KEYFRAME * (perf_counter() - began)
+        self._work_until_keyframe = inf if is_impossible else min(QUICK_REPLAY, self._time_until_keyframe)
 
     def put_off_keyframes(self, seconds: float) -> None:
         """Keep no keyframe until the world has run for this many more real seconds."""
@@ -218,7 +223,7 @@ class LiveRun:
         """Keep a keyframe of this moment. Returns False if another package's watcher cannot be pickled."""
         onlookers = self.log, self.watchers, self.monitor
         try:
-            self.branches.keyframes.add(Keyframe(self.session, onlookers, (Display, Happening)))
+            self.branches.keyframes.add(Keyframe(self.session, onlookers, (Display, Happening), self._contents))
         except (PicklingError, TypeError, AttributeError):
             return False  # Going back then starts at time 0.
         return True
@@ -239,6 +244,8 @@ class LiveRun:
         world = self.session.world
         self.real_speed = (world.now - self._frame_began_at) / (seconds * 1e6) if seconds > 0 else 0.0
         self.behind = not self.standing and self._goal is not None and world.now < self._goal
+        if not (self.behind or self._goal is None):  # The frame had time to spare.
+            self._time_until_keyframe -= seconds
         self._shortfall.note(self.pace.speed, self.real_speed, seconds)
         self._frame_began_at = world.now
         if self.rushing_to is not None and world.now >= self.rushing_to:
@@ -323,6 +330,7 @@ class LiveRun:
             took = perf_counter() - began
             self._stride.learn(self.now - before, took, is_jump=seconds >= MOMENT)
             self._work_until_keyframe -= took
+            self._time_until_keyframe -= took
             if is_at_horizon and not self.closed:
                 self._keep_keyframe()
             if is_at_horizon and not self._go_on():

@@ -33,7 +33,10 @@ LOOK = 10_000
 """Microseconds between two checks whether a cluster is ready."""
 
 NEAR = 10_000
-"""A jump is often followed by steps back, so it leaves a keyframe this far before its goal (us)."""
+"""A step back is often followed by more, so it leaves a keyframe this far before its goal (us)."""
+
+FAR = 3_000
+"""So does a jump that has to repeat more turns than this, since it cannot be instant anyway."""
 
 DIRECT = 2_000_000
 """So much virtual time after a keyframe is played without the host, which is faster but takes no keys (us)."""
@@ -160,7 +163,8 @@ def moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRun:
     Interventions after `at` are repeated when time continues.
     """
     run.note_branch()
-    if at > run.now:
+    known = run.branches.keyframes.before(at, run.branches.current.interventions) if at > run.now else None
+    if at > run.now and (known is None or known.at < run.now):
         run.keep()  # From an older keyframe, a long jump forwards would first show earlier times.
     run.close()
     branches = run.branches
@@ -181,7 +185,12 @@ def moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRun:
     other.patience, other.watched, other.actor = run.patience, run.watched, run.actor
     other.awaited = run.awaited if branch is left and at >= run.now else {}
     other.finale, other.following = run.finale, None if number is None else Following(other.session, number)
-    if keyframe is not None and other.now > keyframe.at:
+    is_step = abs(run.now - at) < NEAR
+    if (
+        keyframe is not None
+        and other.now > keyframe.at
+        and (is_step or other.session.world.turns > keyframe.turns + FAR)
+    ):
         other.keep()
     other.rush_to(at)
     return other

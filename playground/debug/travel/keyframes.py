@@ -1,7 +1,8 @@
 """Saved states of a session, from which an earlier moment is reached without starting at zero.
 
 A keyframe is a pickle that never leaves the process. Most of a world consists of records, which cannot change, so the
-pickle only refers to them: all keyframes share one copy of every log entry and message.
+pickle only refers to them: all keyframes share one copy of every log entry and message. Long lists and tables
+of records are cut into slices, and a keyframe shares with the one before it each slice that has not changed.
 """
 
 from __future__ import annotations
@@ -9,14 +10,15 @@ from __future__ import annotations
 import pickle
 import zlib
 from collections import deque
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from copy import copy
 from enum import Enum
-from functools import cache
+from functools import cache, cached_property
 from io import BytesIO
-from itertools import chain, pairwise
+from itertools import chain, pairwise, zip_longest
+from operator import is_
 from sys import getsizeof
-from typing import Any
+from typing import Any, NamedTuple
 
 from algorithms.machine import Record
 from playground.io.garbage import without_collector
@@ -24,27 +26,88 @@ from playground.session.plugin.system import System
 from playground.session.recording import Intervention
 from playground.session.session import Session
 
-BUDGET = 64 * 2**20
+BUDGET = 80 * 2**20
 """Bytes of all keyframes together, with the records that only they keep alive."""
 VALUE = 200
 """Bytes of a record or an item of a container, roughly. To measure each would cost more than the keyframe."""
-CLOSE = 10_000
-"""In fewer turns than this, too few records are dropped to be worth counting."""
 PLAIN = frozenset((int, str, bool, float, bytes, type(None)))
 CONTAINERS = frozenset((list, dict, deque))
 FEW = 8
 """A container with no more items than this is not worth examining."""
+SLICE = 61
+"""Items in a slice, on average. It is prime, since the addresses of objects have common factors."""
+
+Slice = tuple[Any, ...]
+
+
+class _Frozen(NamedTuple):
+    """The content of a list, a deque or a dict. Only a dict has `values`, and only a deque a `maxlen`."""
+
+    kind: type
+    items: tuple[Slice, ...]
+    values: tuple[Slice, ...] = ()
+    maxlen: int | None = None
+
+    def holds(self, container: Any) -> bool:
+        """Whether the container has these very objects. Equal ones may differ in type, as 1 and True do."""
+        maxlen = container.maxlen if type(container) is deque else None
+        return (
+            (type(container), len(container), maxlen) == (self.kind, sum(map(len, self.items)), self.maxlen)
+            and all(map(is_, chain(*self.items), container))
+            and (not self.values or all(map(is_, chain(*self.values), container.values())))
+        )
+
+    def thaw(self) -> object:
+        items = chain(*self.items)
+        if self.kind is dict:
+            return dict(zip(items, chain(*self.values), strict=True))
+        return deque(items, self.maxlen) if self.kind is deque else list(items)
+
+
+def _hint(container: Any) -> int:
+    """A number that the container is likely to have at the next keyframe too.
+
+    The fields of an object reach the pickler in a new dict each time, so a small container goes by its content.
+    """
+    if len(container) > SLICE:
+        return id(container)
+    return hash(tuple(map(id, container.values() if type(container) is dict else container)))
+
+
+def _bounds(container: Collection[Any]) -> list[tuple[int, int]]:
+    """Where the slices begin and end. The items decide that, so that the slices stay when a log loses its start."""
+    addresses = map(id, container) if len(container) > SLICE else ()
+    cuts = [place for place, address in enumerate(addresses) if place and not address % SLICE]
+    return list(pairwise((0, *cuts, len(container))))
+
+
+Contents = dict[int, _Frozen]
+"""What the containers of a running session held at its latest keyframe, by `_hint`."""
+
+
+def _slices_of(values: Iterable[Any]) -> dict[int, Slice]:
+    frozen = (value for value in values if type(value) is _Frozen)
+    return {id(items): items for value in frozen for items in (*value.items, *value.values)}
+
+
+def _unshared(one: dict[int, Any], other: dict[int, Any]) -> tuple[list[Any], list[Any]]:
+    return [one[key] for key in one.keys() - other.keys()], [other[key] for key in other.keys() - one.keys()]
 
 
 class _Writer(pickle.Pickler):
-    """Leaves out what cannot change, and containers that hold nothing else, such as logs. They go into `shared`."""
+    """Leaves out what cannot change, and containers that hold nothing else, such as logs. They go into `shared`.
 
-    def __init__(self, file: BytesIO, constant: tuple[type, ...]) -> None:
+    `before` has what containers held at an earlier keyframe. It is only a guess, and is verified.
+    """
+
+    def __init__(self, file: BytesIO, constant: tuple[type, ...], before: Contents) -> None:
         super().__init__(file, pickle.HIGHEST_PROTOCOL)
         self.shared: list[Any] = []
-        self.copied: dict[int, tuple[int, object]] = {}
+        self._places: dict[int, tuple[int, object]] = {}
         """By id: a container's place in `shared`, and the original, whose id must not be used again meanwhile."""
         self._is_constant: Callable[[type], bool] = cache(lambda kind: kind in PLAIN or issubclass(kind, constant))
+        self._before = before
+        self.after: Contents = {}
 
     def persistent_id(self, value: Any) -> int | None:
         kind = type(value)
@@ -58,12 +121,31 @@ class _Writer(pickle.Pickler):
         return len(self.shared) - 1
 
     def _place_of(self, container: Any) -> int | None:
-        if id(container) not in self.copied:
-            if not self._are_constant([*container, *container.values()] if type(container) is dict else container):
+        if id(container) not in self._places:
+            old = self._before.get(hint := _hint(container))
+            frozen = old if old is not None and old.holds(container) else self._freeze(container, old)
+            if frozen is None:
                 return None
-            self.copied[id(container)] = len(self.shared), container
-            self.shared.append(container.copy())
-        return self.copied[id(container)][0]
+            self._places[id(container)] = len(self.shared), container
+            self.shared.append(frozen)
+            self.after[hint] = frozen
+        return self._places[id(container)][0]
+
+    def _freeze(self, container: Any, old: _Frozen | None) -> _Frozen | None:
+        """Its content, in the slices of the `old` content where those will do. None if an item can change."""
+        kind, items = type(container), tuple(container)
+        columns = [items, tuple(container.values()) if kind is dict else ()]
+        # A slice of values is recognised by its first key, since many values are the same object.
+        known = {id(pair[0][0]): pair for pair in zip_longest(old.items, old.values, fillvalue=())} if old else {}
+        slices: tuple[list[Slice], list[Slice]] = [], []
+        for start, end in _bounds(items):
+            for column, alike, found in zip(columns, known.get(id(items[start]), ((), ())), slices, strict=True):
+                new = column[start:end]
+                is_same = len(alike) == len(new) and all(map(is_, alike, new))
+                if not (is_same or self._are_constant(new)):
+                    return None
+                found += [alike if is_same else new] if new else []
+        return _Frozen(kind, tuple(slices[0]), tuple(slices[1]), container.maxlen if kind is deque else None)
 
     def _are_constant(self, values: Collection[Any]) -> bool:
         others = {kind for kind in set(map(type, values)) if not self._is_constant(kind)}
@@ -75,40 +157,55 @@ class _Writer(pickle.Pickler):
 class _Reader(pickle.Unpickler):
     def __init__(self, file: BytesIO, shared: list[Any]) -> None:
         super().__init__(file)
-        self._shared = [each.copy() if type(each) in CONTAINERS else each for each in shared]
+        self._shared = [value.thaw() if type(value) is _Frozen else value for value in shared]
 
     def persistent_load(self, place: int) -> object:
         return self._shared[place]
 
 
 class Keyframe:
-    """A session and its `onlookers` at the instant `at` (us). Objects of the `constant` types are not copied."""
+    """A session and its `onlookers` at the instant `at` (us). Objects of the `constant` types are not copied.
 
-    def __init__(self, session: Session, onlookers: object = None, constant: tuple[type, ...] = ()) -> None:
+    It shares what it can with the keyframe that was last given the same `contents`, which it updates.
+    """
+
+    def __init__(
+        self,
+        session: Session,
+        onlookers: object = None,
+        constant: tuple[type, ...] = (),
+        contents: Contents | None = None,
+    ) -> None:
         self.at, self.turns = session.world.now, session.world.turns
         self.interventions = tuple(session.interventions)
         self._kept = session.kept
         bare, file = copy(session), BytesIO()
         bare.kept = {}
-        writer = _Writer(file, (Record, System, Enum, *constant))
+        writer = _Writer(file, (Record, System, Enum, *constant), contents or {})
         with without_collector():
             writer.dump((bare, onlookers))
             writer.clear_memo()
         self._content, self._shared = zlib.compress(file.getvalue(), 1), writer.shared
-        copies = (self._shared[place] for place, _ in writer.copied.values())
-        self.size = sum(map(getsizeof, (self._content, self._shared, *copies)))
+        if contents is not None:
+            contents.clear()
+            contents.update(writer.after)
+
+    @cached_property
+    def size(self) -> int:
         """Bytes, without the records that it refers to."""
+        return self._bytes_of(self._shared, _slices_of(self._shared).values())
 
     def size_before(self, later: Keyframe) -> int:
-        """Its `size` with the records that `later` no longer has, such as the entries of a log that was compacted."""
-        if later.turns - self.turns < CLOSE:
-            return self.size
-        return self.size + VALUE * len(self._identities() - later._identities())
+        """The bytes that it adds to `later`, with the records that only it has, such as those of a compacted log."""
+        own, others = _unshared(*({id(value): value for value in frame._shared} for frame in (self, later)))
+        own_slices, other_slices = _unshared(_slices_of(own), _slices_of(others))
+        dropped = {id(item) for item in chain(own, *own_slices) if type(item) not in (int, _Frozen)}
+        dropped -= set(map(id, chain(others, *other_slices)))
+        return self._bytes_of(own, own_slices) + VALUE * len(dropped)
 
-    def _identities(self) -> set[int]:
-        containers = [each for each in self._shared if type(each) in CONTAINERS]
-        values = (each.values() for each in containers if type(each) is dict)
-        return set(map(id, chain(self._shared, *containers, *values)))
+    def _bytes_of(self, values: Iterable[Any], slices: Iterable[Slice]) -> int:
+        frozen = ((value, value.items, value.values) for value in values if type(value) is _Frozen)
+        return sum(map(getsizeof, chain((self._content, self._shared), slices, *frozen)))
 
     def restore(self) -> tuple[Session, Any]:
         """A new session in that state, and a copy of the onlookers, which the caller has to attach to its world."""

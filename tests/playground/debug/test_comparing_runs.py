@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+from collections import deque
+
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from playground.debug.travel.comparison import divergence, figures, median_interval, with_settings
-from playground.debug.travel.keyframes import CLOSE, VALUE, Keyframe, Keyframes
+from playground.debug.travel.keyframes import VALUE, Keyframe, Keyframes
 from playground.debug.travel.sharing import as_line, as_scenario, from_line, named, played
 from playground.io.errors import BadInput
 from playground.runs.scenario import load, read_scenario
@@ -102,10 +104,22 @@ def test_records_that_only_a_keyframe_keeps_alive_count_against_the_budget(is_co
     session, log = Session(Spec(), 1), list[str]()
     keyframes = Keyframes(budget=25_000 * VALUE)
     for number in range(6):
-        session.world.turns += CLOSE
         log[0 if is_compacted else len(log) :] = [f"{number} {each}" for each in range(10_000)]
         keyframes.add(Keyframe(session, log))
     assert len(keyframes.kept) == kept
+
+
+def test_keyframes_share_what_has_not_changed_and_each_keeps_its_own_content() -> None:
+    session, contents = Session(Spec(), 1), {}
+    log, table = deque(map(str, range(20_000)), 20_000), dict.fromkeys(range(20_000), 1)
+    first = Keyframe(session, (log, table), contents=contents)
+    log.append("new")
+    table[10_000] = True
+    second = Keyframe(session, (log, table), contents=contents)
+    assert first.size_before(second) < first.size / 4
+    (old_log, old_table), (new_log, new_table) = first.restore()[1], second.restore()[1]
+    assert (old_log[0], old_log[-1], new_log, new_log.maxlen) == ("0", "19999", log, 20_000)
+    assert (repr(old_table[10_000]), repr(new_table[10_000])) == ("1", "True")
 
 
 def test_a_keyframe_shares_nothing_that_can_change_and_keeps_one_list_one() -> None:
