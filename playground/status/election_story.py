@@ -113,7 +113,7 @@ class ElectionNarrator(Narrator):
         own = everyone[leader]
         if self._leader_told != (leader, own.aim):
             tally = f"{own.votes} of {len(own.voters)} {state.vote_noun}s"
-            self.say(f"{leader} wins {state.term_noun} {own.aim} with {tally}.", (leader,), is_outcome=True)
+            self.say_elected(f"{leader} wins {state.term_noun} {own.aim} with {tally}.", leader)
             self._away |= {name: None for name in own.voters if not self.servers.talk(leader, name)}
         elif not self._is_led:
             self.say(f"{leader} reaches a {state.quorum_noun} again.", (leader,), is_outcome=True)
@@ -146,7 +146,7 @@ class ElectionNarrator(Narrator):
     def _tell_vacancy(self, state: ElectionState) -> None:
         old, eligible = self._leader_told[0], state.eligible
         if self._has_quorum and not eligible:
-            self.say(f"{self._shortage(state)}.", (), Health.DOWN)
+            self.say(f"The {state.quorum_noun} is lost.", (), Health.DOWN)  # The status has the count.
         elif self._is_led and old in state.voters and old not in eligible:
             trouble = self.servers.trouble(old)
             cause = f"cut off from the {state.quorum_noun}" if trouble == "cut off" else trouble

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections import deque
+from itertools import takewhile
 
-from algorithms.machine import Answer, Asked, Failed, Invoke, Record, Unknown
+from algorithms.machine import Answer, Asked, Failed, Invoke, Record, Unknown, counted
 from nodes.observation import Turn
 from playground.checks.harm import Harm
 from playground.checks.histories.history import Reading
@@ -12,6 +13,7 @@ from playground.checks.stale_reads import StaleReads
 from playground.status.outages import SILENCE, Outages
 from playground.status.state import ServiceState
 from playground.status.values import RequestCounts
+from playground.status.words import lasting
 
 BUCKET = 10_000
 """Requests that end within this time are counted together (us)."""
@@ -136,6 +138,17 @@ class Requests:
     def failing(self, now: int) -> list[str]:
         """The clients that have just had a request fail."""
         return sorted(client for client, at in self._failed.items() if now - at < GRUDGE)
+
+    def tally(self, now: int, since: int) -> str:
+        """How many of the requests that have ended lately, or are still open, were served."""
+        since += -since % BUCKET
+        ended = list(takewhile(lambda bucket: bucket[0] >= since, reversed(self._buckets)))
+        served = sum(bucket[OK] + bucket[SLOW] for bucket in ended)
+        total = served + sum(bucket[FAILED] for bucket in ended) + len(self._open)
+        if since >= now or not total:
+            return f"{counted(len(self._open), 'request')} {'is' if len(self._open) == 1 else 'are'} open."
+        verb = "was" if 1 in (served, total) else "were"
+        return f"{served:,} of {counted(total, 'request')} {verb} served in the last {lasting(now - since)}."
 
     def served(self, now: int, slices: int, width: int) -> tuple[RequestCounts, ...]:
         """See `Monitor.served`."""

@@ -133,6 +133,14 @@ class Servers:
         is_disturbed = any(each.is_disturbed and each.target in among for each in links)
         return is_disturbed or any(hindrance(self.world.node(name)) for name in among)
 
+    def weak_links(self) -> str:
+        """`lossy links` or `slow links`, if an open link of a server is; a fault for one kind of message is neither."""
+        weak = [link for link in self.world.network.links() if link.is_disturbed and not link.blocked]
+        weak = [link for link in weak if link.source in self or link.target in self]
+        if any(link.loss for link in weak):
+            return "lossy links"
+        return "slow links" if any(link.extra or link.limit or link.latency != link.usual for link in weak) else ""
+
     def first_timer(self, timer: str, among: Iterable[str]) -> tuple[int, str]:
         """When this timer runs out first on one of these servers, and on which; (0, "") if it is set on none."""
         timers = ((self.world.timer(name, self.service, timer), name) for name in among)

@@ -9,7 +9,7 @@ from algorithms.machine import Note, Record, Rule
 from nodes.agenda import Arrival
 from nodes.observation import Turn
 from playground.status.timeline import Timeline
-from playground.status.values import Health, Line, Status
+from playground.status.values import Health, Line, LineKind, Status
 
 
 class Narrator:
@@ -40,7 +40,7 @@ class Narrator:
         """`say` what has changed since the last call. `turn` has a note of `cues`; None is a routine look."""
         leader, known = state.leader, self._known_leader
         if leader and leader != known:
-            self.say(f"{leader} takes over from {known}." if known else f"{leader} leads.", (leader,), is_outcome=True)
+            self.say_elected(f"{leader} takes over from {known}." if known else f"{leader} leads.", leader)
             self._known_leader = leader
 
     def status(self, state: Any) -> Status:
@@ -61,6 +61,11 @@ class Narrator:
         if is_outcome:
             self.last_outcome = self.world.now
         self._tell(Line(self.world.now, self.service, text, tuple(nodes), health, is_outcome))
+
+    def say_elected(self, text: str, leader: str) -> None:
+        """Add the outcome of an election."""
+        self.last_outcome = self.world.now
+        self._tell(Line(self.world.now, self.service, text, (leader,), is_outcome=True, kind=LineKind.ELECTED))
 
 
 def cites(turn: Turn, rule: Rule) -> bool:

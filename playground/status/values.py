@@ -49,6 +49,18 @@ class Status(Record, frozen=True):
     """How much of the episode's data has moved, from 0 to 1; None unless data is moving."""
     is_starting: bool = False
     """Whether the service is not healthy only because the cluster has just been started."""
+    is_uncertain: bool = False
+    """Whether the headline names a lossy or slow link, beside which the service's state says little."""
+
+
+class LineKind(Enum):
+    """What a line of the story tells of, where the screen must know."""
+
+    OTHER = ""
+    ELECTED = "elected"
+    MACHINE_ADDED = "machine added"
+    REQUEST = "request"
+    """A client's request that was typed. Unlike a fault, it is not what other lines react to."""
 
 
 class Line(Record, frozen=True):
@@ -66,6 +78,7 @@ class Line(Record, frozen=True):
     """Whether it ends an episode, so that the picture is worth a longer look."""
     actor: str = ""
     """Who acted if no command did: a `trigger` that was set earlier, or a `machine` that has crashed."""
+    kind: LineKind = LineKind.OTHER
 
 
 class RequestCounts(Record, frozen=True, tag="Served"):

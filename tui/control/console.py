@@ -90,7 +90,7 @@ class ConsoleControl:
 
     def _status(self, rest: str) -> str | None:
         monitor = self._playback.run.monitor
-        lines = (f"{name}: {monitor.status(name).sentence}" for name in monitor.services)
+        lines = (f"{name}: {watched.told().sentence}" for name, watched in monitor.services.items())
         return None if rest else "\n".join(lines)
 
     def action_console(self, text: str = "") -> None:

@@ -30,7 +30,11 @@ class Growth:
             raise SkipAction from None
 
         def add() -> None:
-            for command in machine.commands:
+            from tui.dashboard.sides import behind_the_wall
+
+            creation, *welcomes = machine.commands
+            walls = list(behind_the_wall(run.session, machine.name, self._selection.node))
+            for command in (creation, *walls, *welcomes):
                 run.do(in_view(run.session, command, self._selection.service), "key")
             self._voice.say(machine.remark)
 

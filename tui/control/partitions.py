@@ -41,7 +41,7 @@ class Partitions:
         servers, clients = (tuple(n for n in machines if (n in session.spec.clients) == each) for each in (False, True))
 
         def label(side: tuple[str, ...]) -> str:
-            return side_label(voting(session, (service, *self._playback.run.watched)), side, is_planned=True)
+            return str(side_label(voting(session, (service, *self._playback.run.watched)), side, is_planned=True))
 
         sides = Sides(servers, clients, classic_choices(session, self._selection.node, leader), label)
         if any(link.cut for link in session.world.network.links()):

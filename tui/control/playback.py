@@ -126,7 +126,7 @@ class Playback:
             words, is_good = self._in_words(text, outcome)
             self._voice.tell(answered(run.session, words, is_good), is_good)
         if run.hit:
-            self._voice.tell(f"paused at {run.now / 1e6:.6f} s by {run.hit}", False)
+            self._voice.tell(f"paused at {run.now / 1e6:.2f} s by {run.hit}", False)
             run.hit = ""
 
     def _in_words(self, text: str, outcome: Record) -> tuple[str, bool]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from tui.control.playback import Playback
 from tui.control.voice import Voice
+from tui.dashboard.picture import machines_of, topology_on_screen
 from tui.input.actions import idle_clients
 from tui.live.live import LiveRun
 
@@ -40,7 +41,7 @@ class Selection:
 
     def select_leader(self) -> None:
         """Select the leader if one is known."""
-        if service := self.able("elect"):
+        if service := self.able("elect") or self.service:
             self.node = self._playback.run.session.leader(service) or self.node
 
     def look_at_link(self, source: str, target: str) -> None:
@@ -59,20 +60,19 @@ class Selection:
             self._voice.paint()
 
     def action_select_next(self) -> None:
-        """Select the next node, in the spec's order."""
+        """Select the node to the right."""
         self._select_by(1)
 
     def action_select_previous(self) -> None:
-        """Select the previous node, in the spec's order."""
+        """Select the node to the left."""
         self._select_by(-1)
 
     action_forth, action_back = action_select_next, action_select_previous
 
     def _select_by(self, distance: int) -> None:
         session = self._playback.run.session
-        idle = idle_clients(session)
-        names = [name for name in session.world.names if name == self.node or name not in idle]
-        self.select(names[(names.index(self.node) + distance) % len(names)])
+        names = topology_on_screen(session, machines_of(session)).machines
+        self.select(names[(names.index(self.node) + distance) % len(names) if self.node in names else 0])
 
     def _keep_node_valid(self, run: LiveRun) -> None:
         if self.node not in run.session.world.names:

@@ -23,6 +23,7 @@ from tui.control.menus import Menus
 from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.control.voice import Voice
+from tui.dashboard.narrative import last_action
 from tui.input.completion import PLACES, TRAVEL
 from tui.input.key_commands import CannotNow, Choice
 from tui.live.live import LiveRun
@@ -58,23 +59,23 @@ class Travel:
         if not self._run.can_go_back:
             raise CannotNow("a lesson goes back by pages: b for the one before, R to repeat this one")
 
-    def go_to_moment(self, at: int, branch: Branch | None = None) -> str:
-        """Show the instant `at` (us) of this branch or another one. Returns what it says about it."""
+    def go_to_moment(self, at: int, branch: Branch | None = None, action: Line | None = None) -> str:
+        """Show the instant `at` (us) of this branch or another one, just before the `action` if one is given.
+
+        Returns what it says about it.
+        """
         if (said := self.shortcut(at, branch)) is not None:
             return said
         self._refuse_in_a_lesson()
         self._playback.continue_with(moment(self._run, at, branch))
         branches = self._run.branches
-        instant = f"{at / 1e6:.6f} s" + f" of the branch {branches.current.name}" * (len(branches.all) > 1)
-        if at < self._run.end:
-            text = f"back at {instant}: space plays it again, a command starts a branch"
-        elif self._run.rushing_to is not None:
-            self._voice.say("")  # The header tells of the jump, and unlike a message it stops at the arrival.
-            return f"going to {instant}"
-        else:
-            text = f"now at {instant}"
-        self._voice.say(text)
-        return text
+        instant = f"{at / 1e6:.2f} s" + f" of the branch {branches.current.name}" * (len(branches.all) > 1)
+        if at < self._run.end or action is not None:
+            before = f', just before "{action.text.removesuffix(".")}"' if action is not None else ""
+            self._voice.say(text := f"Back at {instant}{before}. Space plays it again.")
+            return text
+        self._voice.say("")  # The header has the time, and tells of a jump until it has arrived.
+        return f"{'now at' if self._run.rushing_to is None else 'going to'} {instant}"
 
     # ------------------------------------------------------------ a person's own class
 
@@ -123,7 +124,7 @@ class Travel:
         self._voice.attempt(lambda: self.go_back(self._run.log.previous))
 
     def action_jump_back(self) -> None:
-        """Go to the previous fault, or whatever was jumped by last."""
+        """Go to the moment before the previous fault, or to whatever was jumped by last."""
         self._voice.attempt(lambda: self._jump("previous", self.unit))
 
     def action_jump_forth(self) -> None:
@@ -135,6 +136,8 @@ class Travel:
             raise BadInput(f"write go {way} {'|'.join(UNITS)}")
         self._refuse_in_a_lesson()
         run, self.unit = self._run, unit
+        if (way, unit) == ("previous", "fault") and (action := last_action(run)):
+            return self.go_to_moment(action.at - 1, action=action)
         run.note_branch()
         services = self._selection.service, run.watched
         search = partial(landmark, run.branches, run.session.seed, run.now, unit, way == "next", *services)

@@ -13,7 +13,8 @@ from tui.dashboard.header import draw_header
 from tui.dashboard.lanes import draw_lanes
 from tui.dashboard.machines import draw_machines
 from tui.dashboard.node import draw_node
-from tui.dashboard.picture import Picture, Viewpoint, machines_of, progress_of
+from tui.dashboard.picture import Picture, Viewpoint, machines_of, progress_of, topology_on_screen
+from tui.dashboard.spotlight import draw_spotlight
 from tui.dashboard.tabs import draw_tabs
 from tui.dashboard.telling import draw_telling
 from tui.dashboard.tile import draw_tile
@@ -22,7 +23,6 @@ from tui.drawing.style import Look
 from tui.frame.moment import Aim, Moment
 from tui.frame.scene import Flight, Memory, Scene
 from tui.frame.screen_time import ScreenTime
-from tui.frame.topology import topology_of
 from tui.live.live import LiveRun
 
 LOSS = 0.6
@@ -82,18 +82,16 @@ class Board:
         )
         moment = Moment(world, aim, log.services, {name: display.view for name, display in log.displays.items()})
         machines = machines_of(run.session)
-        clients = tuple(name for name in machines if name in spec.clients)
-        topology, specs = topology_of(world, moment.servers, clients), {each.name: each for each in spec.services}
+        topology, specs = topology_on_screen(run.session, machines), {each.name: each for each in spec.services}
         followed = run.following.followed if run.following is not None else None
 
         def scene(service: str) -> Scene:
             memory = self._memories.get(service) or self._memories.setdefault(service, Memory())
             flights = partial(self._all_flights if view.everything and view.zoom else self._flights, run, service)
-            own = topology.seen_by(run.session.state(service)) if topology.is_split else topology
             request = followed if followed is not None and followed.service == service else None
             said = run.monitor.status(service).sentence
             return Scene(
-                run.session, moment, specs[service], own, self._time, memory, flights, log.lines, request, said
+                run.session, moment, specs[service], topology, self._time, memory, flights, log.lines, request, said
             )
 
         return Picture(run, view, machines, topology, scene, self._time.age, followed, progress_of(run.session))
@@ -138,6 +136,7 @@ def paint_part(name: str, picture: Picture, size: tuple[int, int], look: Look) -
     elif service := service_in(name, picture.view):
         canvas.marks.service = service
         draw_tile(canvas, picture, service)
+        draw_spotlight(canvas, picture.view, service)
     return canvas
 
 

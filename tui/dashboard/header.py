@@ -8,14 +8,14 @@ from playground.status.values import Health, Status
 from playground.status.words import listed
 from tui.dashboard.followed import SIGNS
 from tui.dashboard.layout import RESULT
-from tui.dashboard.picture import Picture, badge, tone_color
+from tui.dashboard.picture import Picture, badge, is_planned, tone_color
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink
 
 
 def draw_header(canvas: Canvas, picture: Picture) -> None:
-    """The health of the services has its place before the name, the seed and the number of checks."""
+    """The health of the services is left to their tiles while all of those are in sight."""
     run, colors, glyphs = picture.run, canvas.colors, canvas.look.glyphs
     icon, color = (glyphs.paused, colors.gold) if run.standing else (glyphs.playing.strip(), colors.text)
     end = canvas.right(0, f"{icon} {_shortened(picture.view.pace, canvas.width // 2)} ", color, bold=True)
@@ -35,7 +35,7 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
         return
     worst, words = _health(picture)
     sign, color = badge(canvas, worst)
-    checks = {0: "", 1: "1 check passes"}.get(verdict.watched, f"{verdict.watched} checks pass")
+    checks = {0: "", 1: "1 safety check passes"}.get(verdict.watched, f"{verdict.watched} safety checks pass")
     checks = "" if run.expects_failure else checks  # The one that fails may need the whole run.
     if conclusion is not None and (run.is_at_the_end or not _harm(picture)):
         (words, tone), checks = conclusion.headline, ""
@@ -46,12 +46,15 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
     elif harm := _harm(picture):
         words = harm if worst.health is Health.OK else f"{harm}; {words}"
         sign, color, checks = SIGNS["bad"], colors.vermilion, ""
+    elif not (picture.view.zoom or picture.view.is_upright):
+        words = ""
     title = picture.view.title or "cluster playground"
     for name in (title, "what if" if title.startswith("what if ") else "playground"):
         if x + len(name) + len(words) + 4 <= left.width:
             x = left.text(x, 0, name, colors.bright, bold=True) + 2
             break
-    x = left.fitted(x, 0, f"{sign} {words}", color, bold=True) + 2
+    if words:
+        x = left.fitted(x, 0, f"{sign} {words}", color, bold=True) + 2
     for fact in (checks, f"seed {run.session.seed}"):
         if fact and x + len(fact) <= left.width:
             x = left.text(x, 0, fact) + 2
@@ -79,7 +82,7 @@ def _failure(picture: Picture) -> str:
 def _health(picture: Picture) -> tuple[Status, str]:
     """The worst status of the services that are shown, and who has it, in the words of their tiles if those agree."""
     monitor = picture.run.monitor
-    statuses = {name: monitor.status(name) for name in picture.shown}
+    statuses = {name: monitor.services[name].told() for name in picture.shown}
     worst = max(statuses.values(), key=_severity)
     names = [name for name, each in statuses.items() if _severity(each) == _severity(worst)]
     if worst.health is Health.OK and all(
@@ -90,6 +93,8 @@ def _health(picture: Picture) -> tuple[Status, str]:
     who = listed([picture.called(each) for each in names]) if len(names) < 4 else many
     if worst.is_starting or worst.health is Health.OK:
         return worst, f"{who} {'starting' if worst.is_starting else 'healthy'}"
+    if is_planned(worst):
+        return worst, f"{who} rebalancing"
     if all(statuses[each].headline == worst.headline for each in names):
         return worst, f"{who}: {worst.headline}"
     # "Down" would be taken for machines that are down, and some parts of such a service may well work.
@@ -97,4 +102,6 @@ def _health(picture: Picture) -> tuple[Status, str]:
 
 
 def _severity(status: Status) -> int:
-    return 1 if status.is_starting else {Health.OK: 0, Health.DEGRADED: 2, Health.DOWN: 3}[status.health]
+    if status.is_starting or is_planned(status):
+        return 1 if status.is_starting else 2
+    return {Health.OK: 0, Health.DEGRADED: 3, Health.DOWN: 4}[status.health]

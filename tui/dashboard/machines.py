@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from algorithms.machine import counted
 from playground.session.load import load_of
 from playground.status.servers import hindrance
 from playground.status.words import listed
@@ -11,7 +12,7 @@ from tui.dashboard.picture import Picture, draw_box
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink
 from tui.frame.link_words import disorder
-from tui.frame.topology import Cut, Side, side_label, voting
+from tui.frame.topology import Cut, Side, SideLabel, side_label, voting
 from tui.tiles.member import WALL
 
 WIDEST = 15
@@ -22,7 +23,7 @@ class Group(NamedTuple):
     """Machines that stand together. `label` is written above them, and `note` below the clients."""
 
     side: Side
-    label: str = ""
+    label: SideLabel | None = None
     note: str = "clients"
 
 
@@ -52,7 +53,7 @@ def _groups(picture: Picture) -> list[Group]:
     topology = picture.topology
     view = picture.view
     state = voting(picture.run.session, sorted(view.tiles, key=lambda name: name != view.service))
-    labels = [side_label(state, side.servers) if topology.is_split else "" for side in topology.sides]
+    labels = [side_label(state, side.servers) if topology.is_split else None for side in topology.sides]
     load = load_of(picture.run.session.world, picture.run.session.spec)
     note = "clients" if load == 1 or topology.is_split else f"clients, load {load:g}x"
     groups = [Group(side, label, note) for side, label in zip(topology.sides, labels, strict=True)]
@@ -78,14 +79,14 @@ def _wall(canvas: Canvas, x: int, width: int, effect: str) -> int:
 
 def _group(canvas: Canvas, left: int, slot: int, group: Group, picture: Picture) -> int:
     """Draw the servers, then the clients. Returns the column after them."""
-    x, colors = left, canvas.colors
+    x, colors, pointed = left, canvas.colors, None
     for name in group.side.servers:
         tight = slot < len(name) + 4
         start = x + max(1, (slot - len(name) - 2) // 2)
         end = canvas.chip(start, 1, name, end="" if tight else " ")
         words, color = _caption(canvas, picture, name, slot - 1)
         canvas.centred((start + end) // 2, 2, words, color, bold=color == colors.vermilion)
-        _pointer(canvas, start, end, name == picture.view.node)
+        pointed = (start, end) if name == picture.view.node else pointed
         x = max(x + slot, end)
     if group.side.clients:
         canvas.text(x + 2, 2, group.note, colors.vermilion if group.note == "cut off" else colors.dim)
@@ -94,22 +95,21 @@ def _group(canvas: Canvas, left: int, slot: int, group: Group, picture: Picture)
             canvas.ailment(start - 1, 1, name)
             end = canvas.name(start, 1, name)
             if name == picture.view.node:
-                canvas.put(
-                    start, 1, name, ink(colors.ink, canvas.color_of(name), bold=True, strike=not canvas.is_up(name))
-                )
+                style = ink(colors.ink, canvas.color_of(name), bold=True, strike=not canvas.is_up(name))
+                pointed = start, canvas.put(start, 1, name, style)
             start = end + 1
         x += _width_of_clients(group)
-    if group.label:
-        label = group.label if len(group.label) + 2 <= x - left + 4 else group.label.partition(":")[0]
-        color = colors.bright if label.startswith(("majority", "quorum")) else colors.vermilion
-        canvas.centred((left + x) // 2, 0, f" {label} ", color, bold=True)
+    if pointed is not None:  # Last, since a neighbour may stand in its cells.
+        _pointer(canvas, *pointed)
+    if label := group.label:
+        words = str(label) if len(str(label)) + 2 <= x - left + 4 else label.word
+        canvas.centred((left + x) // 2, 0, f" {words} ", colors.bright if label.has_quorum else colors.vermilion, True)
     return x
 
 
-def _pointer(canvas: Canvas, start: int, end: int, is_selected: bool) -> None:
-    if is_selected:
-        canvas.sign(start - 1, 1, canvas.look.glyphs.pointer, canvas.colors.bright, "the machine that keys act on")
-        canvas.text(end, 1, "◂", canvas.colors.bright, bold=True)
+def _pointer(canvas: Canvas, start: int, end: int) -> None:
+    canvas.sign(start - 1, 1, canvas.look.glyphs.pointer, canvas.colors.bright, "the machine that keys act on")
+    canvas.text(end, 1, "◂", canvas.colors.bright, bold=True)
 
 
 def _caption(canvas: Canvas, picture: Picture, name: str, room: int) -> tuple[str, str]:
@@ -184,6 +184,8 @@ def _remarks(canvas: Canvas, picture: Picture) -> None:
         remarks[0] += ", other links work"
     if remarks:
         row = canvas.part(2, canvas.height - 1, canvas.width - 4, 1)
+        if len("; ".join(remarks)) + 2 > row.width and (cuts := len(picture.topology.cuts)):
+            remarks[:cuts] = [counted(cuts, "partial cut")]  # The machines' captions have the rest.
         row.fitted(0, 0, f" {'; '.join(remarks)} ", canvas.colors.vermilion, bold=True)
 
 

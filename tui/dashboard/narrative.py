@@ -4,20 +4,18 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator
+from functools import lru_cache, partial
 from heapq import merge
-from itertools import islice
+from itertools import groupby, islice
 from operator import attrgetter
 
 from playground.runs.story.actions import action_lines
-from playground.runs.story.monitor import ADDED
-from playground.session.language import parse
+from playground.session.language import Ask, parse
 from playground.session.language.faults import faults_of
 from playground.session.language.sockets import is_socket_line
 from playground.session.recording import Intervention
-from playground.status.values import Line
+from playground.status.values import Line, LineKind
 from tui.live.live import LiveRun
-
-RAN = "Ran `"
 
 RECENT = 40
 """Commands. Earlier ones are in the event log."""
@@ -31,40 +29,52 @@ def lines_of(run: LiveRun, services: tuple[str, ...]) -> Iterator[Line]:
     return (line for line, _ in merge(told, _commands(run), key=lambda each: (each[0].at, each[1]), reverse=True))
 
 
-def is_request(line: Line) -> bool:
-    """Whether the line only tells of a client's request. Unlike a fault, that is not what other lines react to."""
-    return not line.service and line.text.startswith(RAN)
+def is_action(line: Line) -> bool:
+    """Whether the line tells of a fault, a repair or another change that the services react to."""
+    return not line.service and line.kind is not LineKind.REQUEST
+
+
+def last_action(run: LiveRun) -> Line | None:
+    """The latest action after the start, up to the present. Of several in one instant, it is the first."""
+    actions = (line for line in lines_of(run, ()) if is_action(line) and line.at > 0)
+    return next((list(same)[-1] for _, same in groupby(actions, attrgetter("at"))), None)
 
 
 def _commands(run: LiveRun) -> Iterator[tuple[Line, int]]:
     """Each with -1 if it precedes the faults of its instant, and else with 1. A new machine has its own line."""
     done = run.session.interventions
     told = {line.at for line in run.monitor.story if not line.service} if done else set()
-    added = [line for line in run.monitor.story if line.text.startswith(ADDED)] if told else []
+    added = [line for line in run.monitor.story if line.kind is LineKind.MACHINE_ADDED] if told else []
     typed = list(islice((each for each in reversed(done[-SEARCHED:]) if not is_socket_line(each.text)), RECENT))
     for place, command in enumerate(typed):
         is_welcome = any(each.at == command.at and each.nodes[0] in command.text.split() for each in added)
         if command.at not in told or (command.is_request and not is_welcome):
-            client = command.text.rpartition(" on ")[2]
-            nodes = (client,) if client in run.session.spec.clients else ()
             faults = [at for at, each in enumerate(typed) if each.at == command.at and not each.is_request]
             is_cause = command.at in told and all(each.at != command.at for each in added)  # As of a shutdown.
             is_later = max(faults) >= place if faults else not is_cause
-            yield Line(command.at, "", _sentence(command), nodes), 1 if is_later else -1
+            yield _line(run, command), 1 if is_later else -1
 
 
-def _sentence(done: Intervention) -> str:
+def _line(run: LiveRun, done: Intervention) -> Line:
     """As it was typed, unless it has a scenario's names for machines, which the screen does not show."""
-    command, client = done.text if done.names else done.typed or done.text, done.text.rpartition(" on ")[2]
-    match command.split(": ")[-1].split():
+    typed = done.text if done.names else done.typed or done.text
+    client = _client_of(done.text)
+    line = partial(Line, done.at, "", nodes=(client,) if client else ())
+    match typed.split(": ")[-1].split():
         case ["add", "consumer", *_]:
-            return f"Added the consumer {client}."
+            return line(f"Added the consumer {client}.")
         case ["remove", "consumer", *_]:
-            return f"Told the consumer {client} to leave its group."
+            return line(f"Told the consumer {client} to leave its group.")
         case ["load", factor]:
-            return f"Set the load to {factor} times the usual rate."
+            return line(f"Set the load to {factor} times the usual rate.")
         case _:
-            return f"{RAN}{command}`."
+            return line(f"Ran `{typed}`.", kind=LineKind.REQUEST)
+
+
+@lru_cache(maxsize=2 * RECENT)
+def _client_of(text: str) -> str:
+    command = parse(text)
+    return (command.client or "") if isinstance(command, Ask) else ""
 
 
 def actor_of(run: LiveRun, line: Line) -> str:
@@ -87,6 +97,6 @@ def actor_of(run: LiveRun, line: Line) -> str:
 def _sentences(run: LiveRun, done: Intervention) -> list[str]:
     """What the story says of a command. The user may act in the very instant at which a scenario has stopped."""
     if done.is_request or is_socket_line(done.text):
-        return [_sentence(done)]
+        return [_line(run, done).text]
     servers = [name for name in run.session.world.names if name not in run.session.spec.clients]
     return [each.text for each in action_lines(done.at, faults_of(parse(done.text)), servers)]

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING
+from collections.abc import Callable, Mapping, Sequence
+from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec import Struct, field
 from msgspec.structs import replace
@@ -20,7 +20,7 @@ from tui.drawing.canvas import Canvas, Machine
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
 from tui.frame.scene import Scene
-from tui.frame.topology import Topology
+from tui.frame.topology import Topology, topology_of
 from tui.input.actions import idle_clients
 
 if TYPE_CHECKING:
@@ -71,6 +71,13 @@ class NodePlace(Struct):
         self.select(min(same, key=lambda at: (-len(rows[at].path), abs(at - self.cursor)), default=self.cursor))
 
 
+class Spotlight(NamedTuple):
+    """What the tour or a lesson speaks of: a service, and in its picture the kind and the value of a `Target`."""
+
+    service: str = ""
+    thing: tuple[str, str] | None = None
+
+
 class Viewpoint(Struct):
     """What the user has selected, and the texts that the run does not have."""
 
@@ -109,6 +116,14 @@ class Viewpoint(Struct):
     pace: str = ""
     keys: Mapping[str, str] = field(default_factory=dict)
     """The names of the keys, by action."""
+    spotlight: Spotlight = Spotlight()
+    subjects: Sequence[tuple[int, str]] = ()
+    """From which instant on the tour has spoken of which service; empty for all of them."""
+
+    def tells(self, line: Line) -> bool:
+        """Whether the story has this line: the tour lets in only the service that it spoke of at the time."""
+        subject = next((service for since, service in reversed(self.subjects) if since < line.at), "")
+        return not line.service or subject in ("", line.service)
 
 
 class Picture(Struct, frozen=True):
@@ -149,7 +164,7 @@ class Picture(Struct, frozen=True):
 
     def status(self, service: str) -> Status:
         """How the service is doing. One that has lost data is red, however well its servers are now."""
-        status = self.run.monitor.status(service)
+        status = self.run.monitor.services[service].told()
         if status.health is Health.DOWN or not (harm := self.harm(service)):
             return status
         if self.view.telling == RESULT:  # The result says how much, and says it once.
@@ -185,6 +200,13 @@ def machines_of(session: Session) -> dict[str, Machine]:
     return {name: Machine(name, hues.get(name), world.node(name).up, world.node(name).paused) for name in names}
 
 
+def topology_on_screen(session: Session, machines: Mapping[str, Machine]) -> Topology:
+    """Where the `machines_of` the session stand."""
+    servers = tuple(name for name, machine in machines.items() if machine.hue is not None)
+    clients = tuple(name for name in machines if name not in servers)
+    return topology_of(session.world, servers, clients, session.spec.nodes)
+
+
 def gateways_of(session: Session, service: str) -> list[WithClients]:
     """The machines at which real clients of the service connect."""
     machines: list[object] = [session.world.machine(node, service) for node in session.spec.gateways]
@@ -206,9 +228,14 @@ def tone_color(canvas: Canvas, tone: Tone) -> str:
 HEALTH_SIGNS = {Health.OK: "✓", Health.DEGRADED: "!", Health.DOWN: "✕"}
 
 
+def is_planned(status: Status) -> bool:
+    """Whether the service only shares its data or its work out anew."""
+    return status.episode in ("rebalance", "reassignment") and status.health is not Health.DOWN
+
+
 def badge(canvas: Canvas, status: Status) -> tuple[str, str]:
-    """The sign and the colour of a service's health. A service that is only starting is in no trouble."""
-    if status.is_starting:
+    """The sign and the colour of a service's health. One that is only starting or rebalancing is in no trouble."""
+    if status.is_starting or is_planned(status):
         return "…", canvas.colors.sky
     return HEALTH_SIGNS[status.health], health_color(canvas, status.health)
 

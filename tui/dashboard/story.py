@@ -1,12 +1,15 @@
-"""What happened: the latest sentences about the services that are shown, and about what was done to them."""
+"""What happened: the latest sentences about the services that are shown, and about what was done to them.
+
+A sentence stays until it scrolls off the top. The latest election then stays in the border.
+"""
 
 from __future__ import annotations
 
-from itertools import islice, pairwise
+from itertools import islice, takewhile
 
-from playground.status.values import Line
+from playground.status.values import Line, LineKind
 from tui.dashboard.about import wrapped
-from tui.dashboard.narrative import actor_of, is_request, lines_of
+from tui.dashboard.narrative import actor_of, is_action, lines_of
 from tui.dashboard.picture import Picture, Viewpoint, draw_box, draw_hint, health_color
 from tui.drawing.canvas import Canvas
 
@@ -17,9 +20,7 @@ MOST_ROWS = 2
 """For one sentence."""
 
 LATEST = 200
-"""The panel chooses among so many lines."""
-
-GAP = "┆"
+"""An election is looked for among so many lines."""
 
 
 def draw_story(canvas: Canvas, picture: Picture) -> None:
@@ -32,31 +33,28 @@ def draw_story(canvas: Canvas, picture: Picture) -> None:
         if view.keys and view.line is not None:
             draw_hint(canvas, 0, "Enter: go there", "Esc: leave", after=17)
         inner = canvas.part(2, 1, canvas.width - 4, canvas.height - 1 - max(1, taken))
-    latest = list(islice(lines_of(picture.run, view.tiles), LATEST if view.line is None else None))
-    lines = _window(picture, latest, inner.height)
+    told = (line for line in lines_of(picture.run, view.tiles) if view.line is not None or view.tells(line))
+    latest = list(islice(told, LATEST if view.line is None else None))
+    lines = _window(view, latest, inner.height)
     who = max(3, *map(len, (*map(picture.called, view.tiles), *(_subject(picture, line) for line in lines))))
     when = len(f"{picture.run.now / 1e6:.2f} s")
     room = inner.width - when - who - 2
     while len(lines) > 1 and sum(len(wrapped(line.text, room, MOST_ROWS)) for line in lines) > inner.height:
-        lines = _window(picture, latest, len(lines) - 1)  # Fewer whole sentences say more than their beginnings.
-    y, gaps = 0, _after_gaps(latest, lines)
-    if gaps and is_boxed:
-        how = [f"{view.keys['next_pane']}: pick a panel to scroll"] if view.keys else []
-        draw_hint(canvas, 0, f"{GAP} lines left out", *how, after=17)
+        lines = _window(view, latest, len(lines) - 1)  # Fewer whole sentences say more than their beginnings.
+    if is_boxed and view.line is None and (election := _last_election(latest)) and election not in lines:
+        words = f" ↑ {election.at / 1e6:.2f} s {picture.called(election.service)}: {election.text} "
+        canvas.part(17, 0, canvas.width - 19, 1).fitted(0, 0, words, canvas.colors.text)
+    y = 0
     for line in lines:
         texts = wrapped(line.text, room, min(MOST_ROWS, inner.height - y))
         _line(inner.part(0, y, inner.width, len(texts)), picture, line, texts, when, who)
-        if line in gaps:
-            canvas.sign(
-                1 if is_boxed else 0, y + is_boxed, GAP, canvas.colors.text, "lines before this one are left out"
-            )
         y += len(texts)
 
 
-def _after_gaps(latest: list[Line], lines: list[Line]) -> list[Line]:
-    """The lines that did not come right after the one above them."""
-    earlier = dict(pairwise(latest))
-    return [line for above, line in pairwise(lines) if earlier.get(line, above) != above]
+def _last_election(latest: list[Line]) -> Line | None:
+    """The one that has followed the latest fault or repair, if any has."""
+    since = takewhile(lambda line: not is_action(line), latest)
+    return next((line for line in since if line.kind is LineKind.ELECTED), None)
 
 
 def draw_message(canvas: Canvas, view: Viewpoint) -> None:
@@ -72,41 +70,10 @@ def _message(canvas: Canvas, view: Viewpoint) -> list[str]:
     return wrapped(view.message, canvas.width - 2, 2 if canvas.height == 2 else 1)
 
 
-def _window(picture: Picture, latest: list[Line], rows: int) -> list[Line]:
-    """The lines around the selected one. Otherwise the latest, but first what one needs to understand the picture: the
-    actions that the services react to, each one's latest outcome since (the selected service's first), its latest
-    reaction, and the other outcomes.
-    """
-    view = picture.view
-    if view.line in latest:
-        first = max(0, min(latest.index(view.line) - rows // 2, len(latest) - rows))
-        return latest[first : first + rows][::-1]
-    newest: dict[str, int] = {}
-    outcomes: dict[str, int] = {}
-    earlier: list[int] = []
-    actions: list[int] = []
-    since = 0
-    for place, line in enumerate(latest):
-        if line.at < since:
-            break
-        if line.service:
-            newest.setdefault(line.service, place)
-        elif not (actions and is_request(line)):  # The latest command may be one that moves data, such as `remove`.
-            actions.append(place)
-            since = since or _unrest_since(picture, line.at)
-        if line.is_outcome:
-            outcomes.setdefault(line.service, place)
-            earlier.append(place)
-    causes, last = actions[: max(rows // 2, min(2, rows - 1))], [*newest.values()][:1]
-    own = [outcomes[view.service]] if view.service in outcomes and rows > 2 else []
-    wanted = dict.fromkeys((*causes, *own, *last, *outcomes.values(), *newest.values(), *earlier, *range(len(latest))))
-    return [latest[place] for place in sorted(islice(wanted, rows), reverse=True)]
-
-
-def _unrest_since(picture: Picture, at: int) -> int:
-    """When the episodes began that were under way at this instant. Their outcomes belong to what was done then."""
-    episodes = (each for name in picture.view.tiles for each in picture.run.session.timelines[name].episodes)
-    return min((began for began, ended in episodes if began <= at and (ended is None or ended > at)), default=at)
+def _window(view: Viewpoint, latest: list[Line], rows: int) -> list[Line]:
+    """The lines around the selected one, or else the latest; the oldest first."""
+    first = max(0, min(latest.index(view.line) - rows // 2, len(latest) - rows)) if view.line in latest else 0
+    return latest[first : first + rows][::-1]
 
 
 def _subject(picture: Picture, line: Line) -> str:
@@ -121,7 +88,7 @@ def _line(row: Canvas, picture: Picture, line: Line, texts: list[str], when: int
             row.text(0, y, " " * row.width)
     x = row.text(0, 0, f"{line.at / 1e6:.2f} s".rjust(when), colors.bright if is_selected else colors.dim, is_selected)
     row.text(x, 0, row.look.glyphs.pointer if is_selected else "", colors.bright)
-    is_fault = not line.service and not is_request(line)
+    is_fault = is_action(line)
     color = health_color(row, line.health) if line.service else colors.bright
     x = row.text(x + 1, 0, _subject(picture, line).ljust(who), color, True) + 1
     is_new = picture.age(line.at) < NEW

@@ -5,7 +5,7 @@ from __future__ import annotations
 from playground.status.values import Health, RequestCounts, Status
 from playground.status.words import lasting
 from tui.dashboard.about import wrapped
-from tui.dashboard.picture import Picture, badge, draw_box, draw_hint, gateways_of
+from tui.dashboard.picture import Picture, badge, draw_box, draw_hint, gateways_of, is_planned
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 
@@ -13,9 +13,10 @@ SLICE = 100_000
 """Virtual time in one cell of the clients' strip (us)."""
 
 MEANINGS = {
-    Health.OK: "a healthy service",
-    Health.DEGRADED: "a degraded service: some clients wait, or a copy or a vote is missing",
-    Health.DOWN: "a service that is down, or that has lost or falsified data",
+    "✓": "a healthy service",
+    "…": "a service that is starting, or shares its data or its work out anew",
+    "!": "a degraded service: some clients wait, or a copy or a vote is missing",
+    "✕": "a service that is down, or that has lost or falsified data",
 }
 
 
@@ -24,14 +25,14 @@ def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
     status, view = picture.status(service), picture.view
     sign, color = badge(canvas, status)
     is_selected = service == view.service and len(view.tiles) > 1 and not (view.zoom or view.is_upright)
-    is_well = status.health is Health.OK or status.is_starting
+    is_well = status.health is Health.OK or status.is_starting or is_planned(status)
     end = draw_box(canvas, picture.called(service), "" if is_well else color, is_selected)
-    # The sentence below says the same at length, so a headline that does not fit gives way to one word.
-    word = status.health.value if status.health is picture.run.monitor.status(service).health else "harmed"
-    headlines = (f" {sign} {status.headline} ", f" {sign} {word} ", f" {sign} ")
+    is_harmed = bool(picture.harm(service)) and picture.run.monitor.status(service).health is not Health.DOWN
+    words = (status.headline, "harmed") if is_harmed else (_verdict(status),)
+    headlines = (*(f" {sign} {word} " for word in words), f" {sign} ")
     headline = next((each for each in headlines if end + len(each) < canvas.width), "")
     canvas.part(0, 0, canvas.width - 1, 1).right(0, headline, color, True)
-    canvas.explain(sign, color, "a service that is starting" if status.is_starting else MEANINGS[status.health])
+    canvas.explain(sign, color, MEANINGS[sign])
     if view.zoom and view.keys and view.focus != "node" and len(picture.run.log.services) > 1:
         draw_hint(canvas.part(0, 0, canvas.width - len(headline), 1), 0, f"{view.keys['out']}: zoom out", after=end)
     margin = 1 if canvas.width < 34 else 2
@@ -51,6 +52,15 @@ def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
         picture.run.log.displays[service].picture(
             inner.part(0, 0, inner.width, inner.height - rows), picture.scene(service)
         )
+
+
+def _verdict(status: Status) -> str:
+    """The badge only says how well the service is. The sentence below it says why."""
+    if status.is_uncertain:
+        return status.headline
+    if status.is_starting or is_planned(status):
+        return "starting" if status.is_starting else "rebalancing"
+    return {Health.OK: "healthy", Health.DEGRADED: "degraded", Health.DOWN: "unavailable"}[status.health]
 
 
 def _real_clients(picture: Picture, service: str) -> dict[str, list[str]]:

@@ -1,4 +1,4 @@
-"""The tour for a newcomer: one key a step. Each step says what to look at, and waits until it has happened.
+"""The tour for a newcomer: one key a step. Each step speaks of one system, and waits until it has reacted.
 
 The tour never holds the user back: the key of the next step skips ahead, and any other key leaves the tour as it is.
 The user may have done something else than the step asked for, so its words come from the cluster as it is. For the same
@@ -14,6 +14,7 @@ from typing import NamedTuple
 from playground.status.state import ServiceState
 from playground.status.values import Health
 from playground.status.words import listed
+from tui.dashboard.picture import Spotlight
 from tui.frame.topology import Topology, topology_of
 from tui.input.actions import consumers
 from tui.live.live import LiveRun
@@ -28,19 +29,34 @@ AT_MOST = 6_000_000
 """After so long the tour goes on, even if other faults keep the services busy."""
 
 
+RING, RAFT, BROKER = "ring", "raft", "broker"
+
 TERMS = {
     r"Raft|\blog\b": "Raft keeps the same log, a list of writes, on several machines.",
     r"\blead": "One machine, the leader, takes the writes.",
-    r"\belect": "If the leader fails, the others try to elect a new one.",
+    r"\belect": "If the leader fails, the others elect a new one.",
+    r"\bterm\b": "A term is one leader's time in office; each election begins the next.",
+    "pre-vote": "A pre-vote is a trial vote.",
     "majority|minority": "A majority is more than half of all machines that have a vote.",
-    "commit": "The leader commits a write, which makes it final, once a majority has confirmed it.",
+    "commit": "The leader commits a write, which makes it final, once a majority has it.",
     r"\bring\b": "The ring spreads keys over the machines, in several copies.",
-    "broker|partitions": "The broker stores a stream of records, split into partitions.",
-    "consumer": "Consumers read the broker's records, each from some partitions.",
-    "rebalanc": "To rebalance is to share the partitions out anew.",
+    r"\bhint": "A hint is a write that one machine keeps for another that is away.",
+    "broker|topic": "The broker works like Kafka: producers write records to a topic, which is split into partitions.",
+    "consumer": "Each partition is read by one consumer.",
+    "[Rr]eplica": "A partition has copies, its replicas, on several machines.",
+    "controller": "One machine, the controller, picks the replica that leads.",
+    "rebalanc": "To rebalance is to share the data out anew.",
     "network partition": "In a network partition, some machines cannot reach the others.",
 }
 """Patterns of terms, with their explanations. An explanation uses only the terms before it."""
+
+
+class Words(NamedTuple):
+    """A text, the system that it speaks of, and the thing in that system's picture that it names."""
+
+    text: str
+    system: str = ""
+    thing: tuple[str, str] | None = None
 
 
 class Situation(NamedTuple):
@@ -66,6 +82,13 @@ class Situation(NamedTuple):
     def topology(self) -> Topology:
         """Who reaches whom now."""
         return topology_of(self.state.world, tuple(self.state.servers), self.run.session.spec.clients)
+
+    @property
+    def consumer(self) -> str:
+        """The first consumer that runs, if another can take its place; else empty."""
+        session = self.run.session
+        running = [consumer.name for consumer in consumers(session) if session.world.node(consumer.name).up]
+        return running[0] if running[1:] else ""
 
     @property
     def is_stuck(self) -> bool:
@@ -98,108 +121,142 @@ WATCH = "Watch what each system does about it."
 """For a cluster with more faults than the step's own: the tour cannot foresee what comes of them."""
 
 
-def _before_kill(now: Situation) -> str:
-    return f"{now.state.leader} leads Raft. Press {{key}} to kill it, and watch for an election."
+def _before_kill(now: Situation) -> Words:
+    leader = now.state.leader
+    return Words(f"{leader} leads Raft. Press {{key}} to kill it, and watch for an election.", RAFT, ("node", leader))
 
 
-def _after_kill(now: Situation) -> str:
+def _after_kill(now: Situation) -> Words:
     names, leader, session = listed(now.nodes), now.state.leader, now.run.session
     if not now.is_sound(but=now.nodes):
-        return WATCH
+        return Words(WATCH)
     if now.old_leader in now.nodes:
         if leader:
-            return f"{leader} leads Raft now. Watch what the ring and the broker do without {names}."
-        return "Watch the timers run out in Raft's tile. A machine whose timer runs out asks for votes."
+            term = now.state.as_leader(leader).term
+            return Words(f"{leader} has won the votes, and leads Raft now, in term {term}.", RAFT, ("node", leader))
+        text = "Watch the timers run out. A machine whose timer runs out asks for pre-votes, and then for votes."
+        return Words(text, RAFT, ("thing", "timer"))
     if now.servers:
         fact = f"{leader} still leads Raft. " if leader and leader == now.old_leader else ""
-        return f"{fact}Watch what the ring and the broker do without {listed(now.servers)}."
-    if any(each.name in now.nodes for each in consumers(session)):
-        return f"Watch whether the broker's group of consumers rebalances without {names}."
-    return f"You have killed no server. The requests of {names} have stopped."
+        return Words(f"{fact}Watch what the ring and the broker do without {listed(now.servers)}.")
+    if any(consumer.name in now.nodes for consumer in consumers(session)):
+        text = f"Watch whether the broker's group of consumers rebalances without {names}."
+        return Words(text, BROKER, ("thing", "unread"))
+    return Words(f"You have killed no server. The requests of {names} have stopped.")
 
 
-def _before_restart(now: Situation) -> str:
-    return f"{now.nodes[0]} is still down. Press {{key}} to restart it."
+def _before_restart(now: Situation) -> Words:
+    if not now.servers:
+        return Words(f"{now.nodes[0]} is still down. Press {{key}} to restart it.")
+    text = f"{now.nodes[0]} is still down. Press {{key}} to restart it, and watch the ring's hints."
+    return Words(text, RING, ("thing", "hints"))
 
 
-def _after_restart(now: Situation) -> str:
-    missed = ", and catch up on any missed writes" if now.servers else ""
-    return f"Watch {listed(now.nodes)} go back to work{missed}." if now.nodes and now.is_sound() else WATCH
+def _after_restart(now: Situation) -> Words:
+    if not (now.nodes and now.is_sound()):
+        return Words(WATCH)
+    if not now.servers:
+        return Words(f"Watch {listed(now.nodes)} go back to work.")
+    return Words(f"Watch the ring hand any hints over to {listed(now.servers)}.", RING, ("thing", "hints"))
 
 
-def _before_cut(now: Situation) -> str:
+def _before_cut(now: Situation) -> Words:
     state, servers = now.state, now.state.servers.names
     walls = {name: (name in now.across) + (name in now.beyond) for name in servers}
     sides = [[name for name in servers if walls[name] == count] for count in range(3)]
     majority = next((side for side in sides if state.has_quorum(side)), None)
     if not now.across:
-        return "Click a machine to move it behind the wall, or choose from the list."
+        return Words("Click a machine to move it behind the wall, or choose from the list.", RAFT)
     if majority is None:
         fact = "No side has enough running voters for a majority in Raft. "
     elif state.leader:
         fact = f"Raft's leader stands with the {'majority' if state.leader in majority else 'minority'}. "
     else:
         fact = ""
-    return f"{fact}Press Enter to cut the network there."
+    return Words(f"{fact}Press Enter to cut the network there.", RAFT)
 
 
-def _after_cut(now: Situation) -> str:
-    old, topology = now.old_leader, now.topology
-    side = next((each for each in topology.sides if old in each.servers), None)
+def _after_cut(now: Situation) -> Words:
+    old, leader, topology = now.old_leader, now.state.leader, now.topology
+    side = next((side for side in topology.sides if old in side.servers), None)
     if topology.is_whole or now.state.servers.are_hindered(now.state.servers.names):
-        return WATCH
-    if old and now.state.leader == old:
-        return f"Raft's leader {old} still reaches a majority. Watch the ring and the broker."
+        return Words(WATCH)
+    if old and leader == old:
+        return Words(f"Raft's leader {old} still reaches a majority. Watch the ring and the broker.")
     if side is None or now.state.has_quorum(side.servers) or not now.state.servers.runs(old):
-        return WATCH
-    fact = f"{now.state.leader} leads Raft now." if now.state.leader else "Watch for an election."
-    return f"{old} is cut off from a majority, which a leader needs to commit. {fact}"
+        return Words(WATCH)
+    fact = f"{leader} leads Raft now." if leader else "Watch for an election."
+    text = f"{old} is cut off from a majority, which a leader needs to commit. {fact}"
+    return Words(text, RAFT, ("node", leader or old))
 
 
-def _before_heal(now: Situation) -> str:
+def _before_heal(now: Situation) -> Words:
     if now.topology.is_whole:
-        return "This is the past, before the network was cut. Let time run on."
+        return Words("This is the past, before the network was cut. Let time run on.")
     if not now.state.has_quorum(now.state.servers.names):
-        return "Press {key} to heal the network. Raft also needs more machines that run."
+        return Words("Press {key} to heal the network. Raft also needs more machines that run.", RAFT)
     fact = "In Raft, a side needs a majority to commit. " if now.topology.is_split else ""
-    return f"{fact}Press {{key}} to heal the network."
+    return Words(f"{fact}Press {{key}} to heal the network.", RAFT)
 
 
-def _after_heal(now: Situation) -> str:
-    return "Watch the machines rejoin. Where a Raft log differs, the leader's entries win." if now.is_sound() else WATCH
+def _after_heal(now: Situation) -> Words:
+    text = "Watch the machines rejoin. Where a Raft log differs, the leader's entries win."
+    return Words(text, RAFT, ("thing", "logs")) if now.is_sound() else Words(WATCH)
 
 
-def _before_library(now: Situation) -> str:
+def _after_grow(now: Situation) -> Words:
+    new = now.state.servers.names[-1]
+    text = f"Watch the ring rebalance: {new} takes its places, and copies only the keys whose walk now meets it."
+    return Words(text, RING, ("node", new))
+
+
+def _before_consumer_kill(now: Situation) -> Words:
+    text = f"Replicas and the controller make up for a dead machine. Press {{key}} to kill the consumer {now.consumer}."
+    return Words(text, BROKER, ("node", now.consumer))
+
+
+def _before_library(now: Situation) -> Words:
     fact = "This is the past, and you can try something else from here. " if now.run.now < now.run.end else ""
-    return f"{fact}Press {{key}} for lessons and scenarios."
-
-
-Words = str | Callable[[Situation], str]
+    return Words(f"{fact}Press {{key}} for lessons and scenarios.")
 
 
 class Step(NamedTuple):
     """`action` begins the step. In `ask`, `{key}` is its key."""
 
     action: str
-    ask: Words
-    look: Words = ""
+    ask: Words | Callable[[Situation], Words]
+    look: Words | Callable[[Situation], Words] | None = None
 
+
+WALK = (
+    "A key walks clockwise round the ring, and is stored on the first machines that it meets. Each machine has "
+    "several places, which evens out the load. Press {key} to add a machine."
+)
+PILE = "While the consumers rebalance, none of them reads. Watch the unread records pile up, and then drain."
+HEIRS = "Watch the dead consumer's records pile up. Once it has been silent for too long, the others rebalance."
 
 STEPS = (
     Step("kill", _before_kill, _after_kill),
     Step("restart", _before_restart, _after_restart),
-    Step("partition", "Press {key} to make a network partition."),
+    Step("partition", Words("Press {key} to make a network partition.", RAFT)),
     Step("cut", _before_cut, _after_cut),
     Step("heal", _before_heal, _after_heal),
-    Step("grow", "Press {key} to add a machine.", "Watch what the ring, Raft and the broker do with the new machine."),
+    Step("grow", Words(WALK, RING, ("thing", "walk")), _after_grow),
     Step(
         "add_consumer",
-        "Press {key} to add a consumer and cause a rebalance.",
-        "Watch the lines from the broker's partitions to the consumers.",
+        Words("Press {key} to add a consumer to the broker.", BROKER, ("thing", "consumers")),
+        Words(PILE, BROKER, ("thing", "unread")),
     ),
-    Step("follow_write", "Press {key} to follow one write.", "Space shows the next step. Esc stops following."),
-    Step("jump_back", "Everything was recorded. Press {key} to go back in time to the last fault or repair."),
-    Step("zoom", "The arrows select a machine, and with Shift a tile. Press {key} to zoom into it. Esc leads back."),
+    Step("kill_consumer", _before_consumer_kill, Words(HEIRS, BROKER, ("thing", "unread"))),
+    Step(
+        "follow_write",
+        Words("Press {key} to follow one write."),
+        Words("Space shows the next step. Esc stops following."),
+    ),
+    Step("jump_back", Words("Everything was recorded. Press {key} to go back to just before the last fault.")),
+    Step(
+        "zoom", Words("The arrows select a machine, and with Shift a tile. Press {key} to zoom in, and Esc to leave.")
+    ),
     Step("library", _before_library),
 )
 
@@ -221,7 +278,7 @@ class Tour:
 
     def __init__(self, service: str, keys: Mapping[str, str]) -> None:
         self._service = service
-        self._keys = {**keys, "restart": keys["kill"], "cut": "Enter"}
+        self._keys = {**keys, "restart": keys["kill"], "kill_consumer": keys["kill"], "cut": "Enter"}
         self._place = 0
         self._since: int | None = None
         """When the present step's key was pressed; None while the step asks for it."""
@@ -246,6 +303,8 @@ class Tour:
         """The node that must be selected for the present step; empty if any will do."""
         if self.action == "kill":
             return self._situation(run).state.leader
+        if self.action == "kill_consumer":
+            return self._situation(run).consumer
         return self._nodes[0] if self.action == "restart" else ""
 
     def acted(self, action: str, run: LiveRun, *nodes: str, at: int | None = None) -> None:
@@ -253,6 +312,9 @@ class Tour:
 
         A change that belongs to no coming step ends the present one's watching, since something else goes on now.
         """
+        is_late = action == "kill" and not self.is_over and STEPS[self._place].action.endswith("consumer")
+        if is_late and any(consumer.name in nodes for consumer in consumers(run.session)):
+            action = "kill_consumer"
         ahead = [place for place in range(self._place, len(STEPS)) if STEPS[place].action == action]
         is_pointless = action == "heal" and self.action == "partition"
         if ahead and ahead[0] <= self._place + 2 and not is_pointless:
@@ -271,7 +333,7 @@ class Tour:
 
     def follow(self, run: LiveRun) -> None:
         """Go on to the next step if this one has happened, or if there is nothing left for it to undo."""
-        if self._since is not None and (not STEPS[self._place].look or self._has_settled(run, self._since)):
+        if self._since is not None and (STEPS[self._place].look is None or self._has_settled(run, self._since)):
             self._place, self._since = self._place + 1, None
         if self.action == "restart":
             world = run.session.world
@@ -280,6 +342,8 @@ class Tour:
                 self._place += 1
         elif self.action == "heal" and run.now >= run.end and self._situation(run).topology.is_whole:
             self._place += 1
+        elif self.action == "kill_consumer":
+            self._place += not self._situation(run).consumer
 
     def _has_settled(self, run: LiveRun, since: int) -> bool:
         if STEPS[self._place].action == "follow_write":
@@ -296,20 +360,29 @@ class Tour:
 
     def text(self, run: LiveRun, selected: str) -> str:
         """What to read now; empty when the tour is over."""
+        return self._words(run, selected).text
+
+    def spotlight(self, run: LiveRun) -> Spotlight:
+        """What the text speaks of."""
+        _, system, thing = self._words(run, "")
+        return Spotlight(next((spec.name for spec in run.session.spec.services if spec.kind == system), ""), thing)
+
+    def _words(self, run: LiveRun, selected: str) -> Words:
         if self.is_over:
-            return ""
-        step, subject = STEPS[self._place], self.subject(run)
+            return Words("")
+        step, subject, now = STEPS[self._place], self.subject(run), self._situation(run)
         key = self._keys[step.action]
         if self.action == "kill" and not subject:
-            if self._situation(run).is_stuck:
-                return f"{STUCK} {self._keys['heal']} heals the network, and {key} restarts a machine."
-            return "Raft has no leader that works at the moment. Watch for an election."
+            if now.is_stuck:
+                return Words(f"{STUCK} {self._keys['heal']} heals the network, and {key} restarts a machine.", RAFT)
+            return Words("Raft has no leader that works at the moment. Watch for an election.", RAFT)
         if subject and subject != selected:
             key = f"the arrows until {subject} is selected, then {key}"
-        if self._since is not None and step.action in FAULTS and self._situation(run).is_stuck:
-            return STUCK
-        words = step.ask if self._since is None else step.look
-        return (words if isinstance(words, str) else words(self._situation(run))).replace("{key}", key)
+        if self._since is not None and step.action in FAULTS and now.is_stuck:
+            return Words(STUCK, RAFT)
+        words = step.ask if self._since is None or step.look is None else step.look
+        words = words if isinstance(words, Words) else words(now)
+        return words._replace(text=words.text.replace("{key}", key))
 
     def explanations(self, text: str) -> str:
         """What must be read before `text`: the meanings of its terms, unless an earlier text has given them."""
@@ -321,6 +394,6 @@ class Tour:
 
     @property
     def progress(self) -> str:
-        """`3/8`. Opening the choice of a partition and cutting count as one step."""
+        """`3 of 8`. Opening the choice of a partition and cutting count as one step."""
         steps = [step for step in STEPS if step.action != "cut"]
-        return f"{sum(step in steps for step in STEPS[: self._place + 1])}/{len(steps)}"
+        return f"{sum(step in steps for step in STEPS[: self._place + 1])} of {len(steps)}"

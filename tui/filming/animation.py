@@ -25,13 +25,16 @@ from tui.dashboard.tour import Tour
 from tui.drawing.paper import Paper, Row
 from tui.drawing.style import Look
 from tui.drawing.theme import ink, mix
+from tui.drawing.wrapping import wrap
 from tui.filming.replay import Replay
 from tui.filming.shapes import HEIGHT, LEVEL, WIDTH, outline
 from tui.input.actions import add_machine
 from tui.input.keys import KEYS
 from tui.live.following import FIRST_VALUE, Following
 
-COLUMNS, ROWS = 120, 35
+COLUMNS, ROWS = 120, 36
+BOARD = Size(COLUMNS, ROWS - 2)
+"""Below it are two rows of words."""
 SLICE = 40
 """Columns that change together: the width of a tile."""
 
@@ -48,7 +51,7 @@ START = 500_000
 """By then the cluster works (us)."""
 
 LOOK = Look()
-_STYLE = (
+STYLE = (
     "text{font:16px 'DejaVu Sans Mono',Menlo,Consolas,monospace;white-space:pre}.b{font-weight:700}"
     "path{shape-rendering:crispEdges}"
 )
@@ -62,12 +65,15 @@ def pictures() -> Iterator[Paper]:
     service = next(name for name in run.watched if "elect" in run.log.displays[name].actions)
     tour, view, frames, waited = Tour(service, keys), Viewpoint(run.watched, service=service, keys=keys), 0, 0
     yield from _followed_write(run, board, view)
-    while tour.action != "follow_write":
+    view.subjects = subjects = list[tuple[int, str]]()
+    while tour.action != "kill_consumer":
         view.node, view.pace = tour.subject(run) or view.node, run.pace_words()
+        view.spotlight = tour.spotlight(run)
+        subjects.append((run.now, view.spotlight.service))
         taken = board.take(run, view, FRAME)
         if frames % KEPT == 0:
-            painted = paint_board(taken, Size(COLUMNS, ROWS - 1), LOOK)
-            yield _page(painted, f"Tour {tour.progress}: {tour.text(run, view.node)}")
+            painted = paint_board(taken, BOARD, LOOK)
+            yield _page(painted, tour.text(run, view.node))
         frames, waited = frames + 1, waited + 1 if tour.action else 0
         if waited > READING:
             _take_step(run, tour, service, view.node)
@@ -78,7 +84,8 @@ def pictures() -> Iterator[Paper]:
 def _page(painted: Paper, words: str) -> Paper:
     page = Paper(COLUMNS, ROWS, ink(LOOK.palette.text, mix(LOOK.palette.ground, LOOK.palette.gold, 0.18)))
     page.paste(painted, 0, 0)
-    page.text(1, ROWS - 1, words, page.styles[-1][0])
+    for y, row in enumerate(wrap(words, COLUMNS - 2), BOARD.height):
+        page.text(1, y, row, page.styles[-1][0])
     return page
 
 
@@ -92,7 +99,7 @@ def _followed_write(run: Replay, board: Board, view: Viewpoint) -> Iterator[Pape
         if following.has_unseen:
             following.show_next()
             view.pace = run.pace_words()
-            yield from [_page(paint_board(board.take(run, view, FRAME), Size(COLUMNS, ROWS - 1), LOOK), words)] * HELD
+            yield from [_page(paint_board(board.take(run, view, FRAME), BOARD, LOOK), words)] * HELD
         else:
             run.session.run_until(run.now + GLANCE)
     run.stop_following()
@@ -120,7 +127,7 @@ def _name(color: Color | None) -> str:
     return color.name if color is not None else LOOK.palette.panel
 
 
-def _drawn(row: Row) -> tuple[Svg, ...]:
+def row_as_svg(row: Row) -> tuple[Svg, ...]:
     """One row in SVG: backgrounds, then shapes with a path for each colour, then text."""
     grounds, texts, x = [], [], 0
     for ground, cells in groupby(_name(style.bgcolor) for style in row[1]):
@@ -149,7 +156,7 @@ def animation(pages: list[Paper]) -> str:
     uses = []
     for y, x in ((y, x) for y in range(ROWS) for x in range(0, COLUMNS, SLICE)):
         cut = slice(x, x + SLICE)
-        shown = [rows.setdefault(_drawn((page.chars[y][cut], page.styles[y][cut])), len(rows)) for page in pages]
+        shown = [rows.setdefault(row_as_svg((page.chars[y][cut], page.styles[y][cut])), len(rows)) for page in pages]
         changes = [(at, row) for at, row in enumerate(shown) if not at or row != shown[at - 1]]
         values = ";".join(f"#r{row}" for _, row in changes)
         times = ";".join(f"{at / len(pages):.4f}" for at, _ in changes)
@@ -159,7 +166,7 @@ def animation(pages: list[Paper]) -> str:
         uses.append(element("use", *moves, x=x * WIDTH, y=y * HEIGHT, **{"xlink:href": f"#r{shown[0]}"}))
     drawn = element("defs", *(element("g", *row, id=f"r{number}") for row, number in rows.items()))
     frame = {"xmlns:xlink": "http://www.w3.org/1999/xlink", "style": f"background:{LOOK.palette.panel}"}
-    return picture("The tour", (COLUMNS * WIDTH, ROWS * HEIGHT), element("style", _STYLE), drawn, *uses, **frame)
+    return picture("The tour", (COLUMNS * WIDTH, ROWS * HEIGHT), element("style", STYLE), drawn, *uses, **frame)
 
 
 if __name__ == "__main__":

@@ -30,7 +30,7 @@ class Cut(NamedTuple):
 
 
 class Topology(NamedTuple):
-    """A healthy network has one side and no cuts. The largest side comes first."""
+    """A healthy network has one side and no cuts. The side that was largest comes first, in every picture."""
 
     sides: tuple[Side, ...]
     shared: Names = ()
@@ -50,16 +50,10 @@ class Topology(NamedTuple):
         """Whether every machine reaches every server."""
         return not (self.is_split or self.cuts or self.stranded)
 
-    def seen_by(self, state: ServiceState) -> Topology:
-        """The topology, with the side first on which this service goes on: the one with its quorum, or most that
-        run."""
-
-        missing = state.servers.missing(state.servers.names)
-
-        def strength(side: Side) -> tuple[bool, int]:
-            return state.has_quorum(side.servers), sum(name not in missing for name in side.servers)
-
-        return self._replace(sides=tuple(sorted(self.sides, key=strength, reverse=True)))
+    @property
+    def machines(self) -> Names:
+        """From left to right."""
+        return (*(name for side in self.sides for name in (*side.servers, *side.clients)), *self.shared, *self.stranded)
 
 
 def voting(session: Session, services: Iterable[str]) -> ServiceState:
@@ -68,38 +62,49 @@ def voting(session: Session, services: Iterable[str]) -> ServiceState:
     return next((each for each in states if each.voters), states[0])
 
 
-def side_label(state: ServiceState, servers: Names, is_planned: bool = False) -> str:
-    """`majority: 3 of 5`, `minority: 2 of 5 Raft voters, 1 down`.
+class SideLabel(NamedTuple):
+    """`majority` and `3 of 5`; `minority` and `2 of 5 Raft voters, 1 down`."""
 
-    Only servers count that run and have a vote, and on a side that exists already, only those that can work together.
-    """
+    word: str
+    voters: str
+    has_quorum: bool
+
+    def __str__(self) -> str:
+        return f"{self.word}: {self.voters}"
+
+
+def side_label(state: ServiceState, servers: Names, is_planned: bool = False) -> SideLabel:
+    """Only servers count that run and have a vote, and on a side that exists already, only those that work together."""
     voters = state.voters or tuple(state.servers)
     here = [name for name in voters if name in servers]
     missing = [name for name in here if not state.servers.runs(name)] if is_planned else state.servers.missing(here)
     count = len(here) - len(missing)
     word = "majority" if 2 * count > len(voters) else "half" if 2 * count == len(voters) else "minority"
-    if state.voters and state.has_quorum({*here} - {*missing}) != (word == "majority"):  # Flexible or joint quorums.
-        word = "quorum" if word != "majority" else "no quorum"
+    has_quorum = state.has_quorum({*here} - {*missing}) if state.voters else word == "majority"
+    if has_quorum != (word == "majority"):  # Flexible or joint quorums.
+        word = "quorum" if has_quorum else "no quorum"
     troubles = Counter(map(state.servers.trouble, missing))
     is_its_own = state.voters and (len(voters) < len(state.servers) or "stopped" in troubles)
     whose = f" {state.title.removeprefix('the ') or state.service} voters" if is_its_own else ""
-    label = f"{word}: {count} of {len(voters)}{whose}"
-    return ", ".join((label, *(f"{number} {trouble}" for trouble, number in troubles.items())))
+    counts = (f"{count} of {len(voters)}{whose}", *(f"{number} {trouble}" for trouble, number in troubles.items()))
+    return SideLabel(word, ", ".join(counts), has_quorum)
 
 
-def topology_of(world: World, servers: Names, clients: Names) -> Topology:
+def topology_of(world: World, servers: Names, clients: Names, first_servers: Names = ()) -> Topology:
+    """Servers that were added to the `first_servers` make no side larger, so that they move none."""
     links = (link for each in world.network.links_from.values() for link in each.values() if not link.plain)
-    return arrange(servers, clients, frozenset((link.source, link.target) for link in links if link.blocked))
+    blocked = frozenset((link.source, link.target) for link in links if link.blocked)
+    return arrange(servers, clients, blocked, first_servers)
 
 
 @lru_cache(maxsize=32)
-def arrange(servers: Names, clients: Names, blocked: frozenset[tuple[str, str]]) -> Topology:
+def arrange(servers: Names, clients: Names, blocked: frozenset[tuple[str, str]], first_servers: Names = ()) -> Topology:
     """The topology in which the `blocked` links, each from a source to a target, pass nothing."""
 
     def touch(one: str, other: str) -> bool:
         return (one, other) not in blocked or (other, one) not in blocked
 
-    groups = sorted(_connected(servers, touch), key=lambda group: -len(group))
+    groups = sorted(_connected(servers, touch), key=lambda group: -len({*group} & {*(first_servers or servers)}))
     reached = {each: [group for group in groups if any(touch(each, name) for name in group)] for each in clients}
     sides = tuple(Side(group, tuple(each for each in clients if reached[each] == [group])) for group in groups)
     in_touch = (Side(group, tuple(each for each in clients if group in reached[each])) for group in groups)

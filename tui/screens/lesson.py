@@ -79,6 +79,10 @@ class LessonScreen(MainScreen):
         if event.input is self.lesson.line:
             self.lesson.action_submit()
 
+    def on_input_changed(self, event: Input.Changed) -> None:
+        if event.input is self.lesson.line:
+            self.lesson.typed()
+
     def _hand_over(self, run: LessonRun, greeting: str) -> None:
         """Give this screen's place to another, and close whatever has opened above it meanwhile."""
         screen = LessonScreen(run, self.config, greeting)

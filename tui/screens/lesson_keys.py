@@ -44,10 +44,8 @@ class LessonControl:
         self.taught, self.sitting, self.player, self.words = taught, taught.sitting, taught.player, taught.player.say
         self.view = LessonView(controls, board, self.player, self._turned, self._closing_words)
         self._named = {key.action: key.shown for key in (*LESSON_KEYS, *controls.keys)}
-        self.line = TypingLine(
-            placeholder=self.words("type-answer"), compact=True, id="answer-line", select_on_focus=False
-        )
-        """Where an answer is typed."""
+        self.line = TypingLine(compact=True, id="answer-line", select_on_focus=False)
+        """Takes the keys of an answer. It has no height: the sheet shows its text, below the question."""
         self.line.cursor_blink = False
         self._doubt = ""
         """The question that the last key has raised, and that the same key confirms."""
@@ -112,6 +110,8 @@ class LessonControl:
     def _closing_words(self) -> tuple[Passage, ...]:
         if self.player.stage is Stage.OVER:
             return (*self._following, Passage("muted", self.words("yours")))
+        if self.line.display:
+            return (GAP, Passage("ask", f"{self.line.value}_", self.words("your-bet")))
         return (GAP, Passage("ask", "", self._doubt)) if self._doubt else ()
 
     def on_tutor_moved(self, _: Tutor.Moved | None = None) -> None:
@@ -335,14 +335,24 @@ class LessonControl:
         self.line.insert_text_at_cursor(character) if character else self.line.action_delete_left()
 
     def _open_line(self) -> None:
-        self.line.display = True
+        self.view.is_reading, self.line.display, self._doubt = True, True, ""
         self._screen.set_focus(self.line)
-        self.on_tutor_moved()
+        self._voice.paint()
+        self.view.tutor.turn(len(self.player.page.text))
+
+    def typed(self) -> None:
+        """The answer has changed. After a number, the key that goes on is no part of it, and places the bet."""
+        number = self.line.value.removesuffix(self._named["grow"])
+        if number != self.line.value and number.replace(".", "").isdigit():
+            self.line.value = number
+            self.action_submit()
+        elif self.line.display:
+            self._voice.paint()
 
     def _close_line(self) -> None:
         self.line.display, self.line.value = False, ""
         self._controls.view.take_focus()
-        self.on_tutor_moved()
+        self._voice.paint()
 
     def action_submit(self) -> None:
         """Place the typed bet."""

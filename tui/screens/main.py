@@ -20,6 +20,7 @@ from textual.widget import Widget
 
 from tui.config import Config
 from tui.control.controls import Controls, deliver
+from tui.control.touring import is_newcomer
 from tui.dashboard.layout import NODE, TILE
 from tui.dialogs.steady import SteadyScreen
 from tui.input.actions import takes_consumers
@@ -77,7 +78,7 @@ class MainScreen(SteadyScreen[None]):
         go_to_work(self.run)
         self.selection.look_at(self.selection.able("elect") or self.selection.service)
         self.selection.select_leader()
-        if coached:
+        if coached and is_newcomer():
             self.controls.touring.begin()
 
     @property

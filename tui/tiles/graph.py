@@ -103,6 +103,8 @@ def draw_graph(canvas: Canvas, scene: Scene, graph: Graph) -> None:
     traffic.draw(canvas, graph.wording if is_roomy else None)
     if not (places.walls or is_roomy or clients) and any(each.timer is not None for each in members):
         canvas.text(0, 0, f"{canvas.look.glyphs.bar_full} timer", canvas.colors.dim)
+    if not (places.walls or is_roomy or clients) and (badged := next((it for it in members if it.short_badge), None)):
+        canvas.right(0, f"{badged.badge[0]}: {badged.badge.split()[0]}")
 
 
 def draw_strip(canvas: Canvas, scene: Scene, graph: Graph) -> None:
@@ -157,7 +159,7 @@ def _card(canvas: Canvas, member: Member, point: Point, places: Places, taken: s
     is_tall = places.rows > 2 and machine.hue is not None
     if machine.paused and machine.hue is None:
         member = Member(member.name, "paused", ill=True)  # A client's caption says what it is doing.
-    spans = [draw_chip(canvas, middle, y, member, member.badge if is_tall else "")]
+    spans = [draw_chip(canvas, middle, y, member, member.badge if is_tall else member.short_badge)]
 
     def write(text: str, color: str, is_bold: bool) -> None:
         text = fitting(text, width)

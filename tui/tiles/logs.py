@@ -1,12 +1,13 @@
 """The servers' copies of a replicated log, one above the other, with the same index in the same column.
 
 An entry is a cell with its index. With more room the newest show their values, below their indexes. In each row, `t2`
-stands where term 2 begins, and a bar where the server's commit index is.
+stands where term 2 begins, and a bar where the server's commit index is. If a log ends far behind the others, all rows
+show the indexes at its end, and then a mark for the gap.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from functools import cache, partial
 from itertools import takewhile
 from typing import NamedTuple
@@ -24,7 +25,10 @@ from tui.tiles.member import draw_rows, rows_of, wall_row
 IN_TRANSIT = 2
 """So many entries are not final for a moment in any healthy log. Only a longer tail is pointed out."""
 
-COMMIT_POINT = "┃"
+END = 3
+"""Of a log that is far behind, at most so many entries are shown."""
+
+COMMIT_POINT, GAP = "┃", "⋯"
 DIM = "dim: not on disk"
 
 SHORT_VALUE, LONG_VALUE = 3, 14
@@ -99,26 +103,53 @@ class Cell(NamedTuple):
     width: int
     mark: int
     has_value: bool
+    follows_gap: bool = False
 
 
 def _cells(logs: Logs, room: int, last: int, values: int = 0, width_of: Callable[[int], int] = int) -> list[Cell]:
-    """As many cells as fit, up to the index `last`. The newest `values` of them are `width_of` their index wide."""
-    found: list[Cell] = []
-    used = first_mark = 0
-    for index in range(last, 0, -1):
-        terms = [(_term(log, index), _term(log, index - 1)) for log in logs.copies.values()]
-        marks = [(len(str(term)) + 2, term != before) for term, before in terms if term is not None]
-        width = width_of(index) if len(found) < values else len(str(index))
-        mark = max((each for each, _ in marks), default=0) if room > 12 else 0
-        if used + width + 1 + mark > room and found:
-            break
-        own = mark if any(is_new for _, is_new in marks) else 0
-        found.append(Cell(index, used, width, own, len(found) < values))
-        used, first_mark = used + width + 1 + own, mark
-    if found:  # The first cell in sight always says its term.
-        used += first_mark - found[-1].mark
-        found[-1] = found[-1]._replace(mark=first_mark)
-    return [each._replace(x=used - each.x - each.width - 1) for each in reversed(found)]
+    """As many cells as fit, up to the index `last`. The newest `values` of them are `width_of` their index wide.
+
+    The ends of logs that would be out of sight get up to half of the room, the newest of them first.
+    """
+
+    def placed(indexes: Sequence[int]) -> list[Cell]:
+        cells, x = [], 0
+        for before, index in zip((None, *indexes), indexes, strict=False):
+            follows_gap, has_value = before is not None and index > before + 1, index > last - values
+            mark = _mark(logs, index, before) if room > 12 and (before or values) else 0
+            x += mark + follows_gap * (len(GAP) + 1)
+            cells.append(
+                Cell(index, x, width_of(index) if has_value else len(str(index)), mark, has_value, follows_gap)
+            )
+            x += cells[-1].width + 1
+        return cells
+
+    def width(indexes: Collection[int]) -> int:
+        return next((cell.x + cell.width + 1 for cell in placed(sorted(indexes))[::-1]), 0)
+
+    def filled(shown: set[int]) -> set[int]:
+        for index in range(last, 0, -1):
+            if index < last and width({*shown, index}) > room:
+                break
+            shown = {*shown, index}
+        return shown
+
+    newest, ends = filled(set()), set[int]()
+    behind = sorted({log.last for log in logs.copies.values() if 0 < log.last < min(newest, default=0)}, reverse=True)
+    for index in (end - back for back in range(END) for end in behind if end > back and last == logs.last):
+        if (not ends or width({*ends, index}) <= room // 2) and width({*ends, index, last}) <= room:
+            ends.add(index)
+    return placed(sorted(filled(ends) if ends else newest))
+
+
+def _mark(logs: Logs, index: int, before: int | None) -> int:
+    """The columns for the terms before this index: if one begins since the index `before`, or if the first differ."""
+    terms = [(term, log) for log in logs.copies.values() if (term := _term(log, index)) is not None]
+    if before is None:
+        is_needed = len({term for term, _ in terms}) > 1
+    else:
+        is_needed = any(_term(log, before) not in (None, term) for term, log in terms)
+    return max(len(str(term)) + 2 for term, _ in terms) if is_needed else 0
 
 
 def _term(log: Log, index: int) -> int | None:
@@ -136,19 +167,21 @@ def _open_tail(log: Log) -> int:
 
 def draw_outline(canvas: Canvas, scene: Scene, logs: Logs) -> None:
     """A heading, and a row of indexes for each server."""
-    title, term, final, not_final = logs.terms
+    title, _, final, not_final = logs.terms
     cells = cache(lambda width: _cells(logs, width, logs.last))
     rows = canvas.part(0, 1, canvas.width, canvas.height)
     draw_rows(rows, scene, lambda row, name: _row(row, scene, logs, name, cells(row.width)))
     point = f"{final} up to {COMMIT_POINT}"
-    headings = [f"{title}  {term[0]}: {term}  {point}", f"{title}  {point}", point]
+    headings = [f"{title}  {point}", point]
     is_known = not any((entry := log.entry(log.known + 1)) and entry.is_final for log in logs.copies.values())
     if has_dim_entries(logs):
         headings = [f"{title}  {point}  {DIM}", f"{point}  {DIM}", DIM]
     elif is_known and any(_open_tail(log) > IN_TRANSIT for log in logs.copies.values()):
-        known, is_drawn = max(log.known for log in logs.copies.values()), COMMIT_POINT in canvas.page.plain()
+        known = max(log.known for log in logs.copies.values())
+        is_drawn = any(cell.index == known for cell in cells(canvas.width - 1 - max(map(len, scene.moment.servers))))
         headings.insert(0, f"{title}  {final} {f'{COMMIT_POINT} {not_final}' if is_drawn else f'up to {known}'}")
-    canvas.fitted(0, 0, next((each for each in headings if len(each) <= canvas.width), title))
+    heading = next((heading for heading in headings if len(heading) <= canvas.width), title)
+    canvas.target(0, 0, canvas.fitted(0, 0, heading), "thing", "logs")
 
 
 def has_dim_entries(logs: Logs) -> bool:
@@ -163,31 +196,22 @@ def draw_indexes(row: Canvas, scene: Scene, logs: Logs, name: str) -> None:
 
 
 def _row(row: Canvas, scene: Scene, logs: Logs, name: str, cells: Sequence[Cell]) -> None:
-    """A log that ends before the cells of the others shows its own last entries."""
     log = logs.copies.get(name)
     if log is None or not (log.last and cells):
         absent = "not a member" if row.is_up(name) else "down"
         row.fitted(0, 0, "" if row.width < 12 else absent if log is None else "empty")
         return
-    if log.last < cells[0].index:
-        # A deposed leader can have the longest log, and nobody is behind that.
-        newest = max(logs.copies.values(), key=lambda each: (_term(each, each.last) or 0, each.last))
-        tail, behind = _open_tail(log), newest.last - log.last
-        is_own = tail and _term(newest, log.last) != _term(log, log.last)  # Else the longer logs have that tail too.
-        wordings = [f"(at risk from {log.last - tail + 1} on)", "(end at risk)"] if is_own else []
-        wordings += [f"({behind} behind)", "(behind)"] if behind > 0 else []
-        words = next((each for each in wordings if len(f"{log.last} {each}") <= row.width), "")
-        cells = _cells(logs._replace(copies={name: log}), min(30, row.width - len(words) - 1), log.last)
-        row.fitted(cells[-1].x + cells[-1].width + 1, 0, words, row.colors.gold)
-    for cell in cells:
+    own = [cell for cell in cells if cell.index <= log.last]
+    if not own or any(cell.follows_gap for cell in cells[len(own) :]):
+        _tell_lag(row.part(own[-1].x + own[-1].width + 1 if own else 0, 0, row.width, 1), logs, log)
+    for before, cell in zip((None, *own), own, strict=False):
         entry = log.entry(cell.index)
+        if cell.follows_gap:
+            row.sign(cell.x - cell.mark - len(GAP) - 1, 0, GAP, row.colors.text, "log entries that are left out")
         if entry is not None:
             _entry(row, scene, logs, name, cell, entry)
-            begins_term = cell is cells[0] or entry.term != _term(log, cell.index - 1)
-            if cell.mark and begins_term and entry.term is not None:
-                mark, color = f"{logs.terms.term[0]}{entry.term}", _color(row, entry.term, entry.author)
-                meaning = f"the {logs.terms.term} of the log entries after it, in the colour of its leader"
-                row.sign(cell.x - cell.mark, 0, mark, color, meaning)
+            if cell.mark and (before is None or entry.term != _term(log, before.index)):
+                _draw_term(row, cell.x - cell.mark, logs, entry)
         elif cell.index <= log.compacted:
             row.sign(cell.x, 0, row.look.glyphs.compacted * cell.width, row.colors.faint, "a log entry in a snapshot")
         elif cell.index < log.last:
@@ -195,6 +219,22 @@ def _row(row: Canvas, scene: Scene, logs: Logs, name: str, cells: Sequence[Cell]
         if cell.index == log.known:
             meaning = f"in a log: the node knows that the entries up to here are {logs.terms.final}"
             row.sign(cell.x + cell.width, 0, COMMIT_POINT, row.colors.bright, meaning)
+
+
+def _tell_lag(room: Canvas, logs: Logs, log: Log) -> None:
+    """A deposed leader can have the longest log, and nobody is behind that."""
+    newest = max(logs.copies.values(), key=lambda other: (_term(other, other.last) or 0, other.last))
+    tail, behind = _open_tail(log), newest.last - log.last
+    is_own = tail and _term(newest, log.last) != _term(log, log.last)  # Else the longer logs have that tail too.
+    wordings = [f"(at risk from {log.last - tail + 1} on)", "(end at risk)", "(at risk)"] if is_own else []
+    wordings += [f"({behind} behind)", "(behind)"] if behind > 0 else []
+    room.text(0, 0, next((words for words in wordings if len(words) <= room.width), ""), room.colors.gold)
+
+
+def _draw_term(row: Canvas, x: int, logs: Logs, entry: Entry) -> None:
+    if entry.term is not None:
+        meaning = f"the {logs.terms.term} of the log entries after it, in the colour of its leader"
+        row.sign(x, 0, f"{logs.terms.term[0]}{entry.term}", _color(row, entry.term, entry.author), meaning)
 
 
 def _entry(row: Canvas, scene: Scene, logs: Logs, name: str, cell: Cell, entry: Entry) -> None:
@@ -252,7 +292,7 @@ def draw_logs(canvas: Canvas, scene: Scene, logs: Logs, columns: Sequence[Column
     """
     rows = rows_of(scene, canvas.height - 1)
     pitch = 2 if 2 * len(rows) + 2 + notes <= canvas.height else 1
-    left = max(len(logs.terms.title), *(len(name) for name in scene.moment.servers)) + 1
+    left = max(len(logs.terms.title) + _room_for_term(logs), *(len(name) for name in scene.moment.servers)) + 1
     label = scene.followed.label if scene.followed is not None else ""
     most = min(LONG_VALUE, (canvas.width - left) // 2 - 3)  # Two values are shown in any case.
     width_of = cache(partial(_width, scene, logs, most))
@@ -264,7 +304,10 @@ def draw_logs(canvas: Canvas, scene: Scene, logs: Logs, columns: Sequence[Column
         shown.pop()
     right = canvas.width - sum(each.width for each in shown)
     cells = _window(scene, logs, right - left, width_of)
-    canvas.text(0, 0, logs.terms.title, canvas.colors.text, bold=True)
+    x = canvas.text(0, 0, logs.terms.title, canvas.colors.text, bold=True) + 1
+    firsts = (log.entry(cell.index) for cell in cells[:1] if not cell.mark for log in logs.copies.values())
+    if first := next(filter(None, firsts), None):  # Beside a server's name, it would be taken for the server's term.
+        _draw_term(canvas, x, logs, first)
     for cell in cells:
         is_followed = scene.followed is not None and scene.followed.index == cell.index
         if cell.has_value:
@@ -290,6 +333,11 @@ def draw_logs(canvas: Canvas, scene: Scene, logs: Logs, columns: Sequence[Column
     return below
 
 
+def _room_for_term(logs: Logs) -> int:
+    terms = (_term(log, log.last) for log in logs.copies.values())
+    return max((len(str(term)) + 2 for term in terms if term is not None), default=0)
+
+
 def _width(scene: Scene, logs: Logs, most: int, index: int) -> int:
     """The columns for the values at this index, with their brackets."""
     entries, followed = (log.entry(index) for log in logs.copies.values()), scene.followed
@@ -301,21 +349,26 @@ def _width(scene: Scene, logs: Logs, most: int, index: int) -> int:
 def _window(scene: Scene, logs: Logs, room: int, width_of: Callable[[int], int]) -> list[Cell]:
     """Values give way to indexes if that brings into sight where the logs' open ends begin."""
     last, followed = logs.last, scene.followed.index if scene.followed is not None else None
-    cells = _cells(logs, room, last, last, width_of)
+    cells = _cells(logs, room, last, room // (SHORT_VALUE + 2), width_of)
     if followed is not None and 0 < followed <= last:
         for end in range(min(last, followed + len(cells)), followed - 1, -1):
             cells = _cells(logs, room, end, end, width_of)
             if cells[0].index <= max(1, followed - 1):
                 break
         return cells
-    reach = next((each.index for each in _cells(logs, room, last)), 0)
+    reach = _start(_cells(logs, room, last))
     starts = (log.last - tail + 1 for log in logs.copies.values() if (tail := _open_tail(log)) > IN_TRANSIT)
     wanted = min((max(reach, each - 1) for each in starts if each >= reach), default=last)
-    values = len(cells)
-    while values and cells[0].index > wanted:
+    values = sum(cell.has_value for cell in cells)
+    while values and _start(cells) > wanted:
         values -= 1
         cells = _cells(logs, room, last, values, width_of)
     return cells
+
+
+def _start(cells: Sequence[Cell]) -> int:
+    """The first index after the last gap."""
+    return next((cell.index for cell in reversed(cells) if cell.follows_gap or cell is cells[0]), 0)
 
 
 def explain_cells(flow: Flow, terms: Terms) -> None:

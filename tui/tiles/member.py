@@ -60,6 +60,12 @@ class Member(NamedTuple):
     tone: Tone = "plain"
     tally: Tally | None = None
 
+    @property
+    def short_badge(self) -> str:
+        """`t2` for the badge `term 2`; empty for one that is no noun with a number."""
+        noun, _, number = self.badge.partition(" ")
+        return f"{noun[0]}{number}" if number.isdigit() else ""
+
     def color(self, canvas: Canvas) -> str:
         """The colour of the caption."""
         if self.ill or not canvas.is_up(self.name):
@@ -142,6 +148,7 @@ def draw_timer(canvas: Canvas, x: int, y: int, width: int, member: Member) -> in
     left, glyphs = member.timer or 0.0, canvas.look.glyphs
     meaning = "an election timer: heartbeats refill it, and when it runs out the node calls an election"
     canvas.explain(glyphs.bar_full, canvas.color_of(member.name), meaning)
+    canvas.target(x, y, width, "thing", "timer")
     return canvas.bar(x, y, width, left, canvas.colors.vermilion if left < NEARLY_OUT else canvas.color_of(member.name))
 
 
@@ -172,7 +179,8 @@ def wall_column(canvas: Canvas, x: int, top: int, height: int) -> None:
 def wall_row(canvas: Canvas, y: int) -> None:
     canvas.explain("╳", canvas.colors.vermilion, WALL)
     canvas.text(0, y, "╳" * canvas.width, mix(canvas.ground, canvas.colors.vermilion, 0.8))
-    canvas.centred(canvas.width // 2, y, " partition ", canvas.colors.vermilion, bold=True)
+    if canvas.width > 14:
+        canvas.centred(canvas.width // 2, y, " partition ", canvas.colors.vermilion, bold=True)
 
 
 def rows_of(scene: Scene, height: int) -> list[str]:

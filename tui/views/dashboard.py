@@ -147,7 +147,9 @@ class DashboardView:
             self._zoom_for(run.following)
         if self._regions(self.widget.size) != placed:
             self.widget.rearrange()
-        run.watched = (view.service,) if view.zoom == TILE else view.tiles
+        self._controls.touring.aim(view)
+        spoken_of = tuple(name for name in view.tiles if name == view.spotlight.service)
+        run.watched = (view.service,) if view.zoom == TILE else spoken_of or view.tiles
         shown = self.past or run
         view.node = selection.node if selection.node in shown.session.world.names else shown.session.spec.nodes[0]
         view.link, view.everything = selection.link, selection.everything
@@ -182,9 +184,12 @@ class DashboardView:
 
     def _tiles(self, size: Size) -> tuple[str, ...]:
         """The selected service always has a tile: it takes the last place if it has none."""
-        most = (layout.most_tiles if self.wanted else layout.usual_tiles)(size.width, size.height)
+        most = layout.most_tiles(*size) if self.wanted else self._usual_count(size)
         tiles, selected = (self.wanted or self._usual())[:most], self._selection.service
         return tiles if selected in tiles else (*tiles[: most - 1], selected)
+
+    def _usual_count(self, size: Size) -> int:
+        return layout.usual_tiles(*size, is_scenario=bool(self.viewpoint.description))
 
     def _usual(self) -> tuple[str, ...]:
         """The services, first those that real clients have used."""
@@ -260,7 +265,7 @@ class DashboardView:
         elif selection.chosen.pop(selection.service, "") or selection.link:
             selection.link = None
         else:
-            self._controls.touring.end()
+            self._controls.touring.leave()
         self._voice.paint()
 
     def action_overview(self) -> None:
@@ -409,7 +414,7 @@ class DashboardView:
             self.wanted = tuple(each for each in shown if each != name) or shown
         else:
             self.wanted = (*shown[: layout.most_tiles(size.width, size.height) - 1], name) if name else ()
-        if self._selection.service not in (self.wanted or self._usual()[: layout.usual_tiles(*size)]):
+        if self._selection.service not in (self.wanted or self._usual()[: self._usual_count(size)]):
             self._selection.look_at((self.wanted or self._usual())[0])
         self.zoom("")
 

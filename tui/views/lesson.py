@@ -17,7 +17,7 @@ from playground.teaching.lessons import LessonPlayer, Stage
 from playground.teaching.lessons.sheet import Passage, Sheet, diagram_of, moment_of, sheet
 from tui.control.controls import Controls
 from tui.dashboard import layout
-from tui.dashboard.picture import Viewpoint
+from tui.dashboard.picture import Spotlight, Viewpoint
 from tui.dashboard.regions import regions, with_events
 from tui.live.lesson import LessonRun
 from tui.live.live import LiveRun
@@ -133,6 +133,8 @@ class LessonView:
         board.past = None if focus.moment is None else self.run.as_of(moment_of(self.player))
         if focus.key:
             selection.choose(focus.key, board.past or self.run)
+        named = ("item", focus.key) if focus.key else ("node", selection.node) if focus.node is not None else None
+        view.spotlight = Spotlight(selection.service, named) if focus.service or named else Spotlight()
 
     def _forget_commands(self, _: LiveRun) -> None:
         self._commands, self._board.past = 0, None

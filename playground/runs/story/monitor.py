@@ -28,16 +28,17 @@ from playground.status.outages import SILENCE
 from playground.status.requests import Requests
 from playground.status.state import ServiceState
 from playground.status.timeline import Timeline
-from playground.status.values import HEADLINE, RECOVERING, SENTENCE, Health, Line, RequestCounts, Status
+from playground.status.values import HEADLINE, RECOVERING, SENTENCE, Health, Line, LineKind, RequestCounts, Status
 from playground.status.words import fitted, lasting, listed, they
 
 MAX_LINES = 1_000
 
-ADDED = "Added the machine"
-
 OUTAGE = "outage"
 LONG = 3
 """The story tells of an outage that lasts this many times as long as a slow request."""
+
+TALLIED = 1_000_000
+"""Beside a weak link, the requests of at most so much time are counted (us)."""
 
 START = 3_000_000
 """A service that has not become healthy by then has failed to start (us)."""
@@ -145,8 +146,8 @@ class Monitor:
             self.tell(Line(seen.at, "", text, (seen.node,), Health.DOWN, actor="machine"))
         elif type(seen) is Booted and seen.life == 1 and seen.at == self._world.node(seen.node).booted_at > 0:
             is_cut = any(link.blocked for link in self._world.network.links())
-            bridge = " Its links are new, so no cut or partition affects it." if is_cut else ""
-            self.tell(Line(seen.at, "", f"{ADDED} {seen.node}.{bridge}", (seen.node,)))
+            text = f"Added the machine {seen.node}{', with links to all' * is_cut}."
+            self.tell(Line(seen.at, "", text, (seen.node,), kind=LineKind.MACHINE_ADDED))
 
     def _end_command(self) -> None:
         links, self._links = worth_telling(self._links), {}
@@ -285,6 +286,16 @@ class ServiceMonitor:
         if self._remembered[0] != moment:
             self._remembered = moment, self._assess(self.state())
         return self._remembered[1]
+
+    def told(self) -> Status:
+        """The `status` for people. Beside a lossy or slow link any diagnosis is a guess, so it has a count instead."""
+        status, servers, now = self.status(), self.timeline.servers, self._world.now
+        is_certain = status.health is Health.DOWN and servers.missing(servers.names)
+        if is_certain or not (fault := servers.weak_links()):
+            return status
+        sentence = self.requests.tally(now, max(now - TALLIED, self._last_fault))
+        health = Health.DOWN if status.health is Health.DOWN else Health.DEGRADED
+        return Status(health, fault, sentence, stalled=status.stalled, is_uncertain=True)
 
     def state(self) -> ServiceState:
         """The service's state at this instant."""

@@ -146,7 +146,7 @@ class Tracer:
         return ()
 
     def ahead(self) -> Sequence[str]:
-        """What comes next if nothing goes wrong."""
+        """What comes next if nothing goes wrong. It names no machine, since a fault may give the part to another."""
         return ()
 
     def unfinished(self) -> str:

@@ -287,7 +287,7 @@ class ProduceTracer(Tracer):
         copies, is_read = self._copies, bool(self._readers.expected())
         if self._acks == "0" and not (self.holders() or self.trail.machine(self._target)):
             return []  # Nobody sends it again.
-        answer = self.trail.outcome is None and self._acks != "0", f"{self.trail.client} gets its acknowledgement."
+        answer = self.trail.outcome is None and self._acks != "0", "The client gets its acknowledgement."
         watermark = copies is None or not copies.is_committed, "The high watermark moves once all in sync have it."
         is_orphaned = copies and not copies.is_committed and not self.trail.machine(copies.newest or self._target)
         stages = (

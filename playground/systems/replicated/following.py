@@ -284,7 +284,7 @@ class ReadTracer(Tracer):
         return [Remark(name, holds(self.key, value)) for name, value in values.items()]
 
     def ahead(self) -> Sequence[str]:
-        return [f"{self.trail.client} gets its answer."] if self.trail.outcome is None else []
+        return ["The client gets its answer."] if self.trail.outcome is None else []
 
 
 class LogFollowing(Following):

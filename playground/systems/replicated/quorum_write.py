@@ -287,12 +287,11 @@ class QuorumWrite:
         return Remark(node, f"{self._label} on disk", "good")
 
     def ahead(self) -> list[str]:
-        rest = they(self._behind(), "hears", "hear") if self.is_committed else "The other servers hear"
         stages = (
             (self.place is None, f"The leader logs the {self._noun}, and sends it to the other servers."),
             (not self.is_committed, "Once enough servers have confirmed it, the leader commits it."),
-            (self._trail.outcome is None, f"{self._trail.client} gets its answer."),
-            (not self.is_committed or self._behind(), f"{rest} of the commit."),
+            (self._trail.outcome is None, "The client gets its answer."),
+            (not self.is_committed or self._behind(), "The other servers hear of the commit."),
         )
         return [text for is_open, text in stages if is_open]
 

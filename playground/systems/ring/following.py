@@ -196,7 +196,7 @@ class RingTracer(Tracer):
         stages = (
             (not self.replicas, "The coordinator hashes the key, and finds its replicas."),
             (not self._is_answered, "The coordinator waits until enough replicas have answered."),
-            (True, f"{self.trail.client} gets its answer."),
+            (True, "The client gets its answer."),
         )
         return [text for is_open, text in stages if is_open and self.trail.outcome is None]
 

@@ -18,8 +18,9 @@ def outcome(request: str, outcome: Record) -> tuple[str, bool] | None:
 
 DISPLAY = Display(
     name="broker",
-    help="A topic is split into logs, its partitions. Each has copies on several brokers, a leader that the controller "
-    "picks, and a wire to the consumer that reads it. A safe write (acks=all) waits for all copies that are in sync. "
+    help="Producers write to a topic, which is split into logs, its partitions. Each has copies on several brokers, a "
+    "leader that the controller picks, and a wire to the consumer that reads it. A safe write (acks=all) waits for all "
+    "copies that are in sync. "
     "Up and down, or a click, show a partition's copies. Consumers read them up to the high watermark.",
     picture=draw_tile,
     messages=MESSAGES,

@@ -51,7 +51,7 @@ KINDS: dict[type[Record], Kind] = {
     kafka.AlterPartitionRequest: Kind.ADMIN, kafka.AlterPartitionResponse: Kind.ADMIN,
     kafka.AllocateProducerIdsRequest: Kind.ADMIN, kafka.AllocateProducerIdsResponse: Kind.ADMIN,
     kafka.CreateTopicsRequest: Kind.ADMIN, kafka.DeleteTopicsRequest: Kind.ADMIN,
-    kafka.DeleteRecordsRequest: Kind.ADMIN,
+    kafka.DeleteRecordsRequest: Kind.ADMIN, kafka.AlterBrokerRequest: Kind.ADMIN,
     kafka.AlterTopicRequest: Kind.ADMIN, kafka.AlterPartitionReassignmentsRequest: Kind.ADMIN,
     kafka.ElectLeadersRequest: Kind.ADMIN, kafka.ShutDownRequest: Kind.ADMIN,
     kafka.AdministrationResponse: Kind.ADMIN,

@@ -13,17 +13,18 @@ from playground.systems.broker.state.service import BrokerState
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.frame.scene import Scene
-from tui.systems.broker.partitions import Partition
+from tui.systems.broker.partitions import LEADS, Partition
 from tui.systems.broker.readers import Group, Reader, clients_of
 from tui.systems.broker.replica_logs import REMOVED, STORED, STRAY
+from tui.systems.broker.table import UNREAD
 
 KEY = {
     "■": "below watermark", "□": "not readable", "x": "aborted", "?": "undecided", "C": "commit", "A": "abort",
     "♛": "leader", "~": "out of sync", "+": "arriving", "-": "leaving", "╌?": "no reader",
-    "▮": "to read", "→": "changes hands",
+    "→": "changes hands",
 }  # fmt: skip
 """The signs that the last row explains, if they are in the picture."""
-BY_MEANING = {STRAY: "newest leader lacks it", REMOVED: "removed", STORED: "stored"}
+BY_MEANING = {LEADS: "leader", UNREAD: "unread", STRAY: "newest leader lacks it", REMOVED: "removed", STORED: "stored"}
 """The signs for these have other uses too."""
 
 OPEN = {"Ongoing": "open", "PrepareCommit": "commits", "PrepareAbort": "aborts"}
@@ -42,9 +43,8 @@ def waiting_of(group: Group, partitions: int) -> list[tuple[Sequence[str], str]]
 
 
 def draw_notes(
-    canvas: Canvas, scene: Scene, state: BrokerState, partitions: Sequence[Partition], groups: Sequence[Group],
-    with_controller: bool,
-) -> None:  # fmt: skip
+    canvas: Canvas, scene: Scene, state: BrokerState, partitions: Sequence[Partition], groups: Sequence[Group]
+) -> None:
     """Fill the rows from the top, with the most important first."""
     flow, colors = Flow(canvas), canvas.colors
     for waiting, why in waiting_of(groups[0], len(partitions)) if groups else ():
@@ -69,8 +69,6 @@ def draw_notes(
         flow.line().facts([(f"transaction {visible(each.transactional_id)}:", words)])
     for group in named[1:]:
         _group(flow.line(), group, sum(group.reader_of(each) is None for each in group.positions))
-    if with_controller and state.leader and flow.rows_left > 1:
-        flow.line().say(f"controller {state.leader} picks the leaders")
     drawn = dict(sign for meaning, sign in canvas.marks.legend.items() if meaning not in BY_MEANING)
     flow.line()
     for meaning, words in BY_MEANING.items():

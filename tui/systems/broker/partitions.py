@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from algorithms.broker.metadata import PartitionRecord
@@ -12,6 +13,9 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
 from tui.drawing.theme import ink
 from tui.systems.broker.words import place
+from tui.tiles.member import WALL
+
+LEADS = "the replica that leads its partition"
 
 
 class Partition(NamedTuple):
@@ -90,3 +94,38 @@ def draw_replica(canvas: Canvas, x: int, y: int, partition: Partition, name: str
     else:
         x += 1
     return canvas.name(x, y, name)
+
+
+def _draw_plainly(canvas: Canvas, x: int, y: int, partition: Partition, name: str) -> int:
+    """The broker's name alone: on its colour if it leads, and grey unless it is in sync."""
+    if name == partition.record.leader and partition.is_led:
+        style = ink(canvas.colors.ink, canvas.color_of(name), bold=True, underline=canvas.look.monochrome)
+        canvas.explain(name, style, LEADS)
+    elif name in partition.record.in_sync_replicas or not canvas.is_up(name):
+        return canvas.name(x, y, name)
+    else:
+        style = ink(canvas.colors.grey, canvas.ground, italic=True)
+        canvas.explain(name, style, "a replica that does not count as in sync")
+    canvas.target(x, y, len(name), "node", name)
+    return canvas.put(x, y, name, style)
+
+
+def draw_leader(canvas: Canvas, x: int, y: int, partition: Partition, sides: Sequence[Sequence[str]]) -> None:
+    """The leader alone, before a wall if the replicas are on several `sides`."""
+    x = _draw_plainly(canvas, x, y, partition, partition.record.leader) if partition.is_led else x
+    if sum(any(name in side for name in partition.replicas) for side in sides) > 1:
+        canvas.sign(x, y, "╳", canvas.colors.vermilion, WALL)
+
+
+def draw_copies(canvas: Canvas, partitions: Sequence[Partition], sides: Sequence[Sequence[str]]) -> None:
+    """Each partition's replicas in every second row, on their `sides` of a wall that is straight if there is room."""
+    table = [[[name for name in each.record.replicas if name in side] for side in sides] for each in partitions]
+    widths = [max(len(" ".join(names)) for names in column) for column in zip(*table, strict=True)]
+    is_straight = sum(widths) + 3 * (len(sides) - 1) <= canvas.width
+    for y, partition, row in zip(range(0, canvas.height, 2), partitions, table, strict=False):
+        x = 0
+        for number, (names, width) in enumerate(zip(row, widths, strict=True)):
+            start = x = canvas.sign(x, y, "╳", canvas.colors.vermilion, WALL) + is_straight if number else x
+            for name in names:
+                x = _draw_plainly(canvas, x, y, partition, name) + 1
+            x = start + width + 1 if is_straight else max(start, x - 1)

@@ -95,7 +95,7 @@ def _member(canvas: Canvas, state: BrokerState, name: str) -> Member:
 
 
 def _panel(canvas: Canvas, scene: Scene, is_detailed: bool, is_alone: bool) -> None:
-    """From the top: one partition's logs, the table, and the notes. They name the controller if no graph does."""
+    """From the top: one partition's logs, the table, and the notes."""
     state, width, height = _state(scene), canvas.width, canvas.height
     partitions = partitions_of(state, scene.everything)
     if not partitions:
@@ -121,9 +121,10 @@ def _panel(canvas: Canvas, scene: Scene, is_detailed: bool, is_alone: bool) -> N
         y = _logs(room, scene, state, partitions, shown, groups)
     rest = height - y
     rows = max(min(rest - needed, table), min(rest, 3), rest - notes - (1 if is_detailed else 2))
-    y += draw_table(canvas.part(0, y, width, rows), partitions, group, shown.name if shown and y else scene.chosen)
+    chosen = shown.name if shown and y else scene.chosen
+    y += draw_table(canvas.part(0, y, width, rows), scene, partitions, group, chosen)
     below = canvas.part(0, y + (height - y > notes + 1 + is_alone), width, height)
-    draw_notes(below, scene, state, partitions, groups, with_controller=is_alone)
+    draw_notes(below, scene, state, partitions, groups)
 
 
 def _logs(

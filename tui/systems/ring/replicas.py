@@ -38,7 +38,7 @@ def _example(scene: Scene, spread: Spread) -> str:
     return log.asked or (last if last in candidates else next(iter(candidates), ""))
 
 
-def draw_key_row(canvas: Canvas, face: KeyFace) -> None:
+def draw_key_row(canvas: Canvas, face: KeyFace, has_walk: bool = False) -> None:
     """The key and its replicas in the last row. The verb is not about other nodes, so these are set apart."""
     colors, y = canvas.colors, canvas.height - 1
     x = canvas.text(0, y, f"{canvas.look.glyphs.chosen} {visible(face.key)[-12:]} ", colors.bright, bold=True)
@@ -46,7 +46,9 @@ def draw_key_row(canvas: Canvas, face: KeyFace) -> None:
     strays = [it for it in replicas if it.token is None and not _plus(face, it)]
     replicas = [each for each in replicas if each not in strays]
     room = canvas.width - x - sum(len(each.node) + 2 + len(_plus(face, each)) for each in replicas) + 1
-    wordings = (f"{face.verb} ", "on " * (face.verb == "lives on"), "")
+    wordings: tuple[str, ...] = (f"{face.verb} ", "on " * (face.verb == "lives on"), "")
+    if has_walk and face.verb == "lives on" and not strays:
+        wordings = ("walks clockwise to ", "walks to ", *wordings)
     x = canvas.text(x, y, next(each for each in wordings if len(each) <= max(0, room)))
     for replica in replicas:
         if x + len(replica.node) + 1 + len(_plus(face, replica)) > canvas.width:

@@ -9,7 +9,7 @@ from tui.drawing.glyphs import Kind
 from tui.frame.scene import Scene
 from tui.systems.ring.change import LANDING, Move
 from tui.systems.ring.spread import Spread
-from tui.tiles.member import Member
+from tui.tiles.member import Member, wall_column, wall_row
 
 COLUMN = 17
 """The least columns for one node with its bar."""
@@ -22,14 +22,25 @@ MOST_ROWS = 6
 
 def rows_of_shares(scene: Scene, width: int) -> int:
     """The least height of `draw_shares`, with its heading, in which a wide canvas has two columns."""
-    return 1 + min(MOST_ROWS, -(-len(scene.moment.servers) // (2 if width > 2 * COLUMN else 1)))
+    return 1 + min(MOST_ROWS, max(map(len, _columns(scene, 2 if width > 2 * COLUMN else 1, MOST_ROWS))))
+
+
+def _columns(scene: Scene, count: int, height: int) -> list[list[str]]:
+    """The servers of each column. Two sides of a partition get one each. Otherwise an empty name stands for a wall."""
+    sides = [list(side.servers) for side in scene.topology.sides]
+    if len(sides) == count:
+        return sides
+    names = [name for side in sides for name in ("", *side)][1:]
+    names = names if len(names) <= count * height else list(filter(None, names))
+    rows = min(height, -(-len(names) // count))
+    return [names[:rows], names[rows:]] if count == 2 else [names]
 
 
 def draw_shares(canvas: Canvas, scene: Scene, spread: Spread, move: Move) -> None:
     """A heading says what the figures count. The shares change when the arcs do."""
     names, height = scene.moment.servers, canvas.height - 1
-    columns = 2 if canvas.width > 2 * COLUMN and height < len(names) else 1
-    width, rows = min(40, (canvas.width + 2) // columns - 2), min(height, -(-len(names) // columns))
+    columns = 2 if canvas.width > 2 * COLUMN and height < len(names) + len(scene.topology.sides) - 1 else 1
+    width = min(40, (canvas.width + 2) // columns - 2)
     owned, left = _owned(spread, move, names, width), max(map(len, names)) + 1
     has_shares, has_bars = not COLUMN <= width < WITH_SHARE, width >= COLUMN
     bars = left + (len(owned[names[0]]) + 1 + (width >= ROOMY) if has_shares else 0)
@@ -38,16 +49,22 @@ def draw_shares(canvas: Canvas, scene: Scene, spread: Spread, move: Move) -> Non
         canvas.text(x + bars, 0, "copies held" if has_bars else "")
     if not has_shares:
         canvas.fitted(0, 0, "copies on each node")
-    for place, name in enumerate(names[: rows * columns]):
-        row = canvas.part(place // rows * (width + 2), place % rows + 1, width, 1)
-        if place == rows * columns - 1 < len(names) - 1:
-            row.text(0, 0, f"+{len(names) - place} more")
-            break
-        row.name(0, 0, name)
-        if has_shares:
-            row.text(left, 0, owned[name], row.colors.text)
-            row.explain("%", row.colors.text, "the share of all hash values for which a node is the first replica")
-        _held(row.part(bars - (width <= 8), 0, width, 1), spread, name)
+    for place, column in enumerate(_columns(scene, columns, height)):
+        x, shown = place * (width + 2), column if len(column) <= height else column[: max(0, height - 1)]
+        if place and len(scene.topology.sides) == 2:
+            wall_column(canvas, x - 2, 1, height)
+        if len(shown) < len(column):
+            canvas.text(x, len(shown) + 1, f"+{sum(map(bool, column[len(shown) :]))} more")
+        for y, name in enumerate(shown, 1):
+            row = canvas.part(x, y, width, 1)
+            if not name:
+                wall_row(row, 0)
+                continue
+            row.name(0, 0, name)
+            if has_shares:
+                row.text(left, 0, owned[name], row.colors.text)
+                row.explain("%", row.colors.text, "the share of all hash values for which a node is the first replica")
+            _held(row.part(bars - (width <= 8), 0, width, 1), spread, name)
 
 
 def _owned(spread: Spread, move: Move, names: tuple[str, ...], width: int) -> dict[str, str]:

@@ -13,7 +13,7 @@ from tui.drawing.glyphs import Kind
 from tui.frame.scene import Flight, Scene
 from tui.systems.ring.band import Oval
 from tui.systems.ring.buckets import draw_buckets
-from tui.systems.ring.change import draw_change, move_of, moved_words
+from tui.systems.ring.change import draw_change, has_old_copies, move_of, moved_words
 from tui.systems.ring.chunks import File, draw_file, file_of, rows_of_file
 from tui.systems.ring.replicas import draw_key, draw_key_row, key_in_full, rows_of_key
 from tui.systems.ring.shares import draw_shares, members_of, rows_of_shares
@@ -59,7 +59,11 @@ class _Tile:
     def in_outline(self, canvas: Canvas) -> None:
         """The shares stand below the ring if that leaves it large enough, or else beside it. The last row is a note."""
         scene, spread, width, height = self._scene, self._spread, canvas.width, canvas.height - (canvas.height > 7)
-        table = rows_of_shares(scene, width) if height < 22 else min(9, len(scene.moment.servers) + 1)
+        table = (
+            rows_of_shares(scene, width)
+            if height < 22
+            else min(9, len(scene.moment.servers) + len(scene.topology.sides))
+        )
         side = max(7, width - 3 * height)
         if spread.settings.placement == "modulo" or height - table >= min(11, (width - side) // 2):
             table = table if height - table >= 5 else 0
@@ -67,16 +71,17 @@ class _Tile:
             draw_shares(canvas.part(0, height - table, width, table), scene, spread, self._move)
         else:
             self._picture(canvas.part(0, 0, width - side - 1, height))
-            top = (height - len(scene.moment.servers)) // 2
+            top = (height - len(scene.moment.servers) - len(scene.topology.sides) + 1) // 2
             draw_shares(canvas.part(width - side, top, side, height - max(0, top)), scene, spread, self._move)
         note = canvas.part(0, height, width, 1)
         is_wanted = bool(scene.chosen or scene.followed) and not spread.is_moving
         if not is_wanted and any(count for name, count in spread.hints.items() if name not in spread.idle):
-            note.fitted(0, 0, f"{note.look.glyphs.kinds[Kind.HINT]} keeps hints for others", note.colors.gold)
-        elif not is_wanted and spread.moves:
+            end = note.fitted(0, 0, f"{note.look.glyphs.kinds[Kind.HINT]} keeps hints", note.colors.gold)
+            note.target(0, 0, end, "thing", "hints")
+        elif not is_wanted and spread.moves and (spread.is_moving or has_old_copies(spread)):
             note.fitted(0, 0, moved_words(spread, width), note.colors.text)
         elif self._key is not None:
-            draw_key_row(note, self._key)
+            draw_key_row(note, self._key, has_walk=spread.settings.placement == "ring")
 
     def in_detail(self, canvas: Canvas) -> None:
         """From the left: the ring, the figures and the graph. Without room for the graph, the messages have a strip."""
@@ -137,7 +142,7 @@ class _Tile:
     def _figures(self, canvas: Canvas) -> None:
         """The shares above the sentences, of which they leave the shortest version room."""
         needed = 5 if self._spread.moves else rows_of_key(self._key)
-        rows = max(2, min(len(self._scene.moment.servers) + 1, canvas.height - needed))
+        rows = max(2, min(len(self._scene.moment.servers) + len(self._scene.topology.sides), canvas.height - needed))
         draw_shares(canvas.part(0, 0, canvas.width, rows), self._scene, self._spread, self._move)
         rows += canvas.height - rows > needed + 1
         self._sentences(canvas.part(0, rows, canvas.width, canvas.height))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_left
+from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from itertools import islice, pairwise, product, tee
 from math import floor, remainder
@@ -78,6 +79,11 @@ def _middle_of(text: str, point: Point) -> Point:
     return floor(point[0] - (width - 1) / 2) + width / 2, floor(point[1]) + 0.5
 
 
+def _ordinal(number: str) -> str:
+    """A bare number on the walk would look like the name of another node."""
+    return number + {"1": "st", "2": "nd", "3": "rd"}.get(number, "th")
+
+
 def margin_of(spread: Spread, width: int, height: int) -> int:
     """The columns outside the ring that its keys get: for their names, for dots, or none."""
     if spread.is_named and len(spread.keys) > 1 and height >= 9:
@@ -95,6 +101,7 @@ class Wheel:
         self._oval = Oval.within(canvas.width, canvas.height, self._margin)
         self._old, self._new = spread.old if spread.is_moving else spread.new, spread.new
         self._is_crowded = max(len(self._old.bounds), len(self._new.bounds)) * TOKEN > self._oval.length
+        self._is_named_outside = bool(self._margin) and spread.is_named
         self._has_marks = self._is_crowded and canvas.look.monochrome
 
     def draw(self) -> None:
@@ -126,11 +133,8 @@ class Wheel:
         if self._key is not None and oval.down >= 7:
             self._walk(labels, self._key)
         self._tokens(labels)
-        if self._margin and self._spread.is_named:
+        if self._is_named_outside:
             self._keys(labels)
-        elif self._key is not None and oval.down >= 14:
-            name, points = self._key.key, [oval.point(self._key.place, INSIDE + inset) for inset in (2, 3, 4, 5)]
-            labels.put(clip(visible(name), LONGEST), ink(canvas.colors.bright, canvas.ground), points, ("item", name))
         return labels
 
     def _arcs(self) -> Iterator[Arc]:
@@ -182,17 +186,22 @@ class Wheel:
         """A line clockwise from the key, with a number where it meets each replica. Close stops make way clockwise."""
         canvas, oval, colors, dots = labels.canvas, self._oval, self._canvas.colors, Dots()
         step, mark = 0.5 / oval.length, canvas.look.glyphs.chosen
-        labels.put(mark, ink(colors.bright, canvas.ground, True), [oval.point(key.place, INSIDE)], ("item", key.key))
+        start, name = oval.point(key.place, INSIDE), "" if self._is_named_outside else clip(visible(key.key), LONGEST)
+        text, at = (name + mark, 1) if key.place < 0.5 else (mark + name, 0)  # The name points inwards.
+        if labels.put(text, ink(colors.bright, canvas.ground, True), [start], ("item", key.key), at):
+            canvas.marks.targets.append(canvas.marks.targets[-1]._replace(kind="thing", value="walk"))
         canvas.explain(mark, colors.bright, "the hash of the key that is shown in full")
         ways = [0.0]
         for sign, node, place in sorted(key.stops, key=lambda stop: (stop[2] - key.place) % 1.0):
-            way, style = max(ways[-1], (place - key.place) % 1.0), ink(colors.ink, canvas.color_of(node), True)
+            way, style = max(ways[-1], (place - key.place) % 1.0), ink(colors.bright, canvas.ground)
             if not sign.isdecimal():
                 style = ink(colors.vermilion if sign == "✕" else colors.gold, canvas.ground, bold=True)
-            sign = f"({sign})" if sign and self._has_marks else sign or canvas.look.glyphs.kinds[Kind.HINT]
-            points = (oval.point(key.place + way + more * step, INSIDE) for more in range(40))
+            sign = _ordinal(sign) if sign.isdecimal() else sign or canvas.look.glyphs.kinds[Kind.HINT]
+            points = (oval.point(key.place + way + more * step, INSIDE + len(sign) // 2) for more in range(40))
             ways.append(way + step * (labels.put(sign, style, points, ("node", node)) - 1))
-        canvas.explain("1", colors.bright, "the key's replicas: the first different nodes that a walk clockwise meets")
+        canvas.explain(
+            "1st", colors.bright, "the key's replicas: the first different nodes that a walk clockwise meets"
+        )
         for number in range(int(min(1.0, ways[-1]) / step * 1.5)):
             x, y = oval.point(key.place + number * step / 1.5, INSIDE)
             if (int(x), int(y)) not in labels.taken and canvas.page.chars[int(y)][int(x)] == " ":
@@ -277,8 +286,16 @@ class Wheel:
         keys, tokens = f"{count} {noun}", counted(len(self._new.bounds), "token")
         held = sum(len(own) for name, own in spread.stored.items() if name not in spread.idle)  # The sum of the bars.
         each = copies_of(held) + " online" * any(name in spread.idle for name in self._new.nodes)
-        if held == copies * len(spread.keys) > copies and self._scene.cached("even", spread, spread.is_even):
-            each = f"{copies_of(copies)} each"
+        is_even = held == copies * len(spread.keys) > copies and self._scene.cached("even", spread, spread.is_even)
+        each = f"{copies_of(copies)} each" if is_even else each
         if self._is_crowded:  # Not all tokens are named, so they cannot be counted on the ring.
             return (keys, each, tokens), (keys, tokens), (keys,), (count, noun)
+        places, *others = {*Counter(circle_of(self._new).owners).values()} or {0}
+        if places > 1 and not others and not spread.idle:
+            twice = f"{places} places"
+            return (
+                (keys, f"{twice} per node", "even the load"),
+                (twice, "per node even", "the load"),
+                (twice, "per node"),
+            )
         return (keys, each), (keys,), (count, noun)

@@ -1,4 +1,4 @@
-"""The sorts of a broker cluster's events, and which readers have just gained a partition."""
+"""The sorts of a broker cluster's events, which readers have just gained a partition, and where records flow."""
 
 from __future__ import annotations
 
@@ -6,7 +6,14 @@ from typing import Any, ClassVar
 
 from algorithms.broker import rules
 from algorithms.broker.errors import Error
-from algorithms.broker.messages import ConsumerGroupHeartbeatResponse, ExternalSyncGroupResponse, SyncGroupResponse
+from algorithms.broker.messages import (
+    ConsumerGroupHeartbeatResponse,
+    ExternalSyncGroupResponse,
+    FetchResponse,
+    ProduceRequest,
+    ProduceResponse,
+    SyncGroupResponse,
+)
 from algorithms.broker.messages.consumer_group import partitions_of
 from algorithms.broker.topics import TopicPartition
 from algorithms.raft import rules as raft
@@ -64,10 +71,33 @@ class BrokerLog(ServiceNotes):
             SyncGroupResponse: self.assigned,
             ExternalSyncGroupResponse: self.assigned,
             ConsumerGroupHeartbeatResponse: self._reconciled,
+            ProduceRequest: self._produces,
+            ProduceResponse: self._acknowledged,
+            FetchResponse: self._fetched,
         }
+        self.producers: dict[str, None] = {}
+        """The clients that have sent records."""
+        self.written: dict[tuple[str, TopicPartition], int] = {}
+        self.read: dict[tuple[str, TopicPartition], int] = {}
+        """By machine and partition: when a broker last acknowledged its records, and last sent it some."""
         self.gained: dict[tuple[str, TopicPartition], int] = {}
         """When each client received a partition that it did not have before."""
         self._assigned: dict[str, tuple[TopicPartition, ...]] = {}
+
+    def _produces(self, turn: Turn, broker: str, request: ProduceRequest) -> None:
+        self.producers[turn.node] = None
+
+    def _acknowledged(self, turn: Turn, client: str, response: ProduceResponse) -> None:
+        for result in response.partitions:
+            if result.error is Error.NONE:
+                self.written[client, result.partition] = turn.at
+                _bound(self.written)
+
+    def _fetched(self, turn: Turn, reader: str, response: FetchResponse) -> None:
+        for fetched in response.partitions:
+            if fetched.batches:
+                self.read[reader, fetched.partition] = turn.at
+                _bound(self.read)
 
     def assigned(self, turn: Turn, client: str, response: SyncGroupResponse) -> None:
         """Take an assignment that a member receives."""

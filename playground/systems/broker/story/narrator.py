@@ -101,7 +101,7 @@ class BrokerNarrator(Narrator):
             self.last_outcome = self.world.now  # Clients that still wait are about to be served.
         is_frozen = not state.leader and not any(map(state.reaches_majority, state.states))
         if is_frozen and not self._is_frozen:
-            self.say("No controller can get a majority, which it needs to replace leaders.", (), Health.DOWN)
+            self.say("The brokers can no longer elect a controller, which replaces leaders.", (), Health.DOWN)
         self._epoch, self._is_frozen = max(self._epoch, epoch), is_frozen
         self._fencing = self._fencing and bool(state.leader and state.states[state.leader].active.deciding)
 

@@ -1,0 +1,71 @@
+"""Leads the eye to what the tour or a lesson speaks of: other tiles are dimmed, and an arrow points at the thing."""
+
+from __future__ import annotations
+
+from functools import lru_cache, partial
+from itertools import takewhile
+
+from rich.style import Style
+
+from tui.dashboard.picture import Viewpoint
+from tui.drawing.canvas import Canvas
+from tui.drawing.theme import ink, mix
+
+DIMMED = 0.3
+"""The share of its colour that a dimmed cell keeps."""
+
+DOUBLE = str.maketrans("╭╮╯╰─│┏┓┛┗━┃", "╔╗╝╚═║" * 2)
+HASHES = str.maketrans("+-|@", "####")
+
+REACH, LENGTH = 3, 3
+"""An arrow stands at most so many columns from its thing, and is at most so long."""
+
+
+def draw_spotlight(canvas: Canvas, view: Viewpoint, service: str) -> None:
+    """Change the finished tile of this service, which fills the canvas's page."""
+    spoken, thing = view.spotlight
+    if spoken not in view.tiles:
+        return
+    is_among_others = len(view.tiles) > 1 and not (view.zoom or view.is_upright)
+    has_shades = canvas.colors.tint > 0 and not canvas.look.monochrome
+    if is_among_others and has_shades and service != spoken:
+        canvas.page.styles = [[_dimmed(style, canvas.ground) for style in row] for row in canvas.page.styles]
+    elif is_among_others and not has_shades and service == spoken:
+        _frame(canvas)
+    if service == spoken and thing is not None:
+        _point(canvas, thing)
+
+
+@lru_cache(maxsize=1_024)
+def _dimmed(style: Style, ground: str) -> Style:
+    color, behind = (mix(ground, own.name if own else ground, DIMMED) for own in (style.color, style.bgcolor))
+    return ink(color, behind, False, bool(style.italic), bool(style.underline), bool(style.strike))
+
+
+def _frame(canvas: Canvas) -> None:
+    """Double the tile's border, and leave the words in it."""
+    lines, last = DOUBLE if canvas.look.glyphs.braille else HASHES, canvas.height - 1
+    for y, row in enumerate(canvas.page.chars):
+        for x in range(canvas.width) if y in (0, last) else (0, -1):
+            row[x] = row[x].translate(lines)
+
+
+def _point(canvas: Canvas, thing: tuple[str, str]) -> None:
+    """The arrow covers no word: it takes the nearest empty cell beside the first place where the thing is drawn."""
+    for target in (target for target in canvas.marks.targets if (target.kind, target.value) == thing):
+        for gap in range(REACH):
+            for x, way, head in ((target.x - 1 - gap, -1, "►"), (target.x + target.width + gap, 1, "◄")):
+                cells = list(takewhile(partial(_is_empty, canvas, y=target.y), range(x, x + way * LENGTH, way)))
+                for column in cells:
+                    canvas.text(column, target.y, head if column == x else "═", canvas.colors.gold, bold=True)
+                if cells:
+                    canvas.explain(head, canvas.colors.gold, "what the tour or the lesson speaks of")
+                    return
+
+
+def _is_empty(canvas: Canvas, x: int, y: int) -> bool:
+    """The dots of a line may be covered, but not the margin of a machine's name."""
+    if not 0 < x < canvas.width - 1:
+        return False
+    char, behind = canvas.page.chars[y][x], canvas.page.styles[y][x].bgcolor
+    return (char in " ·." or "⠀" <= char <= "⣿") and behind is not None and behind.name == canvas.ground
