@@ -43,6 +43,10 @@ class Habits(NamedTuple):
     """Whether they have answered more than reads."""
     lacks_cas: bool
     """Whether they are a register that was written without compare-and-set."""
+    has_offended: bool
+    """Whether one has crashed, or broken the protocol."""
+    named_sizes: tuple[int, ...]
+    """The numbers of servers that their source may be written for."""
 
 
 class Hosting(Protocol):

@@ -15,6 +15,7 @@ from algorithms.machine import Send
 from algorithms.maelstrom.protocol import SHARED_SERVICES, WORKLOADS, ErrorCode, Message
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn, Watch
+from playground.io.ranges import NODES
 from playground.runs.run import Run
 from playground.session.own_code import Habits
 from playground.session.spec import Spec
@@ -43,6 +44,7 @@ NAMES = {
 OPERATIONS = {"txn-list-append": "append", "txn-rw-register": "w"}
 """Both have one type of request, and differ in what a transaction does."""
 
+USUAL_SIZE, LARGE_SIZE = 3, 25
 STEP = SECOND // 10
 SHORTEST = SECOND
 """By then reads have followed writes, so a reply of the wrong form has shown."""
@@ -116,7 +118,21 @@ def habits(spec: Spec, texts: Sequence[str]) -> Habits:
     is_unknown = bool(texts) and not re.search(r"(?i)(?<![a-z])(cas(?![etc])|compare.?and)", whole)
     is_refused = mentions(whole, "cas") and 0 < sent == trial.unsupported
     lacks_cas = settings.workload == "lin-kv" and (is_unknown or is_refused) and not trial.requests().succeeded["cas"]
-    return Habits(settings.workload not in TRIVIAL, trial.talks, trial.serves_some(), lacks_cas)
+    return Habits(
+        shares_data=settings.workload not in TRIVIAL,
+        talks=trial.talks,
+        serves=trial.serves_some(),
+        lacks_cas=lacks_cas,
+        has_offended=trial.has_offended(),
+        named_sizes=_named_sizes(texts[0]) if texts else (),
+    )
+
+
+def _named_sizes(main: str) -> tuple[int, ...]:
+    """The size that the highest name of a server needs, and that of the exercises on an efficient broadcast."""
+    highest = max(map(int, re.findall(r"""["']n([0-9]{1,2})["']""", main)), default=0)
+    named = [highest + 1] if USUAL_SIZE <= highest < NODES.most else []
+    return (*named, LARGE_SIZE) if re.search(r"\b2[45]\b", main) else tuple(named)
 
 
 class Requests(NamedTuple):

@@ -64,7 +64,11 @@ def plan_of_scenario(name: str, profile: str | None = None) -> Plan:
     if not node or not is_open or (profile is not None and not name.endswith(".py")):
         return Plan(node or name, scenario.with_profile(profile))
     habits, stated = hosting().habits(scenario.spec), _keys(options.changes)
-    found = ["cas=0"] if habits.lacks_cas and "cas" not in stated else []
+    found = []
+    if "nodes" not in stated and (size := _size_in_code(name, habits)):
+        habits, found, stated = _habits_on(name, size), [f"nodes={size}"], [*stated, "nodes"]
+    if habits.lacks_cas and "cas" not in stated:
+        found.append("cas=0")
     is_apart = habits.shares_data and not habits.talks and len(scenario.spec.nodes) > 1
     is_guess = is_apart and habits.serves and "nodes" not in stated
     if is_guess and FOR_ONE_SERVER.search(node):
@@ -75,6 +79,19 @@ def plan_of_scenario(name: str, profile: str | None = None) -> Plan:
     if is_apart:
         plan = _suspecting_one_server(plan, habits)
     return plan._replace(alone=_under_faults(name, *found, "nodes=1")[0]) if is_guess else plan
+
+
+def _size_in_code(name: str, habits: Habits) -> int:
+    """The number of servers that the code names and cannot do without; 0 if it works on our usual few."""
+    if not habits.named_sizes or not _habits_on(name, min(SIZES)).has_offended:
+        return 0
+    return next((size for size in habits.named_sizes if not _habits_on(name, size).has_offended), 0)
+
+
+def _habits_on(name: str, servers: int) -> Habits:
+    options = OPTIONS.get()
+    with node_options(options._replace(changes=_joined(options.changes, f"nodes={servers}"))):
+        return hosting().habits(load(name).spec)
 
 
 def _under_faults(name: str, *found: str) -> tuple[Scenario, str, str]:
