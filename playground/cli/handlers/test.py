@@ -27,7 +27,7 @@ from playground.session.language import read_duration
 from playground.session.own_code import NodeOptions
 from playground.session.plugin.catalogue import PROGRAM
 from playground.testing.own_code import report
-from playground.testing.own_code.examination import Examination, Limits
+from playground.testing.own_code.examination import ENDLESS, Examination, Limits
 from playground.testing.own_code.recognition import IN_WORDS, Kind, recognise
 from playground.testing.own_code.rehearsal import Plan, plan_for_node, plan_for_programs
 from playground.testing.own_code.saving import how_to_look, saved, written
@@ -35,7 +35,7 @@ from playground.testing.programs.report import Row, as_toml
 from playground.testing.programs.search import SHRINK_TIME, Found
 from playground.testing.programs.setup import PROMISES, RECORD, Setup, stem_of
 
-SEEDS, ENDLESS = 100, 100_000
+SEEDS = 100
 STEPS = 600_000
 SEARCH_TIME, SWEEP_TIME, SHORT_SHRINK_TIME = 18.0, 28.0, 10.0
 """Real seconds. Unless the user sets a limit, the fast search ends at the first and the sweep at the second."""

@@ -16,6 +16,8 @@ from playground.search.sweeps.progress import SweepProgress, span
 from playground.testing.own_code.rehearsal import Plan
 from playground.testing.programs.search import SHRINK_TIME, Search
 
+ENDLESS = 100_000
+"""So many seeds stand for a sweep that only its time ends."""
 ALONE = 0.2
 """The share of the fast search that goes to a single server, if the plan has one."""
 
@@ -50,7 +52,9 @@ class Examination:
         self.sweep = Search(plan.scenario, limits.known, limits.keeps_going)
         self.is_interrupted = self.fails_alone = False
         self.seconds = 0.0
-        self._progress = SweepProgress(len(limits.seeds), limits.sweep_time)
+        self._progress = SweepProgress(
+            math.inf if len(limits.seeds) >= ENDLESS else len(limits.seeds), limits.sweep_time
+        )
 
     def run(self) -> Examination:
         """Returns itself. Raises BadInput, and RunFailed after a crash of the playground."""
