@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from contextlib import closing, nullcontext
+import gc
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager, nullcontext
 from functools import partial
 from random import Random
 from time import monotonic, process_time
@@ -194,11 +195,23 @@ def run_batch(node: str, source: str | None, task: Task) -> Result:
     began = clock()
     task.plan.rules.admit(task.plan.settings)
     try:
-        result = Batch(guests_of(node, source), task).search()
+        with _rare_collections():
+            result = Batch(guests_of(node, source), task).search()
     except Refused as refused:
         result = Result(Tally(), refusal=str(refused))
     result.tally.cpu_seconds = clock() - began
     return result
+
+
+@contextmanager
+def _rare_collections() -> Iterator[None]:
+    """A run keeps most of what it makes until its end, so the usual collections of garbage find nothing."""
+    usual = gc.get_threshold()
+    gc.set_threshold(50_000, *usual[1:])
+    try:
+        yield
+    finally:
+        gc.set_threshold(*usual)
 
 
 class Searcher(Guest):

@@ -10,7 +10,8 @@ from __future__ import annotations
 
 from collections import Counter, deque
 from collections.abc import Callable, Sequence
-from typing import NamedTuple
+from math import inf
+from typing import get_args
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -57,6 +58,7 @@ MOST_STEPS = 5_000
 CLIENT = MaelstromClientSettings(timeout=3_600 * SECOND, server="own")
 
 Write = Save | Append | Trim | Erase
+WRITES = frozenset(get_args(Write))
 
 
 class Packet(Struct, eq=False, gc=False):
@@ -111,7 +113,7 @@ class Abandoned(Exception):
     """Raised when a run cannot go on, although no check has failed. Its text is a clause that says why."""
 
 
-class Timer(NamedTuple):
+class Timer(Struct, frozen=True, order=True, gc=False):
     """When a timer may run out, when it would have without a pause, and when it was set (us)."""
 
     earliest: int
@@ -150,7 +152,9 @@ class Host:
 
     def gaps(self, effects: Sequence[Effect]) -> range:
         """How many unsynced writes a power loss may spare, to leave the disk between two changes of this turn."""
-        writes = (effect for effect in effects if isinstance(effect, Write))
+        writes = [effect for effect in effects if type(effect) in WRITES]
+        if len(writes) < 2:
+            return range(0)
         changes = [
             count
             for count, write in enumerate(writes, len(self.unsynced) + 1)
@@ -201,6 +205,7 @@ class Cluster:
         self.turns = self.overtaken = 0
         self.broken_off = ""
         """Why the run was given up, if it was."""
+        self._nothing_due_before = 0.0
         self._jumped_at = -1
         """When time last moved on by more than a step."""
         self._restarted: set[str] = set()
@@ -352,12 +357,16 @@ class Cluster:
 
     def next_timer(self) -> tuple[int, str, str] | None:
         """The latest time, the server and the name of the timer that must run out first."""
-        timers = ((each.latest, host.name, name) for host in self.hosts.values() for name, each in host.timers.items())
-        return min(timers, default=None)
+        first = None
+        for host in self.hosts.values():
+            for name, timer in host.timers.items():
+                if first is None or (timer.latest <= first[0] and (timer.latest, host.name, name) < first):
+                    first = timer.latest, host.name, name
+        return first
 
     def _keep_time(self, until: int = 0) -> bool:
         """Unless timers may be late, fire those that must run out before the next step, or before `until`."""
-        if self._allows.pauses:
+        if self._allows.pauses or max(until, self.now) <= self._nothing_due_before:
             return True
         own_id, self.next_id = self.next_id, -MOST_STEPS + len(self.steps)  # No chosen step has such an id.
         try:
@@ -366,6 +375,7 @@ class Cluster:
                     return False
         finally:
             self.next_id = own_id
+        self._nothing_due_before = first[0] if first else inf
         return True
 
     def _jump(self, at: int) -> bool:
@@ -441,6 +451,7 @@ class Cluster:
                     self._send(host.name, effect)
             elif type(effect) is SetTimer:
                 host.timers[effect.name] = Timer(self.now + effect.shortest, self.now + effect.longest, self.now)
+                self._nothing_due_before = min(self._nothing_due_before, self.now + effect.longest)
                 if effect.longest > self.longest_timer and effect.name != HANDSHAKE:
                     self.longest_timer = effect.longest
             elif type(effect) is CancelTimer:

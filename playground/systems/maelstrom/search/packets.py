@@ -108,9 +108,9 @@ class Packets:
     def _fire_next(self) -> bool:
         """As time would, with a random length for each timer."""
         timers = (
-            (earliest + self._rng.random() * (latest - earliest + 1), host.name, name)
+            (timer.earliest + self._rng.random() * (timer.latest - timer.earliest + 1), host.name, name)
             for host in self._cluster.hosts.values()
-            for name, (earliest, latest, _) in host.timers.items()
+            for name, timer in host.timers.items()
         )
         first = min(timers, default=None)
         return first is not None and self._driver.fire(*first[1:])
