@@ -211,6 +211,8 @@ class SimulatedProgram(Guest):
             self._exchange(self._process, [Piped(f"{line}\n".encode())] if line else [], turn)
         if self._journal.has_news:
             turn.lines.append(_as_line(self._journal.write(sync=False)))
+        if turn.traceback and not turn.end:
+            turn.remarks += (Remark("traceback", f"a server logged a traceback: {turn.traceback}"),)
         wake = None if turn.due is None or turn.end else self._booted_at + turn.due
         log = log_lines("\n".join(turn.log)) if turn.log else ()
         return Output(
@@ -271,7 +273,7 @@ class SimulatedProgram(Guest):
     def _take_log(self, line: str, turn: _Turn) -> None:
         turn.log.append(line)
         if not self._tracebacks.first and self._tracebacks.take(line) and self._tracebacks.first:
-            turn.remarks += (Remark("traceback", f"a server logged a traceback: {self._tracebacks.first}"),)
+            turn.traceback = self._tracebacks.first
 
     def _take_output(self, data: bytes, turn: _Turn) -> None:
         self._written += data
@@ -296,14 +298,17 @@ class _Turn(msgspec.Struct):
     has_unread: bool = False
     errors: tuple[str, ...] = ()
     remarks: tuple[Remark, ...] = ()
+    traceback: str = ""
+    """The first that this life has logged, unless it is that of an exception which is reported anyway."""
 
     def take_exception(self, raised: calls.Raised) -> None:
         """A handler that gives up when its call to a peer times out has done nothing wrong."""
-        sentence = f"a {raised.what}{'' if raised.is_own else ' of a library'} raised {raised.failure}"
         if raised.is_own and not raised.is_network:
-            self.errors += (sentence,)
+            self.errors += (f"raised {raised.failure} in a {raised.what}",)
         else:
-            self.remarks += (Remark(f"{raised.what}-ended", sentence),)
+            whose = "" if raised.is_own else " of a library"
+            self.remarks += (Remark(f"{raised.what}-ended", f"a {raised.what}{whose} raised {raised.failure}"),)
+        self.traceback = ""
 
 
 def _ending(failure: str) -> str:

@@ -173,8 +173,8 @@ def test_a_recording_replays_without_the_program() -> None:
     ("statements", "words"),
     [
         ("{}['x']", "n0: raised KeyError: 'x' (node.py, line 13)"),
-        ("serve(line); threading.Thread(target=lambda: 1 / 0).start()", "a thread raised ZeroDivisionError"),
-        ("serve(line); ThreadPoolExecutor().submit(lambda: {}['x'])", "a task raised KeyError: 'x' (node.py, line 13)"),
+        ("serve(line); threading.Thread(target=lambda: 1 / 0).start()", "(node.py, line 13) in a thread"),
+        ("serve(line); ThreadPoolExecutor().submit(lambda: {}['x'])", "KeyError: 'x' (node.py, line 13) in a task"),
         ("sys.exit()", "exited, although its input has not ended"),
     ],
 )
