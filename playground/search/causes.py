@@ -5,10 +5,8 @@ A cause is a short text without times, nodes or values: the check, and for a che
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable
 
-from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput
 from playground.runs.result import LIVENESS, STEPS
@@ -16,25 +14,15 @@ from playground.session.plugin.catalogue import PROGRAM
 
 CONSEQUENCES = (LIVENESS, STEPS)
 """These checks often fail only because another one has."""
-OF_PROMISES = ("always", "eventually", "progress")
-"""The checks whose findings quote the name that the user gave a promise."""
 
 
 def particulars(check: CheckResult) -> str:
     """What tells two failures of one check apart; empty if nothing does."""
-    sentence = check.violations[0].sentence if check.violations else ""
-    name = check.name.rpartition(":")[2]
-    if name == INVARIANTS:  # A finding ends with the source of its own rule.
-        return sentence.rpartition("[")[2].removesuffix("]")
-    if name == "no-crash":
-        exceptions = re.findall(r"failed: ([\w.]+)", sentence) or re.findall(
-            r"\b[A-Z]\w*(?:Error|Exception)\b", sentence
-        )
-        places = re.findall(r"([^\s(\"]+)\"?, (line \d+)", sentence)
-        return " in ".join((*exceptions[:1], *(", ".join(each) for each in places[-1:])))
-    if name == STEPS:
-        return "".join(re.findall(r"line \d+", sentence)[:1])
-    return "".join(re.findall(r'^(?:no program has \w+ )?("[^"]*")', sentence)) if name in OF_PROMISES else ""
+    return check.findings[0].which if check.findings else ""
+
+
+def is_minor(check: CheckResult) -> bool:
+    return bool(check.findings) and check.findings[0].is_minor
 
 
 def cause_of(check: CheckResult) -> str:
@@ -45,7 +33,9 @@ def cause_of(check: CheckResult) -> str:
 def failed_checks(checks: Iterable[CheckResult]) -> list[CheckResult]:
     """The most telling first: a crash explains a lost record, and either explains why the cluster has not settled."""
     failed = (each for each in checks if each.verdict != "pass")
-    return sorted(failed, key=lambda each: (not each.name.endswith("no-crash"), each.service != PROGRAM))
+    return sorted(
+        failed, key=lambda check: (is_minor(check), not check.name.endswith("no-crash"), check.service != PROGRAM)
+    )
 
 
 def refuse_empty(known: Iterable[str]) -> None:

@@ -14,7 +14,19 @@ from typing import Literal, NamedTuple
 from algorithms.units import MS
 from nodes.faults import Exponential, Uniform
 from playground.runs.chaos.choices import Choices
-from playground.session.language.values import Argument, Command, Group, HealAll, Named, OnLinks, OnNodes, Partition
+from playground.session.language.requests import nodes_of, verb_of
+from playground.session.language.values import (
+    Argument,
+    Ask,
+    Command,
+    Group,
+    HealAll,
+    Named,
+    OnLinks,
+    OnNodes,
+    Partition,
+)
+from playground.session.plugin.catalogue import PROGRAM
 
 Arguments = tuple[Argument, ...]
 
@@ -152,6 +164,9 @@ OF_LEADERS = tuple(each for each in LISTED if KINDS[each].of_leader)
 OF_ALL = tuple(each for each in LISTED if each not in OF_LEADERS)
 """These kinds are possible in every cluster."""
 
+SHUT_DOWN = "shut down"
+"""The verb of the request that sends a program SIGTERM. It begins a fault, which a restart ends."""
+
 PARTITIONS = ("halves", "bridge", "isolate")
 GROUPS = {
     "partition": PARTITIONS,
@@ -174,6 +189,8 @@ def ending(command: Command) -> Command | None:
     """The command that ends this one; None if it begins no fault, or one that needs no end."""
     if isinstance(command, Partition):
         return HealAll()
+    if isinstance(command, Ask) and command.service == PROGRAM and verb_of(command.request) == SHUT_DOWN:
+        return OnNodes("restart", tuple(nodes_of(command.request)))
     kind = BY_VERB.get(command.fault) if isinstance(command, OnNodes | OnLinks) else None
     if kind is None or not kind.end:
         return None

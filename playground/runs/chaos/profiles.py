@@ -18,6 +18,7 @@ from playground.runs.chaos.nemesis import Nemesis
 from playground.session.language.names import no_such
 
 UNIFORM, SWARM, PROGRAMS, BLACKOUTS = "uniform", "swarm", "programs", "blackouts"
+DEPLOYMENTS, PEERS = "deployments", "peers"
 RECOVERY, OUTAGES, RETRIES, ROUNDS = "recovery", "outages", "retries", "rounds"
 
 CHOICES = (
@@ -64,11 +65,23 @@ class Aim(NamedTuple):
 
     `peer` is the node that a program talks to, and `link` the link between them. `majority` and `servers` go down
     together, `everything` includes the programs, and `in turn` is a rolling restart. `service` stands for the faults
-    that a system aims at its own topics or groups.
+    that a system aims at its own topics or groups. Among servers that are programs, `minority` includes the `leader`.
     """
 
     kind: str
-    hits: Literal["program", "link", "peer", "majority", "servers", "everything", "in turn", "service"]
+    hits: Literal[
+        "program",
+        "link",
+        "peer",
+        "majority",
+        "servers",
+        "everything",
+        "in turn",
+        "service",
+        "leader",
+        "minority",
+        "followers",
+    ]
     weight: int
 
 
@@ -79,7 +92,7 @@ class Profile(NamedTuple):
     """
 
     summary: str
-    schedule: Literal["uniform", "swarm", "recovery", "outages", "retries", "rounds", "programs"]
+    schedule: Literal["uniform", "swarm", "recovery", "outages", "retries", "rounds", "programs", "peers"]
     times: Chaos = Chaos()
     """The `start`, `duration`, `gap` and `longest` of a scenario that states none."""
     weight: int = 1
@@ -137,6 +150,10 @@ class Profile(NamedTuple):
     """The share of seeds that stage one of the general races among the servers, in place of the other faults."""
     varied_runs: float = 0.0
     """The share of seeds that draw the latencies, the sync times and the servers' settings."""
+    graceful_runs: float = 0.0
+    """The share of seeds in which a program gets SIGTERM where it would be killed; for `peers`, of the kills."""
+    outlasts_programs: bool = False
+    """Whether faults also outlast the timeouts on which the programs' own code waits."""
 
     @property
     def is_for_programs(self) -> bool:
@@ -145,7 +162,7 @@ class Profile(NamedTuple):
     @property
     def draws_a_cluster(self) -> bool:
         """Whether each seed has settings and kinds of faults of its own."""
-        return self.schedule not in ("uniform", "programs")
+        return self.schedule not in ("uniform", "programs", "peers")
 
     @property
     def is_general(self) -> bool:
@@ -177,6 +194,22 @@ _PROGRAMS = Profile(
         Aim("power-loss", "peer", 1),
         Aim("pause", "peer", 1),
         Aim("isolate", "peer", 1),
+    ),
+)
+
+_BLACKOUTS = _PROGRAMS._replace(
+    summary="Like `programs`, but some seeds take down several servers, stage a race, or vary the settings.",
+    wide_runs=0.5,
+    race_runs=0.15,
+    varied_runs=0.3,
+    wide_targets=(
+        Aim("kill", "majority", 3),
+        Aim("kill", "servers", 5),
+        Aim("power-loss", "servers", 4),
+        Aim("power-loss", "everything", 3),
+        Aim("kill", "everything", 2),
+        Aim("kill", "in turn", 3),
+        Aim("", "service", 4),
     ),
 )
 
@@ -243,19 +276,37 @@ PROFILES: dict[str, Profile] = {
     ),
     UNIFORM: Profile("Every run has all kinds of faults at random times, on the scenario's own cluster.", "uniform"),
     PROGRAMS: _PROGRAMS,
-    BLACKOUTS: _PROGRAMS._replace(
-        summary="Like `programs`, but some seeds take down several servers, stage a race, or vary the settings.",
-        wide_runs=0.5,
-        race_runs=0.15,
-        varied_runs=0.3,
-        wide_targets=(
-            Aim("kill", "majority", 3),
-            Aim("kill", "servers", 5),
-            Aim("power-loss", "servers", 4),
-            Aim("power-loss", "everything", 3),
-            Aim("kill", "everything", 2),
-            Aim("kill", "in turn", 3),
-            Aim("", "service", 4),
+    BLACKOUTS: _BLACKOUTS,
+    DEPLOYMENTS: _BLACKOUTS._replace(
+        summary="Like `blackouts`, but programs are also shut down and started, and faults outlast their own timeouts.",
+        graceful_runs=0.25,
+        outlasts_programs=True,
+    ),
+    PEERS: Profile(
+        "Faults hit servers that are your programs, their leader most of all, and last until the others react.",
+        "peers",
+        times=Chaos(start=2 * SECOND, duration=2 * SECOND, longest=600 * SECOND),
+        counts=(2, 3, 4, 6),
+        graceful_runs=0.25,
+        targets=(
+            Aim("isolate", "leader", 6),
+            Aim("isolate", "program", 3),
+            Aim("halves", "minority", 2),
+            Aim("cut", "leader", 2),
+            Aim("one-way-cut", "leader", 2),
+            Aim("kill", "leader", 5),
+            Aim("kill", "program", 3),
+            Aim("kill", "servers", 2),
+            Aim("bounce", "leader", 3),
+            Aim("power-loss", "program", 1),
+            Aim("power-loss", "servers", 1),
+            Aim("pause", "leader", 3),
+            Aim("pause", "followers", 2),
+            Aim("reorder", "servers", 4),
+            Aim("reorder", "program", 2),
+            Aim("slow-link", "servers", 2),
+            Aim("lose", "servers", 1),
+            Aim("duplicate", "servers", 1),
         ),
     ),
 }  # fmt: skip

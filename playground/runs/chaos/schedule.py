@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from playground.runs.chaos import sequences
 from playground.runs.chaos.drawing import SwarmDraw, as_stated
 from playground.runs.chaos.injector import Injector, Lines
+from playground.runs.chaos.peers import at_peers
 from playground.runs.chaos.profiles import UNIFORM, Chaos, profile_of
 from playground.runs.chaos.programs import at_programs
 from playground.runs.chaos.rounds import in_rounds
@@ -29,6 +30,7 @@ SCHEDULES: dict[str, Callable[[Injector], Lines]] = {
     "retries": sequences.retries,
     "rounds": in_rounds,
     "programs": at_programs,
+    "peers": at_peers,
 }
 
 

@@ -91,9 +91,9 @@ def whole_faults(run: Recording) -> list[tuple[int, ...]]:
     found: dict[int, tuple[int, ...]] = {}
     awaited: dict[int, Command] = {}
     for place, each in enumerate(run.interventions):
-        if is_request(each) and not is_wire_line(each.text):
-            continue
         command = command_of(each.text)
+        if is_request(each) and not is_wire_line(each.text) and ending(command) is None:
+            continue
         over = [begin for begin, end in awaited.items() if _is_end(command, end)]
         for begin in over:
             del awaited[begin]

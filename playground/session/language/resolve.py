@@ -144,6 +144,8 @@ class Resolution:
         self.eligible: tuple[str, ...] = self.servers
         self.taken: list[str] = []
         self._drawn: tuple[str, ...] = ()
+        self._with_programs: tuple[str, ...] = ()
+        """The clients that run a program of the service that is being asked."""
 
     def command(self, command: Command) -> Command:
         match command:
@@ -275,6 +277,7 @@ class Resolution:
             return self._at_the_wire(
                 Ask(command.request, command.client or (*self.spec.gateways, client)[0], service.name)
             )
+        self._with_programs = _with_programs(service, clients)
         request = self._resolved_request(command.request)
         row = request_of(type(request))
         if row is not None and row.picks_client and command.client is None:
@@ -304,12 +307,19 @@ class Resolution:
         return command
 
     def _asked(self, command: Ask) -> ServiceSpec:
-        """The named service; otherwise the first one that supports the request, or the first of all."""
+        """The named service; otherwise the first one that supports the request, or the first of all.
+
+        A request about a client, such as `shut down`, goes to the service that runs a program there.
+        """
         services = {each.name: each for each in self.spec.services}
         if command.service is not None:
             return services[self._known("service", command.service, tuple(services))]
         knowing = [each for each in services.values() if not system_of(each.kind).refuses(command, each.name)]
-        return (knowing or self.spec.services)[0]
+        named = tuple(who.name for who in nodes_of(command.request) if isinstance(who, Named))
+        clients = tuple(name for name in named if name in self.spec.clients)
+        return (
+            [service for service in knowing if _with_programs(service, clients)] or knowing or [*services.values()]
+        )[0]
 
     def _resolved_request(self, request: Record) -> Record:
         row = request_of(type(request))
@@ -322,8 +332,9 @@ class Resolution:
         return Named(self.one(who))
 
     def servers_only(self, group: tuple[Named, ...]) -> tuple[Named, ...]:
-        """Refuse clients. Rings and brokers know their members and check them with messages of their own."""
-        if client := next((each.name for each in group if each.name in self.spec.clients), None):
+        """Refuse clients, except those whose program is asked. Rings and brokers check their members themselves."""
+        clients = (node.name for node in group if node.name in self.spec.clients)
+        if client := next((name for name in clients if name not in self._with_programs), None):
             raise BadInput(f"{client} is a client; this needs a server, one of {', '.join(self.servers)}")
         return group
 
@@ -484,3 +495,7 @@ def _named(names: Iterable[str]) -> tuple[Named, ...]:
 def _has_rest(group: Group) -> bool:
     """Whether the group contains what others leave over, directly or within another selector."""
     return any(who == Some(Choice.REST) or (isinstance(who, But | AnyOf) and _has_rest((who.who,))) for who in group)
+
+
+def _with_programs(service: ServiceSpec, clients: tuple[str, ...]) -> tuple[str, ...]:
+    return tuple(name for name in clients if getattr(service.client_settings(name), "program", ""))

@@ -22,6 +22,10 @@ if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec, Spec
 
 ADMIN = "admin"
+NEXT_TERMINAL = 10_000
+"""Microseconds."""
+ALSO_AT = {6379: (26379,)}
+"""Further ports that lead to a service. At that of Sentinel, Redis can then say that there is none."""
 
 
 def addresses(nodes: Iterable[str], clients: Iterable[str]) -> dict[str, str]:
@@ -95,17 +99,24 @@ def situated(launch: Launch, service: ServiceSpec, spec: Spec, seed: str) -> Lau
         seed=seed,
         addresses=addresses(spec.nodes, spec.clients),
         aliases=aliases | dict(map(_alias, settings.hosts)),
-        served={port: name for port, (name, _) in ports.items()},
+        served={answering: name for port, (name, _) in ports.items() for answering in (port, *ALSO_AT.get(port, ()))},
         servers=spec.nodes,
         libraries=_libraries(service) if launch.arguments else (),
         clients=tuple(each for service in spec.services for each in system_of(service.kind).client_libraries),
         command=_command(launch.arguments[0]) if launch.arguments else None,
-        start=settings.start,
+        start=settings.start + launch.start + (_turn_of(launch.node, spec) if settings.one_host else 0),
         restart=settings.restart,
         shuffle_tasks=settings.shuffle_tasks,
         real_connections=settings.real_connections,
         compute_limit=settings.compute_limit,
+        one_host=settings.one_host,
     )
+
+
+def _turn_of(node: str, spec: Spec) -> int:
+    """A person starts one terminal after the other, so a later program finds the ports of an earlier one open."""
+    names = (*spec.nodes, *spec.clients)
+    return NEXT_TERMINAL * names.index(node) if node in names else 0
 
 
 def _variables(node: str, spec: Spec, ports: dict[int, tuple[str, Adapter]]) -> list[str]:

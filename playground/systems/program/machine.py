@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections import Counter, deque
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
@@ -30,11 +31,13 @@ from algorithms.machine import (
     WallClock,
 )
 from nodes.random_streams import RandomStream
+from playground.session.debugging import passed_over
 from playground.systems.program import calls
+from playground.systems.program.activity import Activity
 from playground.systems.program.calls import EPOCH, Launch, News, script_of
 from playground.systems.program.disk import Journal
 from playground.systems.program.network import Network
-from playground.systems.program.packets import Datagram, Segment
+from playground.systems.program.packets import Datagram, Directory, Segment
 from playground.systems.program.process import Process
 from playground.systems.program.transport import Transport
 from playground.systems.program.views import FUNCTIONS, ClientView, Flush, ProgramView
@@ -58,13 +61,12 @@ class Durable(Record, frozen=True):
 class ProgramMachine(WallClock):
     """The machine of one life of a node. Its times are microseconds since the boot."""
 
-    def __init__(self, launch: Launch) -> None:
+    def __init__(self, launch: Launch, leader: str = "") -> None:
+        self.activity = Activity(leader)
         self.failure = ""
         """What has ended the program, if that was an exception or an exit code other than 0."""
         self.printed = deque[str](maxlen=KEPT_LINES)
         """The program's last lines, for the screen."""
-        self.imported: list[str] = []
-        """The client libraries that it has imported, unless its warm parent had."""
         self._launch = launch
         self._role = "running" if launch.arguments else "idle"
         self._uptime, self._now, self._wall = Uptime(), 0, EPOCH
@@ -75,6 +77,8 @@ class ProgramMachine(WallClock):
         self._starts = 0
         self._due: int | None = None
         """When the program's next timeout runs out."""
+        self._neighbours: list[News] = []
+        """What each start of the program must know of the shared host."""
         self._functions: tuple[str, ...] = ()
         self._asked: dict[int, Record] = {}
         """By request that has no answer yet: its command."""
@@ -103,7 +107,8 @@ class ProgramMachine(WallClock):
     def _boot(self, saved: Saved, now: int) -> None:
         life = next_life(saved, now)
         self._seed = f"{self._launch.seed} {self._launch.node} {life}"
-        self._network = Network(self._launch, RandomStream(self._seed, "network"), self._news, self._effects)
+        rng = RandomStream(self._seed, "network")
+        self._network = Network(self._launch, rng, self._news, self._effects, self.activity)
         self._journal = Journal(saved)
         self._effects += [Save("life", Life(life)), *self._journal.recover()]
         if not self._launch.arguments:
@@ -119,6 +124,7 @@ class ProgramMachine(WallClock):
         self._starts += 1
         self._process = self._new_process(f"{self._seed} {self._starts}")
         self._role, self._due = "running", self._now
+        self._news += self._neighbours
         self._exchange(self._process)  # The script defines its functions before it is asked for any.
         for request_id, command in self._asked.items():
             self._pass_on(request_id, command)
@@ -131,6 +137,9 @@ class ProgramMachine(WallClock):
             self._network.receive(source, message, self._now)
         elif type(message) is Datagram:
             self._network.receive_datagram(source, message, self._now)
+        elif type(message) is Directory:
+            self._neighbours = [calls.Neighbours(message.ports)]
+            self._news += self._neighbours
         elif type(message) is not Durable:
             self._network.hear(message, self._now)
         elif not message.start:
@@ -200,8 +209,10 @@ class ProgramMachine(WallClock):
             case calls.Print(rule, line):
                 self._effects.append(Note(line, rule=rule))
                 self.printed.append(line)
+                self.activity.take_line(line)
             case calls.Store(change):
                 self._journal.add(change)
+                self.activity.has_saved = True
             case calls.Sync(number):
                 self._effects += [
                     self._journal.write(sync=True),
@@ -209,8 +220,6 @@ class ProgramMachine(WallClock):
                 ]
             case calls.SetKeepAlive():
                 self._network.set_keep_alive(call, self._now)
-            case calls.Imported(library):
-                self.imported.append(library)
             case calls.Offer(functions):
                 self._functions = functions
             case calls.Reply(request_id, outcome, value):
@@ -220,18 +229,38 @@ class ProgramMachine(WallClock):
                 self._end(failure)
             case calls.Refuse(sentence):
                 raise process.refusal(sentence)
+            case _:
+                self._note(call)
+
+    def _note(self, call: calls.Call) -> None:
+        match call:
+            case calls.Imported(library):
+                self.activity.imported.append(library)
+            case calls.Timeout():
+                self.activity.timeouts.append(call)
+            case calls.PassedOver(place):
+                self.activity.breakpoints.append(passed_over(place, shlex.join(self._launch.arguments)))
+            case calls.Raised(what, failure):
+                self.activity.raised.append(call)
+                self._effects.append(Note(f"a {what} has died: {failure}"))
 
     def _end(self, failure: str) -> None:
-        """A supervisor makes up for a crash, but not for a failed `assert`, which is a check of the program's own."""
+        """A supervisor makes up for a crash, but not for a failed `assert`, which is a check of the program's own.
+
+        Many programs answer SIGTERM with an exit code such as 143, which is no crash.
+        """
+        is_stopped = any(type(command) is Terminate for command in self._asked.values())
+        exception = failure.partition(":")[0].partition(" ")[0]
+        failure = "" if is_stopped and exception == SystemExit.__name__ else failure
+        self.activity.crashes += filter(None, [failure])
         self._process, self._due = None, None
         self._role = "failed" if failure else "ended"
         self._network.close_all()
-        self._effects.append(Note(f"{calls.FAILED}{failure}" if failure else "the program has ended"))
-        is_stopped = any(type(each) is Terminate for each in self._asked.values())
-        if failure and self._launch.restart and not is_stopped and not failure.startswith(AssertionError.__name__):
-            self._set(START, self._now + self._launch.restart)
-        else:
+        self._effects.append(Note(f"the program has failed: {failure}" if failure else "the program has ended"))
+        if not self._launch.restart or exception == AssertionError.__name__:
             self.failure = failure
+        elif failure and not is_stopped:
+            self._set(START, self._now + self._launch.restart)
         for request_id, command in list(self._asked.items()):
             self._answer(request_id, Ok() if type(command) is Terminate else Unknown("the program has ended"))
 
@@ -255,6 +284,10 @@ class ProgramMachine(WallClock):
         """Whether it has a program that has not run yet."""
         return self._role == "running" and self._process is None
 
+    def waiting(self) -> tuple[str, ...]:
+        """Where its threads and tasks wait, as in `server.py, line 5`."""
+        return () if self._process is None else self._process.where()
+
     @property
     def transport(self) -> Transport:
         return self._network.transport
@@ -276,7 +309,9 @@ class ProgramMachine(WallClock):
         ports = (*(f"tcp/{each}" for each in transport.backlogs), *(f"udp/{each}" for each in transport.mailboxes))
         if not launch.arguments:
             return ProgramView(self._role, self._network.count, ports)
-        facts = self._role, self._network.count, ports, script_of(launch.arguments), self.failure
+        leads, crashes = self.activity.claims.own if self._role == "running" else "", self.activity.crashes
+        script, crash = script_of(launch.arguments), crashes[-1] if crashes else ""
+        facts = self._role, self._network.count, ports, script, self.failure, leads, crash
         if not launch.timeout:
             return ProgramView(*facts)
         ended = self._outcomes
@@ -291,5 +326,6 @@ NETWORK: dict[type, Callable[[Network, Any], None]] = {
     calls.Connect: Network.connect,
     calls.Port: Network.open_port,
     calls.Hidden: Network.hide_port,
+    calls.Used: Network.note_address,
     calls.Packet: Network.post,
 }

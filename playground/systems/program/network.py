@@ -12,6 +12,7 @@ from algorithms.machine import Answer, Effect, Note, Record
 from nodes.random_streams import RandomStream
 from playground.serving.gateway import OUTSIDE, HungUp, Written
 from playground.session.language.sockets import SocketData, SocketEnded, SocketReset
+from playground.systems.program.activity import Activity
 from playground.systems.program.calls import (
     WINDOW,
     Accepted,
@@ -29,16 +30,27 @@ from playground.systems.program.calls import (
     Port,
     Room,
     SetKeepAlive,
+    Used,
 )
-from playground.systems.program.packets import Datagram, Dial, Dialled, Knock, LineProbe, Segment, ServerAdded, Syn
+from playground.systems.program.packets import (
+    Datagram,
+    Dial,
+    Dialled,
+    Knock,
+    LineProbe,
+    Listens,
+    Segment,
+    ServerAdded,
+    Syn,
+)
 from playground.systems.program.transport import Connection, Endpoint, KeepAlive, Transport
 
 
 class Stream:
     """What the program knows of a connection of the transport."""
 
-    def __init__(self, number: int, connection: Connection) -> None:
-        self.number, self.connection = number, connection
+    def __init__(self, number: int, connection: Connection, activity: Activity) -> None:
+        self.number, self.connection, self._activity = number, connection, activity
         self.room = WINDOW
         """Bytes that the program may still be given."""
         self.unpaid = 0
@@ -56,6 +68,7 @@ class Stream:
             del connection.unread[: self.room]
             self.room -= len(data)
             news.append(Bytes(self.number, data))
+            self._activity.heard[connection.peer.node] += 1
         if connection.has_peer_ended and not connection.unread and not self.has_ended:
             self.has_ended = True
             news.append(End(self.number))
@@ -78,7 +91,10 @@ class Line:
 class Network:
     """It adds to the lists `news` and `effects`, which the machine empties. Times are microseconds since the boot."""
 
-    def __init__(self, launch: Launch, rng: RandomStream, news: list[News], effects: list[Effect]) -> None:
+    def __init__(
+        self, launch: Launch, rng: RandomStream, news: list[News], effects: list[Effect], activity: Activity
+    ) -> None:
+        self._activity = activity
         self.transport = Transport(rng, at_once=not launch.is_for_trio)
         self._launch, self._news, self._effects = launch, news, effects
         self._servers = dict.fromkeys(launch.servers)
@@ -118,6 +134,11 @@ class Network:
         if call.port not in self._hidden:
             self._hidden.append(call.port)
 
+    def note_address(self, call: Used) -> None:
+        self._activity.addresses.append(call)
+        if call.is_bound and self._launch.one_host:
+            self._to_gateway(Listens(self._launch.service, call.host, call.port, call.is_tcp))
+
     def connect(self, call: Connect) -> None:
         launch = self._launch
         if call.peer_port in launch.served and call.node in self._servers:
@@ -139,7 +160,7 @@ class Network:
             self._has_keep_alive = True
 
     def _add(self, number: int, connection: Connection) -> None:
-        self._streams[number] = self._by_connection[connection] = Stream(number, connection)
+        self._streams[number] = self._by_connection[connection] = Stream(number, connection, self._activity)
         self._touched[connection] = None
 
     def write(self, call: Bytes) -> None:
@@ -224,6 +245,7 @@ class Network:
     def receive_datagram(self, source: str, packet: Datagram, now: int) -> None:
         if (False, packet.target_port) in self._ports:
             self._news.append(Packet(packet.target_port, source, packet.source_port, packet.data))
+            self._activity.heard[source] += 1
         else:
             self.transport.receive(source, packet, now)
 
@@ -242,6 +264,7 @@ class Network:
                 self._has_keep_alive = self._has_keep_alive or type(message) is LineProbe
             if isinstance(message, Written):
                 self._news.append(Bytes(line.stream, message.data))
+                self._activity.replies += 1
         else:  # The gateway has hung up or aborted, or the switchboard has reset the connection.
             del self._connected[line.connection]
             self._news.append(End(line.stream) if type(message) is HungUp else Broken(line.stream, errno.ECONNRESET))

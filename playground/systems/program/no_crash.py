@@ -10,7 +10,10 @@ from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
 from playground.checks.verdict import CheckResult
+from playground.runs.lives import machine_on
 from playground.session.plugin.system import AllUp
+from playground.systems.program.activity import Activity
+from playground.systems.program.failures import which_exception
 from playground.systems.program.views import ProgramView
 
 if TYPE_CHECKING:
@@ -22,45 +25,66 @@ RETRY = 250_000
 
 
 class NoCrash:
-    """Checks that no program ends with an exception, or with an exit code other than 0. It is also the watcher."""
+    """Checks that no program ends with an exit code other than 0, and no thread or task of its own with an exception.
+
+    Many programs start a thread for each call of a peer, which dies when that peer is down. Such a finding is minor,
+    and where crashes are expected (`is_supervised`) it is none. This is also the watcher.
+    """
 
     names = (NO_CRASH,)
     rules = 1
 
-    def __init__(self, world: World, service: str) -> None:
-        self._world, self._service, self._findings = world, service, Findings(world)
+    def __init__(self, world: World, service: str, is_supervised: bool = False) -> None:
+        self._world, self._service, self._is_supervised = world, service, is_supervised
+        self._findings, self._minor = Findings(world), Findings(world)
         self._reported: dict[str, int] = {}
         """By node: the last life whose failure was reported."""
+        self._taken: dict[Activity, int] = {}
+        """How many of the exceptions in its threads and tasks have been looked at."""
         for node in world.names:
             self._examine(node)  # Checkers are attached after the first boot.
 
     @property
     def violations(self) -> tuple[str, ...]:
-        return self._findings.sentences()
+        return self._findings.sentences() or self._minor.sentences()
 
     def observe(self, observation: Observation) -> None:
         if type(observation) is Turn and observation.service == self._service:
-            machine = self._world.nodes[observation.node].machines.get(self._service)
+            machine = machine_on(self._world, observation.node, self._service)
             if getattr(machine, "failure", True):  # Making a view at each turn would take long.
                 self._examine(observation.node)
+            if (activity := getattr(machine, "activity", None)) is not None and activity.raised:
+                self._examine_threads(observation.node, activity)
 
     def _examine(self, node: str) -> None:
         view, life = self._world.view(node, self._service), self._world.node(node).life
         if isinstance(view, ProgramView) and view.failure and self._reported.get(node) != life:
             self._reported[node] = life
-            self._findings.add(NO_CRASH, f"{view.program} has failed: {view.failure}", (node,))
+            sentence = f"{view.program} has failed: {view.failure}"
+            self._findings.add(NO_CRASH, sentence, (node,), which=which_exception(view.failure))
+
+    def _examine_threads(self, node: str, activity: Activity) -> None:
+        taken, self._taken[activity] = self._taken.get(activity, 0), len(activity.raised)
+        for raised in activity.raised[taken:]:
+            if raised.is_own and not (raised.is_network and self._is_supervised):
+                program = getattr(self._world.view(node, self._service), "program", "")
+                sentence = f"a {raised.what} of {program} has died: {raised.failure}"
+                book = self._minor if raised.is_network else self._findings
+                book.add(NO_CRASH, sentence, (node,), which=which_exception(raised.failure), is_minor=raised.is_network)
 
     def look(self, world: World) -> None:
         """Nothing to do: a program fails in a turn."""
 
     def results(self, world: World, expired: Callable[[], bool]) -> tuple[CheckResult, ...]:
-        return (self._findings.result(NO_CRASH, "no program ends with an exception"),)
+        book = self._findings if self._findings.count(NO_CRASH) else self._minor
+        return (book.result(NO_CRASH, "no program ends with an exception"),)
 
 
 class Settling(AllUp):
     """Waits until a `get` succeeds, if the first client has that function or a workload needs it.
 
-    Without this, clients that only ever fail would pass, because their history is linearizable.
+    Without this, clients that only ever fail would pass, because their history is linearizable. With `lasting`,
+    the check `progress` watches the requests of a workload instead.
     """
 
     def __init__(self, session: Running, service: str) -> None:
@@ -73,10 +97,12 @@ class Settling(AllUp):
     def _must_read(self) -> bool:
         spec = self._session.spec
         commands = getattr(self._world.view(spec.clients[0], self._service), "commands", ())
-        return "get" in commands or spec.work(self._service) is not None
+        if spec.work(self._service) is None:
+            return "get" in commands
+        return not any(getattr(service.settings, "lasting", 0) for service in spec.services)
 
     def _starting(self) -> list[str]:
-        machines = ((name, self._world.machine(name, self._service)) for name in self._world.names)
+        machines = ((name, machine_on(self._world, name, self._service)) for name in self._world.names)
         return [name for name, machine in machines if getattr(machine, "is_starting", False)]
 
     def look(self) -> str | None:

@@ -94,4 +94,19 @@ class ServerAdded(Record, frozen=True):
     address: str
 
 
+class Listens(Record, frozen=True):
+    """Tells the switchboard that a program has bound an address of the shared host. This never leaves the node."""
+
+    service: str
+    address: str
+    port: int
+    is_tcp: bool
+
+
+class Directory(Record, frozen=True):
+    """All such addresses, as in `calls.Neighbours`. The switchboard tells them to each program's machine."""
+
+    ports: tuple[tuple[str, int, bool, str], ...]
+
+
 PACKETS = (Syn, Data, Fin, Ack, Probe, Reset, Datagram)

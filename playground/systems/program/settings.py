@@ -61,6 +61,8 @@ class ServerSettings(PromiseSettings, frozen=True):
     """Whether a kill resets a node's connections, a power loss leaves them half open, and TCP's keep-alive works."""
     compute_limit: Microseconds = 5_000_000
     """The real processor time for which a program may run without waiting."""
+    one_host: bool = False
+    """Whether the programs reach each other at `localhost`, as if they were started in terminals of one computer."""
 
     def words(self, node: str) -> list[str]:
         """The command line of this node; empty if it runs nothing."""
@@ -79,11 +81,13 @@ class ClientSettings(Record, frozen=True):
     """Environment variables, in addition to those of the service."""
     path: str = ""
     """The folder in which `-m` looks first; by default that of the scenario."""
+    start: Microseconds = 0
+    """It starts this much later than the service's `start`."""
 
 
 RANGES = {
     "compute_limit": Range(100_000, 3_600_000_000),
-    **dict.fromkeys(("start", "restart", "run_time", "patience"), Range(0, TIME.most)),
+    **dict.fromkeys(("start", "restart", "run_time", "patience", "lasting"), Range(0, TIME.most)),
 }
 
 

@@ -6,6 +6,8 @@ simulated network, and a replay makes the bytes anew, so none of them is recorde
 
 With `real_connections` it also acts for the operating system of a node whose process was killed, which resets every
 connection. A node without power is silent instead, so its peers find out only when they next send something.
+
+With `one_host` it keeps the directory of the ports that programs have bound, by which `localhost` leads to other nodes.
 """
 
 from __future__ import annotations
@@ -32,7 +34,7 @@ from playground.session.plugin.registry import system_of
 from playground.systems.program.calls import EPOCH
 from playground.systems.program.cluster import addresses, served
 from playground.systems.program.disk import JOURNAL, power_loss
-from playground.systems.program.packets import Dial, Dialled, Knock, LineProbe, Reset, ServerAdded
+from playground.systems.program.packets import Dial, Dialled, Directory, Knock, LineProbe, Listens, Reset, ServerAdded
 from playground.systems.program.transport import Transport
 
 if TYPE_CHECKING:
@@ -89,6 +91,10 @@ class Switchboard:
         self._introduced: dict[tuple[str, str], Machine] = {}
         """By node and service: the last gateway that was told of the date."""
         self._next = FIRST_NUMBER
+        self._ports_of_programs: dict[str, dict[tuple[str, int, bool], str]] = {}
+        """By service, and by address, port and whether it is for TCP: the node that has last bound it."""
+        self._informed: dict[tuple[str, str], Machine] = {}
+        """By node and service: the machine that knows these ports."""
 
     def carry(self, node: str, message: Record) -> None:
         """Take what a program or a gateway on this node has written to a connection."""
@@ -98,6 +104,9 @@ class Switchboard:
             self.dialled[message.service] = None
         elif type(message) is Knock:
             self._refuse_if_killed(node, message)
+            return
+        elif type(message) is Listens:
+            self._register(node, message)
             return
         elif (found := self._wires.get(getattr(message, "connection", 0))) is not None:
             wire = found
@@ -113,11 +122,28 @@ class Switchboard:
             self._end_life(fault)
         for wire in list(self._wires.values()):
             self._follow(wire)
+        self._hand_out_directories()
         if type(fault) is PowerLoss:
             node = self._world.node(fault.node)
             for service in self.services:
                 if (service, JOURNAL) in node.disk.durable.journals:
                     node.disk.durable.do(service, power_loss(f"{self._world.seed} {node.name} {node.life}"))
+
+    def _register(self, node: str, listens: Listens) -> None:
+        ports = self._ports_of_programs.setdefault(listens.service, {})
+        if ports.get(address := (listens.address, listens.port, listens.is_tcp)) != node:
+            ports[address] = node
+            self._informed.clear()
+            self._hand_out_directories()
+
+    def _hand_out_directories(self) -> None:
+        for service, ports in self._ports_of_programs.items():
+            for node in self._world.nodes.values():
+                machine = node.machines.get(service)
+                if machine is not None and self._informed.get((node.name, service)) is not machine:
+                    self._informed[node.name, service] = machine
+                    directory = Directory(tuple((*address, owner) for address, owner in ports.items()))
+                    self._tell(node.name, service, directory)
 
     def _end_life(self, fault: Kill | PowerLoss | Restart) -> None:
         node = self._world.nodes[fault.node]
@@ -156,7 +182,7 @@ class Switchboard:
         if client.machines.get(dial.caller) is not wire.program:
             del self._wires[wire.number]
             if wire.gateway is not None and wire.gateway is client.machines.get(dial.service):
-                self._tell(wire, dial.service, SocketReset(wire.number))
+                self._tell(wire.client, dial.service, SocketReset(wire.number))
             return
         blocked = self._world.network.blocked
         can_send, can_hear = not blocked(wire.client, dial.server), not blocked(dial.server, wire.client)
@@ -181,25 +207,25 @@ class Switchboard:
         dial = wire.dial
         if machine is None or gateway is None:
             del self._wires[wire.number]
-            self._tell(wire, dial.caller, Dialled(dial.call, 0), ROUND_TRIP)
+            self._tell(wire.client, dial.caller, Dialled(dial.call, 0), ROUND_TRIP)
             return
         if self._introduced.get((wire.client, dial.service)) is not gateway:
             self._introduced[wire.client, dial.service] = gateway
-            self._tell(wire, dial.service, SocketClock(EPOCH // 1_000))
+            self._tell(wire.client, dial.service, SocketClock(EPOCH // 1_000))
             for each in self._first_servers:
-                self._tell(wire, dial.service, SocketListens(each, self._ports[dial.service]))
+                self._tell(wire.client, dial.service, SocketListens(each, self._ports[dial.service]))
         wire.known_nodes = len(self._first_servers) + len(self._clients)
         wire.server, wire.gateway = machine, gateway
-        self._tell(wire, dial.service, SocketOpened(wire.number, dial.server, dial.server))
-        self._tell(wire, dial.caller, Dialled(dial.call, wire.number), ROUND_TRIP)
+        self._tell(wire.client, dial.service, SocketOpened(wire.number, dial.server, dial.server))
+        self._tell(wire.client, dial.caller, Dialled(dial.call, wire.number), ROUND_TRIP)
 
     def _introduce_added_servers(self, wire: Wire) -> None:
         """The program learns their names before a reply can mention them."""
         names, service = self._world.names, wire.dial.service
         found = addresses((each for each in names if each not in self._clients), ())
         for each in names[wire.known_nodes :]:
-            self._tell(wire, wire.dial.caller, ServerAdded(each, found[each]))
-            self._tell(wire, service, SocketListens(each, self._ports[service]))
+            self._tell(wire.client, wire.dial.caller, ServerAdded(each, found[each]))
+            self._tell(wire.client, service, SocketListens(each, self._ports[service]))
         wire.known_nodes = len(names)
 
     def _break(self, wire: Wire, gateway: Machine | None, is_silent: bool) -> None:
@@ -208,7 +234,7 @@ class Switchboard:
             wire.to_program.clear()
         wire.to_program.append(SocketReset(wire.number))
         if gateway is wire.gateway:
-            self._tell(wire, wire.dial.service, SocketReset(wire.number))
+            self._tell(wire.client, wire.dial.service, SocketReset(wire.number))
 
     def _pass_to_server(self, wire: Wire, can_hear: bool, is_paused: bool) -> None:
         """The server's operating system answers a keep-alive, even while the process is paused."""
@@ -216,25 +242,25 @@ class Switchboard:
         for each in () if wire.is_broken else messages:
             if type(each) is LineProbe:
                 if can_hear:
-                    self._tell(wire, wire.dial.caller, each, ROUND_TRIP)
+                    self._tell(wire.client, wire.dial.caller, each, ROUND_TRIP)
             elif is_paused:
                 wire.to_server.append(each)
             else:
-                self._tell(wire, wire.dial.service, each)
+                self._tell(wire.client, wire.dial.service, each)
 
     def _pass_to_program(self, wire: Wire) -> None:
         messages, wire.to_program = wire.to_program, []
         for each in messages:
             # What ends a connection must not overtake the news that it is open.
-            self._tell(wire, wire.dial.caller, each, 0 if type(each) is Written else ROUND_TRIP)
+            self._tell(wire.client, wire.dial.caller, each, 0 if type(each) is Written else ROUND_TRIP)
             if type(each) in (HungUp, SocketReset):
                 self._wires.pop(wire.number, None)
 
-    def _tell(self, wire: Wire, service: str, message: Record, delay: int = 0) -> None:
+    def _tell(self, node: str, service: str, message: Record, delay: int = 0) -> None:
         """The node has mostly just had a turn. A message that arrived before its end would only wait in the inbox."""
         now = self._world.now
-        at = max(now + delay, self._world.nodes[wire.client].busy_until)
-        self._world.agenda.push(at, Arrival(wire.client, wire.client, service, message, now))
+        at = max(now + delay, self._world.nodes[node].busy_until)
+        self._world.agenda.push(at, Arrival(node, node, service, message, now))
 
 
 def connect(world: World, service: ServiceSpec, spec: Spec) -> None:

@@ -30,7 +30,8 @@ from playground.session.plugin.system import (
 from playground.session.workload import KvWorkload
 from playground.systems.program import checks
 from playground.systems.program.calls import Launch
-from playground.systems.program.checks.checker import ProgramWatcher, PromiseChecker, PromiseSettling, checker_of
+from playground.systems.program.checks.checker import ProgramWatcher, PromiseChecker, checker_of
+from playground.systems.program.checks.settling import PromiseSettling
 from playground.systems.program.cluster import complete, situated
 from playground.systems.program.machine import ProgramMachine
 from playground.systems.program.no_crash import NO_CRASH, NoCrash, Settling
@@ -60,7 +61,7 @@ def _launch(name: str, nodes: tuple[str, ...], words: list[str]) -> Launch:
 class ProgramMachines(Machines):
     settings: type[Record] = ServerSettings
     client_settings: type[Record] = ClientSettings
-    ranges = RANGES
+    ranges, client_ranges = RANGES, {"start": RANGES["start"]}
 
     def server(self, name: str, nodes: tuple[str, ...], settings: ServerSettings) -> Factory:
         launch = _launch(name, nodes, settings.words(name) if name in nodes else [])
@@ -68,12 +69,15 @@ class ProgramMachines(Machines):
 
     def client(self, name: str, nodes: tuple[str, ...], settings: ClientSettings) -> Factory:
         launch = _launch(name, nodes, shlex.split(settings.program))
-        own = launch._replace(timeout=settings.timeout, variables=settings.env, folder=settings.path)
+        own = launch._replace(
+            timeout=settings.timeout, variables=settings.env, folder=settings.path, start=settings.start
+        )
         return partial(ProgramMachine, own)
 
     def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
         assert isinstance(factory, partial), "It is what `server` or `client` has made."
-        return partial(ProgramMachine, situated(factory.args[0], service, spec, seed))
+        assert isinstance(service.settings, ServerSettings), "These are the system's settings."
+        return partial(ProgramMachine, situated(factory.args[0], service, spec, seed), service.settings.leader)
 
 
 class ProgramCode(UserCode):
@@ -125,7 +129,7 @@ class ProgramInspection(Inspection):
         states = self.status(world, service)
         stated = checker.summary() if (checker := checker_of(world, service)) else ""
         lines = (", ".join(states) or "no node has a program", *filter(None, [stated]))
-        for (node, failure), count in checker.crashes.most_common(MOST_CRASHES) if checker else ():
+        for (node, failure), count in checker.lives.crashes().most_common(MOST_CRASHES) if checker else ():
             lines += (f"{node} crashed {counted(count, 'time')}: {brief(failure, 200)}",)
         return Section(service, lines, Programs(states))
 
@@ -139,7 +143,7 @@ class ProgramChecking(Checking):
     ) -> tuple[Checker, ...]:
         assert isinstance(service.settings, ServerSettings), "These are the system's settings."
         promises = PromiseChecker(world, service.name, service.settings, clients).attach()
-        return NoCrash(world, service.name), OneCopy(history), promises
+        return NoCrash(world, service.name, bool(service.settings.restart)), OneCopy(history), promises
 
     def watcher_in(self, world: World, service: ServiceSpec, clients: tuple[str, ...]) -> ProgramWatcher:
         assert isinstance(service.settings, ServerSettings), "These are the system's settings."

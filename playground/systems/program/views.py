@@ -21,6 +21,10 @@ class ProgramView(Record, frozen=True):
     ports: tuple[str, ...] = ()
     program: str = ""
     failure: str = ""
+    leads: str = ""
+    """The last term that the program has said it leads. It does not say when it steps down."""
+    crash: str = ""
+    """What has last ended it. That is no `failure` if a supervisor starts it again."""
 
 
 class ClientView(ProgramView, frozen=True):

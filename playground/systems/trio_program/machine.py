@@ -166,7 +166,7 @@ class Computer:
         if not self._launch.patience:
             return ProgramView(*facts)
         commands, ended = tuple(name for kind, name in FUNCTIONS.items() if program.has(kind)), self._outcomes
-        return ClientView(*facts, commands, ended[Ok], len(self._asked), ended[Failed], ended[Unknown])
+        return ClientView(*facts, "", "", commands, ended[Ok], len(self._asked), ended[Failed], ended[Unknown])
 
 
 class Reaper:

@@ -3,18 +3,22 @@
 from __future__ import annotations
 
 import time
+from collections import Counter
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from nodes.observation import Watch
 from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput
+from playground.runs.lives import Life, Lives
 from playground.runs.result import STEPS, RunResult
 from playground.runs.run import Run
 from playground.runs.scenario import Expectations, Scenario
 from playground.search.causes import cause_of, failed_checks
 from playground.search.shrinking.edits import whole_faults
 from playground.search.shrinking.shrinker import Shrinker
+from playground.session.plugin.catalogue import PROGRAM
 from playground.session.recording import Intervention, Recording
 from playground.session.spec import Spec
 from playground.testing.programs.transcript import Printed, Transcript
@@ -27,6 +31,17 @@ class Fault(NamedTuple):
     end: Intervention | None = None
 
 
+class Background(NamedTuple):
+    """What else the programs of a failing run have done."""
+
+    crashes: tuple[tuple[str, str, int], ...] = ()
+    """The node, the exception and how often, the most frequent first."""
+    claims: frozenset[tuple[str, str]] = frozenset()
+    """The node and the line of each claim to lead a term."""
+    forgetful: tuple[str, ...] = ()
+    """The servers whose programs were restarted, although they never write a file."""
+
+
 class Failure(NamedTuple):
     """A run up to its settle phase, the check that it breaks, and what its programs have printed."""
 
@@ -37,6 +52,11 @@ class Failure(NamedTuple):
     result: RunResult
     settings: tuple[str, ...] = ()
     """The settings that its seed has drawn."""
+    background: Background = Background()
+    waited: int = 0
+    """With so much patience it fails too (us); 0 if that was not tried."""
+    stopped_by: str = ""
+    """What has ended the shrinking early."""
 
     @property
     def faults(self) -> list[Fault]:
@@ -46,18 +66,34 @@ class Failure(NamedTuple):
 
 def failure_of(scenario: Scenario, seed: int, cause: str = "") -> Failure | None:
     """None unless the seed fails, for this `cause` if any. Raises RunFailed."""
+    return _played(scenario, seed, cause, scenario.expect)
+
+
+def _played(source: Scenario | Recording, seed: int | str, cause: str, expect: Expectations) -> Failure | None:
     transcript = Transcript()
-    with Run.guarded(scenario, seed, observers=(transcript.watch,)) as running:
-        return _failure(running.play(), cause, scenario.expect, transcript)
-
-
-def _failure(running: Run, cause: str, expect: Expectations, transcript: Transcript) -> Failure | None:
-    result = running.result()
-    failed = [each for each in failed_checks(result.checks) if cause in ("", cause_of(each))]
+    with Run.guarded(source, seed, observers=(transcript.watch,), settle=expect.settle) as running:
+        lives = Lives[Life](running.session.world, PROGRAM)
+        running.session.world.add_observer(Watch(lives.observe, PROGRAM))
+        running.play()
+        if isinstance(source, Recording):
+            running.finish()
+        result = running.result()
+    failed = [check for check in failed_checks(result.checks) if cause in ("", cause_of(check))]
     if not failed:
         return None
     settings = running.scenario.swarm_draw.settings if running.scenario.swarm_draw else ()
-    return Failure(running.recording_before_settling, expect, failed[0], transcript.lines, result, settings)
+    run = running.recording_before_settling
+    return Failure(run, expect, failed[0], transcript.lines, result, settings, _background(lives, run.spec))
+
+
+def _background(lives: Lives[Life], spec: Spec) -> Background:
+    starts = Counter(node for node, _ in lives.all if node in spec.nodes)
+    savers = {node for node, life in lives.all if life.has_saved}
+    return Background(
+        tuple((node, failure, times) for (node, failure), times in lives.crashes().most_common()),
+        frozenset((node, line) for node, life in lives.all for line in life.claiming_lines),
+        tuple(node for node, times in starts.items() if times > 1 and node not in savers),
+    )
 
 
 def shrunk(failure: Failure, least_time: int, seconds: float) -> Failure:
@@ -72,19 +108,16 @@ def shrunk(failure: Failure, least_time: int, seconds: float) -> Failure:
         shrinker = Shrinker(failure.run, settle, failure.check.name, expect=failure.expect)
     except BadInput:  # The check is undecided.
         return failure
-    for _ in shrinker.attempts_for_programs(least_time):
-        if time.monotonic() > end:
-            break
-    return (_again(failure, shrinker.best) or failure)._replace(settings=failure.settings)
+    is_late = any(time.monotonic() > end for _ in shrinker.attempts_for_programs(least_time))
+    smallest = _again(failure, shrinker.best) or failure
+    return smallest._replace(settings=failure.settings, stopped_by="The time limit" if is_late else "")
 
 
 def without_drawn_settings(failure: Failure, usual: Spec) -> Failure:
     """The same failure on the `usual` cluster, if it happens there too."""
-    return (_again(failure, replace(failure.run, spec=usual)) if failure.settings else None) or failure
+    plain = _again(failure, replace(failure.run, spec=usual)) if failure.settings else None
+    return plain._replace(stopped_by=failure.stopped_by) if plain else failure
 
 
 def _again(failure: Failure, run: Recording) -> Failure | None:
-    transcript = Transcript()
-    with Run.guarded(run, observers=(transcript.watch,), settle=failure.expect.settle) as running:
-        running.play().finish()
-        return _failure(running, cause_of(failure.check), failure.expect, transcript)
+    return _played(run, run.seed, cause_of(failure.check), failure.expect)

@@ -53,6 +53,7 @@ def main(file: str, module: str, name: str, arguments: str) -> None:
         trio.run(partial(test, **given | paths))
     elif inspect.iscoroutine(result := test(**given | paths)):
         asyncio.run(result)
+    print(f"{name} has passed")
 
 
 if __name__ == "__main__":

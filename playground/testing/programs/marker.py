@@ -7,7 +7,6 @@ import inspect
 import os
 import re
 import shlex
-import time
 import zlib
 from collections.abc import Sequence
 from contextlib import suppress
@@ -18,15 +17,16 @@ from urllib.parse import quote
 import msgspec
 import pytest
 
+from playground.checks.decision import decide
 from playground.io.errors import BadInput, nearest
-from playground.io.escaping import as_argument
+from playground.io.escaping import as_argument, visible
 from playground.io.folders import state_folder
 from playground.io.output_file import replace
-from playground.runs.chaos.profiles import BLACKOUTS, PROGRAMS
+from playground.runs.chaos.profiles import PROFILES
 from playground.session.language import read_duration
 from playground.testing.programs import function
 from playground.testing.programs.rehearsal import plan_of
-from playground.testing.programs.report import as_toml, failure_rows, passed_rows
+from playground.testing.programs.report import as_toml, failure_rows
 from playground.testing.programs.search import Search
 from playground.testing.programs.setup import PROMISES, Setup
 
@@ -51,7 +51,7 @@ TMP_PATH = "/tmp/simulated-test"
 
 def call(item: pytest.Function, marker: pytest.Mark) -> None:
     """Run the test under each seed, and fail with the report on the first that breaks it."""
-    began, option = time.monotonic(), item.config.option
+    option = item.config.option
     try:
         seeds = _seeds(marker.kwargs.get("seeds", USUAL_SEEDS), option)
         plan = plan_of(_setup(item, marker))
@@ -63,23 +63,28 @@ def call(item: pytest.Function, marker: pytest.Mark) -> None:
     except BadInput as error:
         raise pytest.fail.Exception(f"{item.originalname}: {error}", pytrace=False) from None
     for found in search.found[:1]:
-        rows = list(failure_rows(found.first, found.smallest, _save(item, as_toml(found.smallest))))
+        rows = list(failure_rows(found.first, found.smallest, _save(item, as_toml(found.smallest)), plan.guesses))
         again = (
             f"pytest {as_argument(item.config.cwd_relative_nodeid(item.nodeid))} --chaos-seed {found.first.run.seed}"
         )
         text = "\n".join((*(each.text for each in rows), f"Its seed:   {again}"))
         pytest.fail(text.replace(f"{function.__name__} has failed", f"{item.originalname} has failed"), pytrace=False)
-    if search.has_failed or (search.never_true and option.chaos_seed is None):
-        rows = list(passed_rows(search, plan, time.monotonic() - began))
-        pytest.fail("\n".join(each.text for each in rows if each.style != "success"), pytrace=False)
-    if search.outcomes.decision.reason:
-        item.warn(pytest.PytestWarning(f"{item.originalname} shows nothing: {search.outcomes.decision.reason}"))
+    if search.flaky_seed is not None:
+        sentence = f"Seed {search.flaky_seed} has failed once, and then passed."
+        pytest.fail(f"{sentence} A program depends on something besides its seed, such as a real file.", pytrace=False)
+    if search.never_true and option.chaos_seed is None:
+        pytest.fail("\n".join(f"✗ {visible(name)} was true in no run." for name in search.never_true), pytrace=False)
+    decision = decide(search.outcomes.verdicts, plan.evidence.plus(search.outcomes.evidence))
+    if decision.outcome != "pass":
+        lines = (f"{item.originalname} is undecided: {decision.reason}.", *decision.advice())
+        pytest.fail("\n".join(map(visible, lines)), pytrace=False)
 
 
 def _profile(given: object) -> str | None:
-    if given is None or given in (BLACKOUTS, PROGRAMS):
+    known = [name for name, profile in PROFILES.items() if profile.is_for_programs]
+    if given is None or given in known:
         return None if given is None else str(given)
-    raise BadInput(f'"profile" must be "{BLACKOUTS}" or "{PROGRAMS}"')
+    raise BadInput(f'"profile" must be one of {", ".join(known)}')
 
 
 def _seeds(given: object, option: Any) -> Sequence[int]:

@@ -16,20 +16,25 @@ from msgspec.structs import replace
 
 from algorithms.machine import counted
 from algorithms.units import MS, SECOND
+from playground.checks.evidence import Evidence, Remark
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
+from playground.io.wording import listed
 from playground.runs.run import LOOK
 from playground.runs.scenario import Scenario
 from playground.session.language import write_duration
 from playground.session.plugin.catalogue import names
 from playground.session.plugin.registry import system_of
 from playground.session.timings import timings_in_words
-from playground.testing.programs.setup import OPERATOR, RECORDS, Setup, scenario_of
+from playground.testing.programs.conclusions import Conclusions
+from playground.testing.programs.peers import as_cluster, notice_few_checks, with_lasting_progress, with_leader
+from playground.testing.programs.setup import OPERATOR, RECORDS, Setup, scenario_of, topic_of_record
 from playground.testing.programs.transcript import Printed
 from playground.testing.programs.trial_run import Rehearsal
 
 NAME = r"record-\d+"
-PATTERNS = ("acknowledged", "processed", "acquired", "released")
+INTERNAL = re.compile(r"(^|-)__|-(changelog|repartition)$")
+"""The names that frameworks give to their own topics."""
 NO_PROMISES = ("ends", "patience")
 PROBE = 5 * SECOND
 """For how long the programs run beside all services, to see which they connect to."""
@@ -46,8 +51,10 @@ class Plan(NamedTuple):
 
     scenario: Scenario
     conclusions: tuple[str, ...]
-    has_promises: bool = True
-    """Whether anything about the programs is checked besides that they do not crash."""
+    evidence: Evidence = Evidence()
+    """What forbids a pass, or qualifies it."""
+    guesses: tuple[str, ...] = ()
+    """Sentences for a failure that needs no fault."""
 
 
 def plan_of(setup: Setup) -> Plan:
@@ -56,44 +63,90 @@ def plan_of(setup: Setup) -> Plan:
         raise BadInput(
             f'a record needs {{id}} where its name goes, as in "order {{id}}", unlike "{brief(setup.record)}"'
         )
-    said = list[str]()
+    said = Conclusions()
     setup, first = rehearsed(setup, said)
+    _notice_one_server(first, setup, said)
+    setup = with_leader(as_cluster(setup, first, said), first, said)
+    if setup.one_host and setup.warm_up and {*setup.program_nodes()} - {*setup.peers}:
+        first = Rehearsal(setup)  # The other programs now start when the servers are ready.
     is_waiting = (
         not {*setup.program_nodes()} <= {*first.ended} and not first.has_crashed and not setup.promises.get("ends")
     )
-    if is_waiting and not setup.input and not setup.scenario and (topics := first.unwritten_topics()):
-        setup = replace(setup, input=tuple(topics))
-        first = Rehearsal(setup)
-        refuse_failed_start(first, [])
+    if is_waiting and not setup.input and not setup.scenario and first.unwritten_topics():
+        setup, first = _with_input(setup, first, said)
     promises = dict(setup.promises)
     if setup.input:
         example = setup.record.replace("{id}", "record-1")
-        said.append(f"{OPERATOR} produces {RECORDS} records to {' and '.join(setup.input)}, like {example}.")
-        said += _input_promise(first, promises, setup)
+        said.tell(f"{OPERATOR} produces {RECORDS} records to {' and '.join(setup.input)}, like {example}.")
+        _promise_input(first, promises, setup, said)
     is_queue = _is_task_queue(setup, first)
     if is_queue:
-        said += _job_promise(first, promises)
+        _promise_jobs(first, promises, said)
     if not first.has_crashed:
         _refuse_silent_patterns(first, setup)
-        said += _unchecked_records(first, promises)
-    has_promises = first.has_called() or any(value for key, value in promises.items() if key not in NO_PROMISES)
+        said.sentences += _unchecked_records(first, promises)
+    is_stated = any(value for key, value in promises.items() if key not in NO_PROMISES)
+    has_promises = first.has_called() or is_stated or bool(setup.client)
     setup = replace(setup, promises=promises)
+    if setup.client:
+        said.guess(
+            "that get returns exactly what put has stored, or None, and that both raise an error if they fail",
+            "--client another file",
+        )
     if is_queue and has_promises:
         setup = _supervised(setup, said)
-    setup = _until_the_end(setup, first, said) if first.ended else _until_stopped(setup, has_promises, said)
+    if first.ended:
+        setup = _until_the_end(setup, first, said)
+    elif not setup.is_cluster:
+        setup = _until_stopped(setup, has_promises, said)
+    setup = with_lasting_progress(setup, first, said, has_promises)
+    if not has_promises and not setup.names:
+        notice_few_checks(setup, said)
     scenario = scenario_of(setup, with_faults=True)
-    said += (*timings_in_words(scenario.spec), *first.unreal_timeouts())
-    return Plan(scenario, tuple(said), has_promises)
+    said.sentences += (*timings_in_words(scenario.spec), *first.unreal_timeouts())
+    return Plan(scenario, tuple(said.sentences), said.evidence, tuple(said.guesses))
 
 
-def _until_the_end(setup: Setup, run: Rehearsal, said: list[str]) -> Setup:
+def _with_input(setup: Setup, idle: Rehearsal, said: Conclusions) -> tuple[Setup, Rehearsal]:
+    """Feed the topics that nobody writes.
+
+    A framework also reads topics of its own. Those are known by their names, or else because no line names their
+    records while some line names those of another topic.
+    """
+    unwritten = idle.unwritten_topics()
+    topics = tuple(topic for topic in unwritten if not INTERNAL.search(topic)) or tuple(unwritten)
+    run = Rehearsal(replace(setup, input=topics))
+    numbers = {int(name.partition("-")[2]) for line in run.lines for name in re.findall(NAME, line.text)}
+    named = {topic_of_record(topics, number) for number in numbers}
+    if named and named < {*topics}:
+        topics = tuple(topic for topic in topics if topic in named)
+        run = Rehearsal(replace(setup, input=topics))
+    refuse_failed_start(run, Conclusions())
+    said.guess(f"that the programs want such records in {listed(topics)}", "--input and --record")
+    return replace(setup, input=topics), run
+
+
+def _notice_one_server(run: Rehearsal, setup: Setup, said: Conclusions) -> None:
+    """Redlock needs servers that know nothing of each other, and would take one that it reaches thrice for three."""
+    for adapter in (system_of(system).load_adapter() for system in setup.systems()):
+        for _, life in run.lives if adapter.route else ():
+            tried = [address for address in life.addresses if not address.is_bound]
+            near = [f"{it.host}:{it.port}" for it in tried if 0 <= it.port - adapter.port < (setup.nodes or 1)]
+            if len(near) > 1:
+                fact = f"{listed(near)} all lead to one {adapter.protocol}, not to {len(near)} independent ones"
+                said.notice(
+                    Remark("one-server", fact, "a lock over several cannot be tested here"), forbids_a_pass=True
+                )
+
+
+def _until_the_end(setup: Setup, run: Rehearsal, said: Conclusions) -> Setup:
     """The programs that have ended must end in every run, and faults come while they work."""
     took = max(run.ended.values()) - setup.start
     if not run.has_crashed:
         ended = " and ".join(sorted(run.ended))
-        said.append(f"Without faults, {ended} ended within {took / SECOND:.1f} s. That must happen in every run.")
+        said.tell(f"Without faults, {ended} ended within {took / SECOND:.1f} s. That must happen in every run.")
     ends = [*dict.fromkeys((*setup.promises.get("ends", ()), *run.ended))]
-    is_timed = setup.duration or setup.input or setup.scenario
+    is_timed = setup.duration or setup.input or setup.scenario or setup.is_cluster
     return replace(
         setup,
         promises={**setup.promises, "ends": ends, "run_time": write_duration(took)},
@@ -101,17 +154,17 @@ def _until_the_end(setup: Setup, run: Rehearsal, said: list[str]) -> Setup:
     )
 
 
-def _until_stopped(setup: Setup, has_promises: bool, said: list[str]) -> Setup:
+def _until_stopped(setup: Setup, has_promises: bool, said: Conclusions) -> Setup:
     """Most services leave a lost connection to their supervisor. Such a crash would hide what they do to their data."""
     if not setup.input and not setup.scenario:
-        said.append(f"No program ends by itself, so each run has {len(setup.window) / SECOND:g} s of faults.")
+        said.tell(f"No program ends by itself, so each run has {len(setup.window) / SECOND:g} s of faults.")
     return _supervised(setup, said) if has_promises and not setup.promises.get("ends") else setup
 
 
-def _supervised(setup: Setup, said: list[str]) -> Setup:
+def _supervised(setup: Setup, said: Conclusions) -> Setup:
     if setup.restart is not None:
         return setup
-    said.append("A program that crashes is started again, as by a supervisor.")
+    said.tell("A program that crashes is started again, as by a supervisor.")
     return replace(setup, restart=True)
 
 
@@ -125,30 +178,32 @@ def _is_task_queue(setup: Setup, run: Rehearsal) -> bool:
     return has_one_address and has_both and not run.has_crashed and not setup.promises.get("ends")
 
 
-def _job_promise(run: Rehearsal, promises: dict[str, object]) -> Iterator[str]:
+def _promise_jobs(run: Rehearsal, promises: dict[str, object], said: Conclusions) -> None:
     """Add the promise that every job is done, unless the user has said anything about records."""
     if any(promises.get(key) or run.has_called(key) for key in ("acknowledged", "processed")):
         return
     if (verbs := job_verbs(run.lines, run.ended)) is None:
-        yield 'A lost job goes unnoticed, unless the programs print lines like "sent ID" and "shipped ID".'
+        said.tell('A lost job goes unnoticed, unless the programs print lines like "sent ID" and "shipped ID".')
         return
     sent, done = verbs
     promises["acknowledged"], promises["processed"] = sent.pattern, done.pattern
-    yield f"A job counts as accepted at a line like: {brief(sent.example, 100)}"
-    yield f"It must then be done, as in: {brief(done.example, 100)}"
+    said.tell(f"A job counts as accepted at a line like: {brief(sent.example, 100)}")
+    said.tell(f"It must then be done, as in: {brief(done.example, 100)}")
+    said.guess(f'that a job is accepted at "{sent.word}" and done at "{done.word}"', "--acknowledged and --processed")
 
 
-def _input_promise(run: Rehearsal, promises: dict[str, object], setup: Setup) -> Iterator[str]:
+def _promise_input(run: Rehearsal, promises: dict[str, object], setup: Setup, said: Conclusions) -> None:
     """Add the promise that the input is processed, if it can be seen when it is."""
     if not promises.get("processed") and not run.has_called("processed"):
         if (found := processed_pattern(run.lines, setup.record)) is None:
             if run.has_crashed:
-                yield "If the programs expect other records, give an example with --record."
+                said.tell("If the programs expect other records, give an example with --record.")
             else:
-                yield "No line of output names a record, so a loss goes unnoticed; call promises.processed."
+                said.tell("No line of output names a record, so a loss goes unnoticed; call promises.processed.")
             return
         promises["processed"] = found[0]
-        yield f"A record counts as processed at a line like: {brief(found[1], 100)}"
+        said.tell(f"A record counts as processed at a line like: {brief(found[1], 100)}")
+        said.guess(f'that every record gets a line like "{brief(found[1], 60)}"', "--processed")
     promises["input"] = setup.input
 
 
@@ -195,24 +250,34 @@ def _words(text: str) -> list[str]:
 
 def _refuse_silent_patterns(run: Rehearsal, setup: Setup) -> None:
     """A pattern with a typing error would make a check pass for ever."""
-    printed = [each.text for each in run.lines if each.by_program]
-    for key in PATTERNS:
-        pattern = setup.promises.get(key)
-        if pattern and not any(re.search(pattern, each) for each in printed):
-            example = f'the last one is "{brief(printed[-1], 100)}"' if printed else "the programs print nothing"
-            raise BadInput(f'without faults, no line matches the pattern of {key}, "{brief(pattern)}"; {example}')
+    for key in run.silent_patterns():
+        last = next((line.text for line in reversed(run.lines) if line.by_program), "")
+        example = f'the last one is "{brief(last, 100)}"' if last else "the programs print nothing"
+        waited = f"in {(run.now - setup.start) / SECOND:.0f} s without faults"
+        longer = "" if {*run.programs} <= {*run.ended} else "; if it comes later, add --patience 10min"
+        sentence = f'{waited}, no line matches the pattern of {key}, "{brief(setup.promises[key])}"'
+        raise BadInput(f"{sentence}; {example}{longer}")
 
 
-def rehearsed(setup: Setup, said: list[str]) -> tuple[Setup, Rehearsal]:
+def rehearsed(setup: Setup, said: Conclusions) -> tuple[Setup, Rehearsal]:
     """The setup with its services, and its run without faults. Raises BadInput."""
     may_move = not setup.services and not setup.scenario
     if may_move and setup.hides_imports():
         setup = replace(setup, services=_used(setup, said))
     if may_move and setup.lossy:
         setup = replace(setup, services=tuple(_larger(each) or each for each in setup.systems()))
+    # Several programs without a service mostly meet at localhost, so that is tried first.
+    is_crowd = len(setup.lines) > 1 or bool(setup.servers)
+    setup = replace(setup, one_host=is_crowd and not setup.scenario and not setup.systems())
     run = Rehearsal(setup, stops_for=_movable(setup) if may_move else ())
     if may_move and (moved := _moved(setup, run, said)) is not None:
         setup, run = moved, Rehearsal(moved)
+    is_of_no_account = setup.one_host and not run.talk and len(run.listeners) > 1  # They will not meet either way.
+    if run.meets_at_localhost() != setup.one_host and not is_of_no_account:
+        setup = replace(setup, one_host=not setup.one_host)
+        run = Rehearsal(setup)
+    if setup.client and not run.has_crashed and not {"get", "put"} <= {*run.functions()}:
+        raise BadInput(f"{brief(setup.client)} must define get(key) and put(key, value), and then come to its end")
     refuse_failed_start(run, said)
     return setup, run
 
@@ -233,7 +298,7 @@ def _movable(setup: Setup) -> list[str]:
     return [each for each in setup.systems() if _larger(each) and _is_installed(_larger(each))]
 
 
-def _used(setup: Setup, said: list[str]) -> tuple[str, ...]:
+def _used(setup: Setup, said: Conclusions) -> tuple[str, ...]:
     """The services that the scripts name or connect to, or else those whose libraries have been imported."""
     named = setup.systems()
     offered = [each for each in names() if system_of(each).client_libraries and (each in named or _is_installed(each))]
@@ -247,12 +312,12 @@ def _used(setup: Setup, said: list[str]) -> tuple[str, ...]:
     return tuple(systems.get(each, each) for each in used or imported)
 
 
-def _moved(setup: Setup, run: Rehearsal, said: list[str]) -> Setup | None:
+def _moved(setup: Setup, run: Rehearsal, said: Conclusions) -> Setup | None:
     """The setup with a larger system in the place of one that lacks a request; None if none does."""
     for system in _movable(setup):
         if needed := _needed(run, system):
             larger = _larger(system)
-            said.append(f"The programs need {next(iter(needed))}, which {system} lacks, so they get {_word(larger)}.")
+            said.tell(f"The programs need {next(iter(needed))}, which {system} lacks, so they get {_word(larger)}.")
             return replace(setup, services=tuple(larger if each == system else each for each in setup.systems()))
     return None
 
@@ -267,15 +332,16 @@ def _needed(run: Rehearsal, service: str) -> Counter[str]:
     })  # fmt: skip
 
 
-def refuse_failed_start(run: Rehearsal, said: list[str]) -> None:
+def refuse_failed_start(run: Rehearsal, said: Conclusions) -> None:
     """Raise BadInput if the programs do not work even without faults, for a reason that no check would report."""
     for service in run.services:
         for request, count in _needed(run, service.name).most_common(1):
             what = f"{request}, which {_word(service.kind)} does not serve"
             if run.crashes or count >= REPEATED:
                 how = f"{run.crashes[0].node} fails after sending" if run.crashes else "the programs keep sending"
-                raise BadInput(f"without faults, {how} {what}; {_remedy(service.kind)}")
-            said.append(f"A program sends {what}, and goes on without it.")
+                remedy = run.instead(service.name, request) or _remedy(service.kind)
+                raise BadInput(f"without faults, {how} {what}; {remedy}")
+            said.tell(f"A program sends {what}, and goes on without it.")
     for node, count in Counter(each.node for each in run.crashes).items():
         last = [each for each in run.crashes if each.node == node][-1]
         if count >= REPEATED and node not in run.ended and run.is_recent(last.at):

@@ -8,25 +8,26 @@ import re
 import sysconfig
 import textwrap
 import tomllib
-from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from functools import reduce
 from typing import NamedTuple
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
+from playground.checks.evidence import Evidence
+from playground.checks.verdict import LINEARIZABLE
 from playground.debug.travel.sharing import as_scenario, tidied
 from playground.io.amounts import duration
 from playground.io.escaping import as_argument, brief, visible
 from playground.io.release import PACKAGES
-from playground.runs.measuring import FAILED
-from playground.search.sweeps.progress import span
+from playground.io.wording import listed
+from playground.search.causes import is_minor
 from playground.session.plugin.catalogue import PROGRAM
 from playground.session.recording import Intervention
 from playground.testing.programs.failure import Failure, Fault
-from playground.testing.programs.rehearsal import Plan
-from playground.testing.programs.search import LONG_PATIENCE, Search
+from playground.testing.programs.search import DEADLINES, Search
 from playground.testing.programs.setup import LOSSES
-from playground.testing.programs.transcript import Printed, crashes_in
+from playground.testing.programs.transcript import Printed
 
 BEFORE, AFTER = 3, 2
 """Lines of output that are shown around each fault and around the violation."""
@@ -54,21 +55,28 @@ class Moment(NamedTuple):
     style: str = ""
 
 
-def failure_rows(first: Failure, smallest: Failure, path: str) -> Iterator[Row]:
-    """`path` is where `as_toml` of the smallest failure was saved; empty if it was not."""
+def failure_rows(first: Failure, smallest: Failure, path: str, guesses: Sequence[str] = ()) -> Iterator[Row]:
+    """`path` is where `as_toml` of the smallest failure was saved; empty if it was not. `guesses` are the plan's."""
     check, faults = smallest.check, smallest.faults
     finding = check.violations[0] if check.violations else None
     verb = "breaks" if check.verdict == "fail" else "leaves undecided"
     yield Row(
         f"✗ Seed {smallest.run.seed} {verb} {check.name}: {finding.sentence if finding else check.detail}", "failure"
     )
+    if smallest.lines or check.service == PROGRAM:
+        yield from _proof_rows(smallest)
     yield Row("")
     if faults:
         shrunk = f", of the {len(first.faults)} in that seed" if len(first.faults) > len(faults) else ""
         yield Row(f"It takes {counted(len(faults), 'fault')}{shrunk}:", "heading")
         yield from (Row(f"  {_seconds(each.begin.at)}  {_fault_words(each, smallest)}", "fault") for each in faults)
+        if smallest.stopped_by:
+            yield Row(f"{smallest.stopped_by} has stopped the shrinking, so fewer faults may do.", "faint")
+        yield from _forgetting_rows(smallest)
     else:
-        yield Row("It fails without any fault.", "heading")
+        is_ours = guesses and not is_minor(check)
+        yield Row(f"It fails without any fault.{' So have we guessed wrong?' if is_ours else ''}", "heading")
+        yield from (Row(f"  {visible(guess)}", "fault") for guess in guesses if is_ours)
     if smallest.settings:
         yield Row(f"The seed has varied these settings: {' '.join(smallest.settings)}")
     yield from _loss_rows(smallest)
@@ -99,50 +107,39 @@ def _loss_rows(failure: Failure) -> Iterator[Row]:
             yield Row(f"{service} has lost nothing that it acknowledged, so the cause is in the programs or a library.")
 
 
+def _proof_rows(failure: Failure) -> Iterator[Row]:
+    """The lines that have matched, the operations that contradict each other, and where a silent program waits."""
+    check = failure.check
+    for finding in check.findings[:1]:
+        for lead in sorted(finding.leads, key=lambda lead: lead.at):
+            yield Row(f"  At {lead.at / SECOND:.3f} s, {lead.node} {visible(lead.text)}.")
+        if finding.cause:
+            yield Row(f"  {finding.cause}.")
+    if check.name == LINEARIZABLE and check.findings:
+        yield from (Row(f"  {line}") for line in check.printable.splitlines())
+    if check.name in DEADLINES:
+        confirmed = f"It still fails after {failure.waited // SECOND} s without faults. " if failure.waited else ""
+        yield Row(f"  {confirmed}If your programs may take longer, add --patience 30min.", "faint")
+
+
+def _forgetting_rows(failure: Failure) -> Iterator[Row]:
+    if (forgetful := failure.background.forgetful) and failure.check.name in (LINEARIZABLE, "one-leader"):
+        options = " ".join(f"--spare {node}" for node in failure.run.spec.nodes)
+        yield Row(f"The program writes no file, so {listed(forgetful)} came back without any memory.")
+        yield Row(f"If it is not meant to survive a restart, add {options}.", "faint")
+
+
 def _crash_rows(failure: Failure) -> Iterator[Row]:
-    """A restart covers a crash, and the timeline may leave it out."""
-    crashes = Counter((each.node, each.text) for each in crashes_in(failure.lines))
-    if crashes.total() > (failure.check.name == "no-crash"):
+    """A restart covers a crash, and the timeline may leave it out, as it may a traceback."""
+    crashes, is_crash = failure.background.crashes, failure.check.name == "no-crash"
+    if (total := sum(times for _, _, times in crashes)) > is_crash:
         yield Row("")
-        yield Row(f"The programs crashed {counted(crashes.total(), 'time')}:", "heading")
-        for (node, text), count in crashes.most_common(MOST_CRASHES):
-            yield Row(f"  {node}, {counted(count, 'time')}: {visible(brief(text, LONGEST_LINE))}")
-
-
-def passed_rows(search: Search, plan: Plan, seconds: float) -> Iterator[Row]:
-    """The end of a search that has no failure to show."""
-    outcomes = search.outcomes
-    if search.flaky_seed is not None:
-        yield Row(f"✗ Seed {search.flaky_seed} has failed once, and then passed.", "failure")
-        yield Row("  A program depends on something besides its seed, such as a real file that changes.")
-        return
-    if not search.tried:
-        yield Row("No seed has come to its end.", "heading")
-        return
-    seeds = counted(search.tried, "seed")
-    took = f"{span(outcomes.virtual_time / SECOND)} of virtual time in {span(seconds)}"
-    if outcomes.decision.reason:
-        yield Row(f"? Unknown: {seeds} broke no check, but {outcomes.decision.reason}.", "fault")
-    else:
-        yield Row(f"✓ {seeds} {'passes' if search.tried == 1 else 'pass'}: {took}.", "success")
-    yield from (Row(f"  {each}") for each in outcomes.lines())
-    for name, count in outcomes.sometimes.items():
-        if count:
-            yield Row(f"  {visible(name)} was true in {counted(count, 'run')}.")
-        else:
-            yield Row(f"✗ {visible(name)} was true in no run.", "failure")
-    if search.slow_seed is not None:
-        waited = f"so the search has waited up to {LONG_PATIENCE // SECOND} s from there on"
-        yield Row(f"  Under seed {search.slow_seed} the programs were slow to recover, {waited}.")
-    for seed, crash in outcomes.crashes:
-        yield Row(
-            f"  A program crashed in {counted(outcomes.crashed_runs, 'run')}. First: {visible(brief(crash, 150))}"
-        )
-        yield Row(f"  To see that crash, add --no-restart --seed {seed}.", "faint")
-    if not plan.has_promises:
-        yield Row(
-            "  The programs promise nothing but not to fail. Patterns such as --processed and --never check more."
-        )
+        yield Row(f"The programs crashed {counted(total, 'time')}:", "heading")
+        for node, text, times in crashes[:MOST_CRASHES]:
+            yield Row(f"  {node}, {counted(times, 'time')}: {visible(brief(text, LONGEST_LINE))}")
+    if not is_crash:
+        seen = reduce(Evidence.plus, (check.seen for check in failure.result.checks if check.seen), Evidence())
+        yield from (Row(visible(remark.sentence)) for remark in seen.remarks if remark.kind != "crash")
 
 
 def cause_rows(search: Search) -> Iterator[Row]:
@@ -164,7 +161,8 @@ def _seconds(at: int) -> str:
 def _short(command: Intervention, failure: Failure) -> str:
     """A recording spells out the list of all nodes."""
     spec = failure.run.spec
-    return command.text.replace(f" -- {' '.join((*spec.nodes, *spec.clients))}", " -- *")
+    text = command.text.replace(f" -- {' '.join((*spec.nodes, *spec.clients))}", " -- *")
+    return re.sub(rf"^{PROGRAM}: (.*) on \w+$", r"\1", text)
 
 
 def _fault_words(fault: Fault, failure: Failure) -> str:
@@ -179,6 +177,8 @@ def _timeline(failure: Failure) -> Iterator[Row]:
     shown = {place for place, each in enumerate(moments) if each.style}
     shown |= {near for place in shown for near in range(place - BEFORE, place + AFTER + 1)}
     shown |= _tracebacks(moments) | _mentions(moments)
+    claims = {moment[1:3]: place for place, moment in reversed([*enumerate(moments)])}
+    shown |= set(sorted(claims[claim] for claim in failure.background.claims if claim in claims)[-MOST_MENTIONS:])
     width, skipped = max(len(each.node) for each in moments), 0
     for place, (at, node, text, style) in enumerate(moments):
         if place not in shown and not {place - 1, place + 1} <= shown:
@@ -212,7 +212,7 @@ def _without_library_frames(lines: list[Printed]) -> Iterator[Printed]:
         elif not line.text.startswith("    "):
             is_hidden = False
         if not is_hidden:
-            yield line if line.by_program or not line.text.startswith(FAILED) else line._replace(text=FAILED[:-2])
+            yield line
 
 
 def _mentions(moments: list[Moment]) -> set[int]:

@@ -8,14 +8,19 @@ from dataclasses import dataclass
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
-from playground.io.errors import BadInput
+from playground.checks.evidence import Evidence, Remark
+from playground.checks.invariants import INVARIANTS
+from playground.io.errors import BadInput, RunFailed
 from playground.io.processes import processes
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
+from playground.search.causes import is_minor
 from playground.search.sweeps.batch import SeedResult
 from playground.search.sweeps.outcomes import Outcomes
 from playground.search.sweeps.sweep import WORKERS_DIED, Sweep
+from playground.session.failure import how_to_see
 from playground.session.language import write_duration
+from playground.session.own_code import programs_of
 from playground.session.plugin.catalogue import PROGRAM
 from playground.session.recording import changed
 from playground.session.spec import Spec
@@ -24,7 +29,7 @@ from playground.testing.programs.failure import Failure, failure_of, shrunk, wit
 SHRINK_TIME = 30.0
 """Real seconds."""
 LONG_PATIENCE = 150 * SECOND
-DEADLINES = ("at-least-once", "eventually")
+DEADLINES = ("at-least-once", "eventually", "progress")
 """The checks that fail because something has not happened in time."""
 
 
@@ -40,7 +45,8 @@ class Found:
 class Search:
     """What the seeds so far have shown. It stays valid when Ctrl-C ends `run`.
 
-    It goes past failures whose cause contains a `known` text. With `keeps_going`, it goes past all.
+    It goes past failures whose cause contains a `known` text. With `keeps_going`, it goes past all. It also
+    goes past a minor one, which it reports only if it finds nothing worse.
     """
 
     def __init__(self, scenario: Scenario, known: Sequence[str] = (), keeps_going: bool = False) -> None:
@@ -48,8 +54,6 @@ class Search:
         self.outcomes = Outcomes(known)
         self.tried = 0
         self.found: list[Found] = []
-        self.slow_seed: int | None = None
-        """The seed after which the search has waited for `LONG_PATIENCE`, because the usual time was too short."""
         self.flaky_seed: int | None = None
         """A seed that has failed, and then passed."""
 
@@ -83,8 +87,15 @@ class Search:
                         break
                     self.outcomes.add(result)
                     self.tried += 1
-                    if is_over := (self.has_failed and not self._keeps_going) or not goes_on():
+                    if is_over := (self._has_found_enough and not self._keeps_going) or not goes_on():
                         break
+        for found in self.found:
+            if is_minor(found.first.check):
+                self._shrink(found, seconds, on_failure)
+
+    @property
+    def _has_found_enough(self) -> bool:
+        return self.flaky_seed is not None or not all(is_minor(found.first.check) for found in self.found)
 
     def _examine(self, result: SeedResult, seconds: float, on_failure: Callable[[int], object]) -> None:
         """Play a seed with a new cause again for the details, also of a crash of the playground."""
@@ -96,18 +107,40 @@ class Search:
         if (failure := failure_of(self._scenario, result.seed, cause)) is None:
             self.flaky_seed = result.seed
             return
+        _refuse_own_failure(failure)
         if _is_only_late(failure):
-            self.slow_seed, self._scenario = result.seed, replace(self._scenario, spec=_patient(self._scenario.spec))
+            self._scenario = replace(self._scenario, spec=_patient(self._scenario.spec))
+            fact = f"under seed {result.seed} the programs were slow to recover"
+            slow = Remark("slow", f"{fact}, so later runs have waited up to {LONG_PATIENCE // SECOND} s")
+            self.outcomes.evidence = self.outcomes.evidence.plus(Evidence(remarks=(slow,)))
             return
-        self.found.append(found := Found(cause, failure, failure))
-        on_failure(result.seed)
-        chaos = self._scenario.chaos
+        found = Found(cause, failure, failure._replace(stopped_by="Ctrl-C"))
+        if self._keeps_going or not self.found:
+            self.found.append(found)
+        elif not is_minor(failure.check):
+            self.found[:] = [found]
+        if not is_minor(failure.check):
+            self._shrink(found, seconds, on_failure)
+
+    def _shrink(self, found: Found, seconds: float, on_failure: Callable[[int], object]) -> None:
+        failure, chaos = found.first, self._scenario.chaos
+        on_failure(int(failure.run.seed))
         least_time = chaos.start + chaos.duration if chaos else failure.run.until
         smallest = without_drawn_settings(shrunk(failure, least_time, seconds), self._scenario.spec)
         if smallest.run != failure.run and _is_only_late(smallest):  # Shrinking has slipped from the bug to a delay.
             patient = failure._replace(run=replace(failure.run, spec=_patient(failure.run.spec)))
             smallest = shrunk(patient, least_time, seconds)
-        found.smallest = smallest
+        found.smallest = smallest._replace(waited=LONG_PATIENCE if _may_be_late(smallest) else 0)
+
+
+def _refuse_own_failure(failure: Failure) -> None:
+    """No client can break an invariant of a simulated server. Raises RunFailed."""
+    for check in failure.result.checks if programs_of(failure.run.spec) else ():
+        if check.verdict == "fail" and check.name.rpartition(":")[2] == INVARIANTS:
+            sentence = (
+                f"the simulated {check.service} has broken one of its own invariants, which is not your program's fault"
+            )
+            raise RunFailed(f"{sentence}: {check.violations[0]}", how_to_see(failure.run))
 
 
 def _ranges(seeds: Sequence[int]) -> Iterator[range]:
@@ -118,20 +151,28 @@ def _ranges(seeds: Sequence[int]) -> Iterator[range]:
         yield from (range(each, each + 1) for each in seeds)
 
 
+def _may_be_late(failure: Failure) -> bool:
+    """Whether more patience could change the verdict. A lack of progress during a fault has had all of that fault."""
+    check, run = failure.check, failure.run
+    is_during_a_fault = check.name == "progress" and (check.violations[0].at or 0) <= run.until
+    return check.name in DEADLINES and not is_during_a_fault and _patient(run.spec) != run.spec
+
+
 def _is_only_late(failure: Failure) -> bool:
     """Whether the programs do keep their promise, if they get far more time than their known timeouts suggest.
 
-    The timeout of a socket or of an HTTP request is not announced. Waiting so long in every attempt would be costly.
+    A program that polls its clock has timeouts that nobody sees. Waiting so long in every attempt would be costly.
     """
-    spec = _patient(failure.run.spec)
-    if failure.check.name not in DEADLINES or spec == failure.run.spec:
+    if not _may_be_late(failure):
         return False
-    with Run.guarded(replace(failure.run, spec=spec), settle=failure.expect.settle) as running:
+    with Run.guarded(replace(failure.run, spec=_patient(failure.run.spec)), settle=failure.expect.settle) as running:
         running.play().finish()
         return not running.is_broken(failure.check.name)
 
 
 def _patient(spec: Spec) -> Spec:
-    """The cluster with `LONG_PATIENCE`, unless it has a patience of its own."""
-    is_stated = any(getattr(each.settings, "patience", 0) for each in spec.services if each.name == PROGRAM)
-    return spec if is_stated else changed(spec, [f"{PROGRAM}.patience={write_duration(LONG_PATIENCE)}"])
+    """The cluster with `LONG_PATIENCE`, unless it has a patience of its own, is slower anyway, or has no programs."""
+    for settings in (service.settings for service in spec.services if service.name == PROGRAM):
+        if not getattr(settings, "patience", 0) and getattr(settings, "lasting", 0) < LONG_PATIENCE:
+            return changed(spec, [f"{PROGRAM}.patience={write_duration(LONG_PATIENCE)}"])
+    return spec

@@ -19,8 +19,9 @@ from playground.io.escaping import brief, visible
 from playground.io.fresh.libraries import has_unknown_imports, libraries_of
 from playground.io.input_file import read_text
 from playground.io.notices import warn
+from playground.io.python_sources import own_sources
 from playground.io.tables import read_toml
-from playground.runs.chaos.profiles import BLACKOUTS, PROFILES, PROGRAMS
+from playground.runs.chaos.profiles import DEPLOYMENTS, PEERS, PROFILES, PROGRAMS
 from playground.runs.scenario import Scenario, built_in, load, read_scenario
 from playground.runs.titles import source_of
 from playground.serving.cluster import NODES, SETTLE, for_real_clients, served_scenario
@@ -55,6 +56,10 @@ PROMISES = (
     "progress", "patience", "leader",
 )  # fmt: skip
 """The settings of the programs' service that a user can state."""
+CLIENTS = ("c1", "c2", "c3")
+"""The nodes that run the `client`."""
+SHARES = {"get": 4, "put": 3, "cas": 2, "append": 1}
+KEYS_OF_CLIENTS = 2
 
 
 class Setup(msgspec.Struct, frozen=True, kw_only=True):
@@ -97,6 +102,34 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     imports_of: tuple[str, ...] = ()
     """Further files whose imports choose the services."""
 
+    # What the rehearsal concludes about programs that talk to each other.
+    one_host: bool = False
+    """Whether they do so at `localhost`."""
+    peers: tuple[str, ...] = ()
+    """The nodes of those `programs` that are the servers."""
+    pace: int = 400 * MS
+    """About the election timeout of the servers."""
+    warm_up: int = 0
+    """By then they are ready, and the other programs start."""
+    timeout: int = 30 * SECOND
+    """For a request of the `client`."""
+    functions: tuple[str, ...] = ("get", "put")
+    """Those that the `client` defines."""
+
+    @property
+    def is_cluster(self) -> bool:
+        """Whether the faults aim at servers that are programs, and not at the clients of some servers."""
+        return bool(self.peers or (self.servers and not self.programs)) and not self.scenario and not self.systems()
+
+    @property
+    def states_more(self) -> bool:
+        """Whether the user has stated a property."""
+        return any(self.promises.get(key) for key in PROMISES if key != "patience")
+
+    def sources(self) -> list[bytes]:
+        """The content of the programs' own files."""
+        return [source.content for source in own_sources(Path(_script(line)) for line in self.lines)]
+
     @property
     def lines(self) -> tuple[str, ...]:
         """All command lines."""
@@ -117,7 +150,9 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def window(self) -> range:
         """When faults begin and input arrives."""
-        begin = self.start
+        begin = self.start + self.warm_up
+        if self.is_cluster:
+            return range(begin, begin + (self.duration or self.pace))
         if self.input:
             begin += REAL_JOINED if self.real_timings else JOINED
         return range(begin, begin + (self.duration or PROFILES[PROGRAMS].times.duration))
@@ -142,6 +177,7 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
         # The steps of a scenario for real clients name its gateways, so the programs run there.
         given = (load(self.scenario).spec.gateways if self.scenario else ()) or self.names
         stems = [*given, *map(stem_of, self.programs[len(given) :])][: len(self.programs)]
+        stems = _told_apart(stems, self.programs) if self.one_host else stems
         found: dict[str, str] = {}
         for stem, line in zip(stems, self.programs, strict=True):
             is_free = stems.count(stem) == 1 and is_bare(stem) and stem not in (IT, OPERATOR, PROGRAM, *names())
@@ -154,12 +190,22 @@ def scenario_of(setup: Setup, with_faults: bool) -> Scenario:
     """Raises BadInput."""
     tables = _given_tables(setup) if setup.scenario else _usual_tables(setup)
     cluster, nodes = tables["cluster"], setup.program_nodes()
-    cluster["clients"] = [*dict.fromkeys((*cluster["clients"], *nodes))]
+    on_servers = {node: nodes.pop(node) for node in setup.peers}
+    if len(setup.servers) > 1:
+        on_servers = dict(zip(_server_names(cluster, len(setup.servers)), setup.servers, strict=True))
+    late = write_duration(setup.warm_up)
+    on_clients = {node: {"program": line, "start": late} for node, line in nodes.items()}
+    if setup.client:
+        client = {"program": setup.client, "timeout": write_duration(setup.timeout)}
+        on_clients = dict.fromkeys(CLIENTS, client) | on_clients
+        tables["workload"] = _workload(setup)
+    cluster["clients"] = [*dict.fromkeys((*cluster["clients"], *on_clients))] or [OPERATOR]
     cluster["services"] = [*cluster["services"], PROGRAM]
     cluster[PROGRAM] = {
         "program": setup.servers[0] if len(setup.servers) == 1 else "",
-        "on": [f"n{number}: {line}" for number, line in enumerate(setup.servers, 1) if len(setup.servers) > 1],
-        "client": {node: {"program": line} for node, line in nodes.items()},
+        "on": [f"{node}: {line}" for node, line in on_servers.items()],
+        "client": on_clients,
+        "one_host": setup.one_host,
         "env": setup.env,
         "start": write_duration(setup.start),
         "restart": write_duration(RESTART if setup.restart else 0),
@@ -194,12 +240,27 @@ def scenario_of(setup: Setup, with_faults: bool) -> Scenario:
     return replace(scenario, chaos=replace(scenario.chaos, stated=stated))
 
 
+def _server_names(cluster: dict[str, Any], wanted: int) -> list[str]:
+    """Raises BadInput unless the cluster has so many servers."""
+    given = cluster["nodes"]
+    found = [f"n{number}" for number in range(1, given + 1)] if isinstance(given, int) else list(given)
+    if len(found) != wanted:
+        raise BadInput(f"--server names {wanted} programs for {len(found)} servers; give one for each, or one for all")
+    return found
+
+
+def _workload(setup: Setup) -> dict[str, Any]:
+    """Few keys make it likely that a read meets a write that the fault has hit."""
+    times = {"think": write_duration(setup.pace // 2), "start": write_duration(setup.start + setup.warm_up // 2)}
+    shares = {function: share * (function in setup.functions) for function, share in SHARES.items()}
+    return {"service": PROGRAM, "clients": CLIENTS, "keys": KEYS_OF_CLIENTS, **times, **shares}
+
+
 def _usual_tables(setup: Setup) -> dict[str, Any]:
-    if len(setup.servers) > 1:
-        if setup.nodes not in (None, len(setup.servers)):
-            raise BadInput(f"--server names {len(setup.servers)} programs, one for each server; leave out --nodes")
+    if len(setup.servers) > 1 and setup.nodes is None:
         setup = replace(setup, nodes=len(setup.servers))
-    cluster: dict[str, Any] = {"nodes": setup.nodes or (NODES if setup.servers else 1), "services": []}
+    servers = setup.peers or setup.nodes or (NODES if setup.servers else 1)
+    cluster: dict[str, Any] = {"nodes": servers, "services": []}
     adapters = {each: system_of(each).load_adapter() for each in setup.systems()}
     if setup.lossy and not any(each.lossy for each in adapters.values()):
         raise BadInput("--lossy is for redis-server, which this test does not use; add --service redis-server")
@@ -216,16 +277,17 @@ def _usual_tables(setup: Setup) -> dict[str, Any]:
     window = setup.window
     steps = list(_topic_steps(setup))
     last = window.start + _arrivals(setup)[-1] if setup.input else setup.start - CREATING if setup.topics else 0
+    chaos = {"profile": DEPLOYMENTS, "start": write_duration(window.start), "duration": write_duration(len(window))}
     return {
         "title": "Random faults",
         "steps": "\n".join((*steps, f"wait {write_duration(window.stop - last)}")),
-        "cluster": cluster | {"clients": [OPERATOR] if systems or not setup.programs else []},
-        "chaos": {"profile": BLACKOUTS, "start": write_duration(window.start), "duration": write_duration(len(window))},
+        "cluster": cluster | {"clients": [OPERATOR] if systems else []},
+        "chaos": chaos | ({"profile": PEERS, "gap": write_duration(setup.pace)} if setup.is_cluster else {}),
     }
 
 
 def _given_tables(setup: Setup) -> dict[str, Any]:
-    for option in ("services", "nodes", "topics", "input", "duration", "lossy"):
+    for option in ("services", "nodes", "topics", "input", "duration", "lossy", "client"):
         if getattr(setup, option):
             raise BadInput(f"a scenario has its own cluster and steps, so it cannot be given {option} as well")
     path = setup.scenario
@@ -240,9 +302,14 @@ def _topic_steps(setup: Setup) -> Iterator[str]:
     for topic in dict.fromkeys((*setup.topics, *setup.input)):
         yield f"at {write_duration(setup.start - CREATING)} topic create {write_value(topic)}"
     for number, offset in enumerate(_arrivals(setup) if setup.input else (), 1):
-        topic, value = setup.input[number % len(setup.input)], setup.record.replace("{id}", f"record-{number}")
+        topic, value = topic_of_record(setup.input, number), setup.record.replace("{id}", f"record-{number}")
         at = write_duration(setup.window.start + offset)
         yield f"at {at} produce {write_value(topic)} key-{number // 2 % KEYS + 1} {write_value(value)}"
+
+
+def topic_of_record(topics: tuple[str, ...], number: int) -> str:
+    """Where the record of this number goes."""
+    return topics[number % len(topics)]
 
 
 def _arrivals(setup: Setup) -> list[int]:
@@ -284,6 +351,18 @@ def _script(line: str) -> str:
         return first.partition("::")[0]
     path = rest[0].replace(".", os.sep)
     return f"{path}.py" if os.path.isfile(f"{path}.py") else os.path.join(path, "__main__.py")
+
+
+def _told_apart(stems: list[str], lines: tuple[str, ...]) -> list[str]:
+    """`raft.py 0` and `raft.py 1` become `raft0` and `raft1`, since their output will speak of 0 and 1."""
+    for column in zip(
+        *(_words(line)[1:] for stem, line in zip(stems, lines, strict=True) if stems.count(stem) > 1), strict=False
+    ):
+        if len({*column}) == len(column) and all(re.fullmatch(r"\w{1,6}", word, re.ASCII) for word in column):
+            words = iter(column)
+            named = [f"{stem}_{next(words)}" if stems.count(stem) > 1 else stem for stem in stems]
+            return [re.sub(r"(?<=[a-z]{2})_(?=\d+$)", "", name)[:LONGEST_NAME] for name in named]
+    return stems
 
 
 def stem_of(line: str) -> str:

@@ -6,7 +6,6 @@ from typing import NamedTuple
 
 from algorithms.machine import Note
 from nodes.observation import Observation, Turn, Watch
-from playground.runs.measuring import FAILED
 from playground.session.plugin.catalogue import PROGRAM
 
 
@@ -17,12 +16,6 @@ class Printed(NamedTuple):
     node: str
     text: str
     by_program: bool = True
-
-
-def crashes_in(lines: list[Printed]) -> list[Printed]:
-    """Each time that a program has failed, with the exception as its text."""
-    told = (each for each in lines if not each.by_program and each.text.startswith(FAILED))
-    return [each._replace(text=each.text.removeprefix(FAILED)) for each in told]
 
 
 class Transcript:

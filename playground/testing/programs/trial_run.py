@@ -2,15 +2,20 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Sequence
 
 from algorithms.units import SECOND
+from playground.checks.histories.history import Operation
+from playground.runs.lives import Life, Lives
 from playground.runs.run import LOOK, Run
 from playground.serving.gateway import Gateway
+from playground.session.language import read_duration
 from playground.session.plugin.catalogue import PROGRAM
-from playground.testing.programs.setup import Setup, scenario_of
-from playground.testing.programs.transcript import Transcript, crashes_in
+from playground.testing.programs.elections import Proposal, leader_pattern, speaks_of_elections
+from playground.testing.programs.setup import CLIENTS, Setup, scenario_of
+from playground.testing.programs.transcript import Printed, Transcript
 
 HORIZON = 30 * SECOND
 """A program that has not ended by then is taken for a service, which runs until it is stopped."""
@@ -18,6 +23,16 @@ LONGEST = 600 * SECOND
 """Like `HORIZON`, for a program that is known to end."""
 QUIET = 3 * SECOND
 """After this long, a consumer has subscribed to its topics, or has processed its input."""
+SLOWEST = 150 * SECOND
+"""Like `HORIZON`, while a pattern has not matched or a cluster has not begun to work."""
+ENOUGH, TOO_MANY = 2_000, 8_000
+"""Turns. After the first number a cluster that works has been seen, and after the second one that does not."""
+MOST_IDLE = 40_000
+"""Turns, for programs that have said nothing to each other yet. They may be polling their clocks."""
+STEADY = 4
+"""A program that was heard so often, and until the end, is expected to go on."""
+ANY, LOOPBACK = "0.0.0.0", "127.0.0.1"
+PATTERNS = ("acknowledged", "processed", "acquired", "released")
 CALL = "promise: "
 """Begins the line that a call of `cluster_playground.promises` prints."""
 
@@ -32,29 +47,145 @@ class Rehearsal:
         self.ended: dict[str, int] = {}
         """By node: when its program has ended, also by failing. A run must not stop before it gets that far."""
         self.has_crashed = False
+        self.crashes: list[Printed] = []
+        """Each time that a program has failed, with the exception as its text."""
+        self.talk: dict[str, list[int]] = {}
+        """By node: the looks before which its program was heard, or answered by a service."""
+        self.leader: Proposal | None = None
+        """The user's pattern of leaders or else ours, once a line has matched it."""
+        self._heard = Counter[str]()
         with Run.guarded(scenario_of(setup, with_faults=False), observers=(transcript.watch,)) as self._run:
-            self._world = self._run.session.world
-            self.services = self._run.session.spec.services
+            self._world, spec = self._run.session.world, self._run.session.spec
+            self._lives = Lives[Life](self._world, PROGRAM)
+            self.lives = self._lives.all
+            self.services, self.has_services = spec.services, len(spec.services) > 1
+            self.servers = spec.nodes if setup.servers else ()
+            self.programs = (*self.servers, *setup.program_nodes())
+            """Their nodes, without those of the `client`."""
+            self.has_elections = not self.has_services and speaks_of_elections(setup.sources())
             self._play(longest, stops_for)
-        self.crashes = crashes_in(self.lines)
+        self._look_for_a_leader()
 
     def _play(self, longest: int, stops_for: Sequence[str]) -> None:
         setup, nodes = self._setup, list(self._setup.program_nodes())
         must_end = setup.promises.get("ends", ())
         end = setup.start + (longest or max(LONGEST if must_end else HORIZON, 2 * (setup.duration or 0)))
-        while (now := self._world.now) < end:
+        next_count = ENOUGH
+        while (now := self.now) < end or (not longest and self._is_worth_waiting()):
             self._run.play_to(now + LOOK)
+            self._look()
             if any(not is_optional for each in stops_for for _, is_optional in self.unserved(each)):
                 return
-            roles = {node: getattr(self._world.view(node, PROGRAM), "role", "") for node in self._world.names}
-            for node, role in roles.items():
-                if role == "ended" or (role == "failed" and not setup.restart):
-                    self.ended.setdefault(node, now + LOOK)
-            self.has_crashed = "failed" in roles.values() and not setup.restart
-            if self.has_crashed or (nodes and all(each in self.ended for each in must_end or nodes)):
+            # A client that has come before its servers were ready tells nothing of those.
+            is_early = setup.one_host and not setup.warm_up and self.listeners - {crash.node for crash in self.crashes}
+            if (self.has_crashed and not is_early) or (nodes and all(each in self.ended for each in must_end or nodes)):
                 return
             if not must_end and (now > setup.window.stop + QUIET if setup.input else self._waits_for_input(now)):
                 return
+            if self.turns > next_count and now > QUIET and not self.has_services:
+                next_count += ENOUGH
+                if {*self.programs} <= {*self.listeners, *self.ended} and (self._works() or self._is_spent):
+                    return
+
+    def _look(self) -> None:
+        now, may_restart = self.now, self._setup.restart
+        roles = {node: getattr(self._world.view(node, PROGRAM), "role", "") for node in self._world.names}
+        for node, role in roles.items():
+            if role == "ended" or (role == "failed" and not may_restart):
+                self.ended.setdefault(node, now)
+        self.has_crashed = "failed" in roles.values() and not may_restart
+        for node, life in self._lives.look():
+            known = sum(crash.node == node for crash in self.crashes)
+            self.crashes += (Printed(now, node, failure, False) for failure in life.crashes[known:])
+        before, self._heard = self._heard, self._lives.heard()
+        for node in self._heard - before:
+            self.talk.setdefault(node, []).append(now)
+
+    def _is_worth_waiting(self) -> bool:
+        """Some programs have timeouts of 40 s, or jobs that are due in minutes. This is asked at every look."""
+        patience = self._setup.promises.get("patience")
+        waited = self.now - self._setup.start
+        if waited > max(SLOWEST, read_duration(patience) if patience else 0) or (self._is_spent and not patience):
+            return False
+        if waited % HORIZON >= LOOK:
+            return True
+        is_cluster = not self.has_services and (len(self.listeners) > 1 or self._setup.client)
+        return bool(self.silent_patterns()) or bool(is_cluster and not self._works())
+
+    @property
+    def _is_spent(self) -> bool:
+        has_begun = self.talk or any(life.has_tried for _, life in self.lives)
+        return self.turns > (TOO_MANY if has_begun else MOST_IDLE)
+
+    def _works(self) -> bool:
+        """Whether a cluster has done all that can be expected of it."""
+        self._look_for_a_leader()
+        needs_leader = self.has_elections or self._setup.promises.get("leader")
+        answered = {call.f for call in self.operations if call.outcome == "ok"}
+        is_served = not self._setup.client or answered >= {"get", "put"}
+        is_known = any(len(times) > STEADY for times in self.talk.values())
+        return is_known and is_served and not (needs_leader and self.leader is None) and not self.silent_patterns()
+
+    def _look_for_a_leader(self) -> None:
+        if self.leader is not None or self.has_services:
+            return
+        if pattern := self._setup.promises.get("leader"):
+            claims = (text for _, life in self.lives for text in life.claiming_lines)
+            first = next(claims, None)
+            self.leader = next((Proposal(pattern, line) for line in self.lines if line.text == first), None)
+        else:
+            self.leader = leader_pattern(self.lines)
+
+    @property
+    def now(self) -> int:
+        return self._world.now
+
+    @property
+    def turns(self) -> int:
+        return self._world.turns
+
+    @property
+    def operations(self) -> tuple[Operation, ...]:
+        return self._run.operations
+
+    @property
+    def listeners(self) -> set[str]:
+        """The nodes whose programs have opened a port."""
+        return {node for node, life in self.lives if any(address.is_bound for address in life.addresses)}
+
+    @property
+    def first_talk(self) -> int | None:
+        """When a program was first heard. The `client` is ours to start, so it does not count."""
+        return min((times[0] for node, times in self.talk.items() if node not in CLIENTS), default=None)
+
+    @property
+    def first_success(self) -> int | None:
+        """When a write of the `client` has first succeeded."""
+        return min(
+            (call.ended_at or 0 for call in self.operations if call.f == "put" and call.outcome == "ok"), default=None
+        )
+
+    def functions(self) -> tuple[str, ...]:
+        """The requests for which the `client` has functions."""
+        return getattr(self._world.view(CLIENTS[0], PROGRAM), "commands", ()) if self._setup.client else ()
+
+    def meets_at_localhost(self) -> bool:
+        """Whether a program has tried an address that is no other node's, at a port that only another has opened."""
+        used = [(node, address) for node, life in self.lives for address in life.addresses]
+        bound = {(address.host, address.port, address.is_tcp, node) for node, address in used if address.is_bound}
+        for node, tried in used:
+            is_local = tried.host.startswith("127.") or tried.host == ANY
+            hosts = {tried.host, *([ANY, LOOPBACK] if is_local else [])}
+            owners = {owner for host, *port, owner in bound if host in hosts and port == [tried.port, tried.is_tcp]}
+            if not tried.is_bound and owners and node not in owners:
+                return True
+        return False
+
+    def silent_patterns(self) -> list[str]:
+        """The keys of the patterns for records and locks that no line has matched."""
+        given = ((key, self._setup.promises.get(key)) for key in PATTERNS)
+        printed = [line.text for line in self.lines if line.by_program]
+        return [key for key, pattern in given if pattern and not any(re.search(pattern, text) for text in printed)]
 
     def _waits_for_input(self, now: int) -> bool:
         """A producer among the programs may be slow to start, so only programs that are alike are not waited for."""
@@ -80,6 +211,13 @@ class Rehearsal:
         machines = (self._world.machine(each, service) for each in self._world.names)
         return sum((each.unserved for each in machines if isinstance(each, Gateway)), Counter())
 
+    def instead(self, service: str, request: str) -> str:
+        """What to use in place of a request that is not served; empty if nothing is known."""
+        machines = (self._world.machine(node, service) for node in self._world.names)
+        return next(
+            filter(None, (gateway.instead.get(request) for gateway in machines if isinstance(gateway, Gateway))), ""
+        )
+
     def unreal_timeouts(self) -> list[str]:
         """As `Gateway.unreal_timeouts`, for all programs."""
         machines = (self._world.machine(node, each.name) for node in self._world.names for each in self.services)
@@ -91,8 +229,7 @@ class Rehearsal:
 
     def imported(self) -> set[str]:
         """The client libraries that a program has imported."""
-        machines = (self._world.machine(each, PROGRAM) for each in self._world.names)
-        return {name for each in machines for name in getattr(each, "imported", ())}
+        return {name for _, life in self.lives for name in life.imported}
 
     def is_recent(self, at: int) -> bool:
         """Whether the instant is in the second half of the programs' time."""

@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from playground.cli.main import _main
-from playground.runs.chaos.profiles import BLACKOUTS, PROFILES
+from playground.runs.chaos.profiles import DEPLOYMENTS, PROFILES
 from playground.runs.run import Run
 from playground.runs.scenario import read_scenario
 from playground.testing.programs.setup import Setup, scenario_of
@@ -31,11 +31,11 @@ def command(tmp_path, monkeypatch, capsys):
 
 
 def every_seed(monkeypatch, **shares):
-    monkeypatch.setitem(PROFILES, BLACKOUTS, PROFILES[BLACKOUTS]._replace(**shares))
+    monkeypatch.setitem(PROFILES, DEPLOYMENTS, PROFILES[DEPLOYMENTS]._replace(**shares))
 
 
 def faults_of(setup, seeds):
-    scenario = scenario_of(setup, with_faults=True)
+    scenario = scenario_of(setup, with_faults=True).with_profile(DEPLOYMENTS)
     return [
         [each.text for each in Run.of(scenario, seed).play().recording_before_settling.interventions] for seed in seeds
     ]

@@ -1,11 +1,12 @@
-"""The checks of users' programs. They read the programs' output, so they need nothing else from the runtime.
+"""The checks of users' programs. They read the programs' output and their `Activity`.
 
-Start with `checker`. `statements` turns a line into what it states, `records` and `locks` keep the books, and
-`disturbances` says how long the programs have had to recover.
+Start with `checker`. `statements` turns a line into what it states. `records`, `locks`, `leaders`, `requests` and
+`signs` keep the books, and `traces` makes evidence of what else the programs have done. `disturbances` says how long
+they have had to recover, and `settling` waits for that.
 """
 
 GUARANTEES = {
-    "no-crash": "no program ends with an exception, or with an exit code other than 0",
+    "no-crash": "no program, and no thread or task of its own, ends with an exception or an exit code other than 0",
     "linearizable": "the results of the clients' functions could all have come from a single copy of the data",
     "always": "every `always` holds, and no line matches a pattern in `never`",
     "eventually": "every `eventually` comes true, every such pattern is printed, and the programs in `ends` end",
@@ -14,6 +15,9 @@ GUARANTEES = {
     "at-most-once": "with `exactly_once`, no record is processed twice",
     "in-order": "with `in_order`, the records of a key are first processed in the order of their acknowledgement",
     "one-holder": "a lock has one holder at a time, or its holders have different fencing tokens",
+    "one-leader": "no two programs say that they lead the same term",
 }
-ALWAYS, EVENTUALLY, PROGRESS, AT_LEAST_ONCE, AT_MOST_ONCE, IN_ORDER, ONE_HOLDER = NAMES = tuple(GUARANTEES)[2:]
+ALWAYS, EVENTUALLY, PROGRESS, AT_LEAST_ONCE, AT_MOST_ONCE, IN_ORDER, ONE_HOLDER, ONE_LEADER = NAMES = tuple(GUARANTEES)[
+    2:
+]
 """The checks of the promises. The first two have checkers of their own."""

@@ -9,44 +9,43 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Callable, Iterator
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 from weakref import WeakValueDictionary
+
+from msgspec.structs import replace
 
 from algorithms.machine import Answer, Asked, Failed, Invoke, Note, Unknown, counted
 from cluster_playground.promises import shortened
 from nodes.faults import Kill, PowerLoss, StopService
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn, Watch
 from nodes.world import World
+from playground.checks.evidence import LEADER, Evidence, Remark, Seen
 from playground.checks.findings import Findings
 from playground.checks.search import never
-from playground.checks.verdict import CheckResult
+from playground.checks.verdict import CheckResult, Lead
 from playground.io.escaping import brief
 from playground.runs.chaos.timeouts import ClientTimeouts
+from playground.runs.lives import Lives, machine_on
 from playground.session.language import write_duration
-from playground.systems.program.calls import FAILED
-from playground.systems.program.checks import (
-    ALWAYS,
-    AT_LEAST_ONCE,
-    EVENTUALLY,
-    GUARANTEES,
-    NAMES,
-    PROGRESS,
-)
+from playground.systems.program.activity import Activity
+from playground.systems.program.checks import ALWAYS, AT_LEAST_ONCE, EVENTUALLY, GUARANTEES, NAMES, PROGRESS
 from playground.systems.program.checks.disturbances import Disturbances
+from playground.systems.program.checks.leaders import Claim, Leaders
 from playground.systems.program.checks.locks import Locks, Tenure
-from playground.systems.program.checks.records import Records, Report
+from playground.systems.program.checks.records import Records
+from playground.systems.program.checks.requests import Requests
 from playground.systems.program.checks.settings import PromiseSettings
-from playground.systems.program.checks.statements import LineReader, Statement
+from playground.systems.program.checks.signs import ANSWER, LINE, MESSAGE, Sign, Signs
+from playground.systems.program.checks.statements import LineReader, Report, Statement
+from playground.systems.program.checks.traces import evidence_in
 from playground.systems.program.no_crash import NoCrash
-
-if TYPE_CHECKING:
-    from playground.session.plugin.running import Running
-    from playground.session.plugin.system import Settling
+from playground.systems.program.tracebacks import Tracebacks
 
 INPUT_NAME = re.compile(r"record-[0-9]+")
 """A record of the `input` goes by this part of its value, or else by its whole value."""
 MOST_PATIENCES = 4
 """The settle phase is this many times the patience at most, however steadily a backlog shrinks."""
+MOST_PLACES = 3
 
 
 class Debt(NamedTuple):
@@ -56,6 +55,8 @@ class Debt(NamedTuple):
     sentence: str
     nodes: tuple[str, ...]
     since: int
+    which: str = ""
+    leads: tuple[Lead, ...] = ()
 
 
 class PromiseChecker:
@@ -67,18 +68,28 @@ class PromiseChecker:
         self._world, self._service, self._settings = world, service, settings
         self._reader, self._findings = LineReader(settings), Findings(world)
         self.records = Records(self._findings, settings.exactly_once, settings.in_order)
-        self._locks = Locks(self._findings)
-        servers = (each for each in world.names if each not in clients)
+        self._locks = Locks(self._findings, lines_repeat=bool(settings.acquired))
+        self._leaders, self.lives, self._calls = Leaders(self._findings), Lives[Activity](world, service), Requests()
+        self._faults = Disturbances()
+        programs = [node for node in world.names if self._view(node, "program")]
+        servers = [node for node in world.names if node not in clients]
+        self._peers = tuple(node for node in servers if node in programs)
+        """The servers that run a program."""
         spare = () if getattr(world.wiring, "needs_every_server", False) else servers
-        self._faults = Disturbances(tuple(each for each in spare if not self._view(each, "program")))
+        self._spare = tuple(node for node in spare if node not in programs)
+        """The servers of which the programs can do without a minority."""
+        self._endless = [node for node in self._peers or programs if node not in settings.ends]
         self._timeouts = ClientTimeouts()
         self.sometimes = {_hope(each): False for each in settings.sometimes}
         """For the report of the run: whether each has been true."""
         self._open = {("", each): 0 for each in settings.eventually}
         """By node and name: since when an `eventually` has been false. Patterns have no node."""
-        self._signs: dict[str, dict[str, int]] = {each: {} for each in settings.progress}
-        """By sign of progress and node: when it was last given."""
-        self._stalled: set[str] = set()
+        talkers = {"": [], "some": [""], "all": self._endless}[settings.talking]
+        lines = (Sign(LINE, pattern) for pattern in settings.progress)
+        self._signs = Signs([*lines, *(Sign(MESSAGE, node) for node in talkers)])
+        self._heard = Counter[str]()
+        self._tracebacks: dict[str, Tracebacks] = {}
+        self._claims_taken: dict[Activity, int] = {}
         self._caught_up_at = 0
         """When a record of the backlog was last processed."""
         self._requests: dict[tuple[str, str, int], str] = {}
@@ -86,8 +97,6 @@ class PromiseChecker:
         self._names: dict[str, str] = {}
         """The name of each record of the input, by the ways in which a program may print its whole value."""
         self._clients = clients
-        self.crashes = Counter[tuple[str, str]]()
-        """By node and exception."""
 
     def attach(self) -> PromiseChecker:
         """Observe the clients of the other services too, and be the one that `checker_of` finds. Returns itself."""
@@ -101,14 +110,22 @@ class PromiseChecker:
     @property
     def patience(self) -> int:
         """Microseconds."""
-        return self._settings.patience or self._timeouts.patience
+        return self._settings.patience or max(self._timeouts.patience, self._settings.lasting)
+
+    @property
+    def lasting(self) -> int:
+        """For how long progress has to go on (us); 0 if none is expected, or it has already stopped."""
+        is_expected = not self._signs.stalled and any(self._signs_owed(self._world.now + 1))
+        return self._settings.lasting if is_expected else 0
 
     @property
     def longest_wait(self) -> int:
         """For the whole settle phase (us). Clients may announce their timeouts only during it."""
-        if not self._signs and not any((*self.unfinished(), *self.debts(self._world.now))):
+        settings, debts = self._settings, (*self.unfinished(), *self.debts(self._world.now))
+        if not self._signs.latest and not debts and self._leaders.lost is None:
             return 0
-        return MOST_PATIENCES * (self._settings.patience or ClientTimeouts.MOST_PATIENCE) + self._settings.run_time
+        patience = settings.patience or max(ClientTimeouts.MOST_PATIENCE, settings.lasting)
+        return MOST_PATIENCES * patience + settings.run_time + settings.lasting
 
     def _view(self, node: str, field: str) -> str:
         return getattr(self._world.view(node, self._service), field, "") if node in self._world.nodes else ""
@@ -120,30 +137,46 @@ class PromiseChecker:
 
     def observe(self, seen: Observation) -> None:
         if type(seen) is Turn:
-            for effect in seen.effects:
-                if type(effect) is Note and effect.rule:
-                    for statement in self._reader.read(effect.text):
-                        self._take(statement, seen.node, seen.at)
-                elif type(effect) is Note and self._view(seen.node, "role") != "running":
-                    self._locks.end(seen.node)
-                    if effect.text.startswith(FAILED):
-                        self.crashes[seen.node, effect.text.removeprefix(FAILED)] += 1
+            self._take_turn(seen)
             return
         self._faults.observe(seen)
         match seen:
             case Injected(_, Kill(node) | PowerLoss(node)) | Crashed(_, node) | Booted(_, node):
-                self._locks.end(node)
+                self._end(node)
             case Injected(_, StopService(node, self._service)):
-                self._locks.end(node)
+                self._end(node)
 
-    def _take(self, statement: Statement, node: str, at: int) -> None:
-        kind, subject, holds, detail = statement
+    def _take_turn(self, turn: Turn) -> None:
+        node, activity = turn.node, self.lives.follow(turn.node)
+        if activity is not None and len(activity.claims.made) > (taken := self._claims_taken.get(activity, 0)):
+            self._claims_taken[activity] = len(activity.claims.made)
+            for (term, leader), line in list(activity.claims.made.items())[taken:]:
+                self._leaders.claim(Claim(term, leader or node, Report(node, turn.at, line)))
+        for effect in turn.effects:
+            if type(effect) is Note and effect.rule:
+                is_traceback = self._tracebacks.setdefault(node, Tracebacks()).take(effect.text)
+                for statement in self._reader.read(effect.text, is_traceback):
+                    self._take(statement, Report(node, turn.at, effect.text))
+            elif type(effect) is Note and self._view(node, "role") != "running":
+                self._end(node)
+        for function in self._calls.succeeded_in(turn) if node in self._clients else ():
+            if self._settings.lasting:
+                self._signs.give(Sign(ANSWER, function), Report(node, turn.at))
+
+    def _end(self, node: str) -> None:
+        self._locks.end(node)
+        self._leaders.end(node, self._world.now)
+        self._tracebacks.pop(node, None)
+
+    def _take(self, statement: Statement, report: Report) -> None:
+        (kind, subject, holds, detail), (node, at, _) = statement, report
         match kind:
             case "always" if not holds:
                 explained = f": {detail}" if detail else ""
-                self._findings.add(ALWAYS, f'"{subject}" does not hold{explained}', (node,))
+                self._findings.add(ALWAYS, f'"{subject}" does not hold{explained}', (node,), which=f'"{subject}"')
             case "never":
-                self._findings.add(ALWAYS, f'it printed "{brief(detail or "", 200)}", which it never may', (node,))
+                sentence = f'it printed "{brief(detail or "", 200)}", which it never may'
+                self._findings.add(ALWAYS, sentence, (node,), which=f'"{subject}"')
             case "eventually" if not holds:
                 self._open.setdefault((node, subject), at)
             case "eventually" | "printed":
@@ -151,18 +184,17 @@ class PromiseChecker:
             case "sometimes":
                 self.sometimes[_hope(subject)] = holds or self.sometimes.get(_hope(subject), False)
             case "progress":
-                self._signs.setdefault(subject, {})[node] = at
-                self._stalled.discard(subject)
+                self._signs.give(Sign(LINE, subject), report)
             case "acknowledged":
                 self.records.send(subject, detail, (node, self._world.node(node).life))
-                self.records.acknowledge(subject, Report(node, at))
+                self.records.acknowledge(subject, report)
             case "processed":
                 subject = self._names.get(subject, subject)
                 if next(iter(self.records.waiting), None) == subject or self._is_backlog(subject, at):
                     self._caught_up_at = at
-                self.records.process(subject, Report(node, at))
+                self.records.process(subject, report)
             case "acquired":
-                self._locks.acquire(Tenure(subject, node, at, detail))
+                self._locks.acquire(Tenure(subject, detail, report))
             case "released":
                 self._locks.release(subject, node, detail)
 
@@ -190,24 +222,63 @@ class PromiseChecker:
 
     def look(self, world: World) -> None:
         """A lack of progress counts at once, because the program may recover when a dead server returns."""
-        if not self._faults.are_bearable:
+        if self._settings.lasting:
+            self._timeouts.add_own(life for _, life in self.lives.all)
+        if self._settings.talking:
+            self._listen(world.now)
+        since = world.now - self.patience
+        if self._faults.changed_at >= since:
             return
-        for name, debt in self._signs_owed(world.now - self.patience):
-            if name not in self._stalled and self._faults.changed_at < world.now - self.patience:
-                self._stalled.add(name)
-                dead = " and ".join(self._faults.dead)
-                excuse = f"only {dead} was down" if dead else "nothing was wrong"
-                sentence = f"{debt.sentence}, although {excuse} for the last {write_duration(self.patience)}"
-                self._findings.add(PROGRESS, sentence, debt.nodes)
+        for sign, debt in self._signs_owed(since):
+            if self._faults.are_bearable(self._spare if sign.kind == LINE else ()):
+                self._signs.stalled.add(sign)
+                self._report_stall(debt)
+        if (lost := self._leader_owed()) and lost.since < since and self._faults.are_bearable(self._peers):
+            self._leaders.lost = None
+            self._report_stall(lost)
+
+    def _listen(self, now: int) -> None:
+        before, self._heard = self._heard, self.lives.heard()
+        for node in self._endless:
+            if self._heard[node] > before[node]:
+                self._signs.give(Sign(MESSAGE, node if self._settings.talking == "all" else ""), Report(node, now))
+
+    def _report_stall(self, debt: Debt) -> None:
+        dead = " and ".join(self._faults.dead)
+        excuse = f"only {dead} was down" if dead else "nothing was wrong"
+        sentence = f"{debt.sentence}, although {excuse} for the last {write_duration(self.patience)}"
+        self._findings.add(PROGRESS, sentence, debt.nodes, self._whereabouts(debt), leads=debt.leads, which=debt.which)
+
+    def _whereabouts(self, debt: Debt) -> str:
+        """Where the programs wait that should have acted."""
+        is_personal = debt.check != AT_LEAST_ONCE and {*debt.nodes} <= {*self._endless, *self._settings.ends}
+        found = []
+        for node in (debt.nodes if is_personal else ()) or self._endless:
+            waiting: tuple[str, ...] = getattr(machine_on(self._world, node, self._service), "waiting", tuple)()
+            if places := list(dict.fromkeys(waiting))[:MOST_PLACES]:
+                found.append(f"{node} waits at {' and at '.join(places)}")
+        return "; ".join(found[:MOST_PLACES])
 
     # ------------------------------------------------------------ what is owed
 
-    def _signs_owed(self, since: int) -> Iterator[tuple[str, Debt]]:
-        for name, given in self._signs.items():
-            last = max(given.values(), default=0)
-            if last < since and not (given and all(map(self._has_ended, given))):
-                when = f"since {last / 1e6:.3f} s" if given else "at all"
-                yield name, Debt(PROGRESS, f'no program has reported "{brief(name)}" {when}', tuple(given), last)
+    def _signs_owed(self, since: int) -> Iterator[tuple[Sign, Debt]]:
+        for sign in self._signs.missing_since(since):
+            last = self._signs.last(sign)
+            givers = tuple(self._signs.latest[sign]) or ((sign.name,) if sign.kind == MESSAGE and sign.name else ())
+            if givers and all(map(self._has_ended, givers)):
+                continue
+            if last is None:
+                yield sign, Debt(PROGRESS, f"{sign.missing} at all", givers, 0, f"{sign.which} never")
+            else:
+                sentence, leads = f"{sign.missing} since {last.at / 1e6:.3f} s", (last.lead,) if last.line else ()
+                yield sign, Debt(PROGRESS, sentence, givers, last.at, sign.which, leads)
+
+    def _leader_owed(self) -> Debt | None:
+        if self._leaders.lost is None or all(map(self._has_ended, self._endless)):
+            return None
+        claim, at = self._leaders.lost
+        sentence = f"no program has become leader since {claim.leader}, which led term {claim.term}, went down"
+        return Debt(PROGRESS, f"{sentence} at {at / 1e6:.3f} s", (), at, "no leader", (claim.report.lead,))
 
     def unfinished(self) -> Iterator[Debt]:
         """The programs that must end, and have not."""
@@ -221,16 +292,18 @@ class PromiseChecker:
         for (node, name), since in self._open.items():
             if since <= until:
                 sentence = f'"{name}" has not come true' if node else f'no program has printed "{brief(name)}"'
-                yield Debt(EVENTUALLY, sentence, (node,) if node else (), since)
-        for record, (node, at) in self.records.waiting.items():
-            if at > until:
+                yield Debt(EVENTUALLY, sentence, (node,) if node else (), since, f'"{brief(name)}"')
+        for record, report in self.records.waiting.items():
+            if report.at > until:
                 break
-            yield Debt(AT_LEAST_ONCE, f'"{brief(record)}" was acknowledged and never processed', (node,), at)
+            sentence = f'"{brief(record)}" was acknowledged and never processed'
+            yield Debt(AT_LEAST_ONCE, sentence, (report.node,), report.at, leads=(report.lead,) if report.line else ())
 
-    def awaited(self, since: int) -> Iterator[Debt]:
-        """What the settle phase waits for, if the programs in `ends` were done at the instant `since`."""
-        yield from (each for each in self.debts(since) if not self.is_overdue(each))
-        yield from (debt for name, debt in self._signs_owed(since) if name not in self._stalled)
+    def awaited(self, owed_at: int, signs_since: int) -> Iterator[Debt]:
+        """What the settle phase waits for: what was owed at the first instant, and signs from the second on."""
+        yield from (debt for debt in self.debts(owed_at) if not self.is_overdue(debt))
+        yield from (debt for _, debt in self._signs_owed(signs_since))
+        yield from filter(None, [self._leader_owed()])
 
     def is_overdue(self, debt: Debt) -> bool:
         since = max(debt.since, self._faults.changed_at, self._caught_up_at if debt.check == AT_LEAST_ONCE else 0)
@@ -241,14 +314,35 @@ class PromiseChecker:
     def results(self, world: World, expired: Callable[[], bool]) -> tuple[CheckResult, ...]:
         late = Findings(world)
         for debt in filter(self.is_overdue, (*self.unfinished(), *self.debts(world.now))):
-            if debt.check == AT_LEAST_ONCE:
-                late.add(debt.check, debt.sentence, debt.nodes, at=debt.since, lasting=True)
-            else:
-                late.add(
-                    debt.check, f"{debt.sentence} within {write_duration(self.patience)} without faults", debt.nodes
-                )
+            sentence = f"{debt.sentence} within {write_duration(self.patience)} without faults"
+            cause = "" if late.count(debt.check) else self._whereabouts(debt)
+            at, lasting = (debt.since, True) if debt.check == AT_LEAST_ONCE else (None, False)
+            late.add(debt.check, sentence, debt.nodes, cause, at, lasting, debt.leads, debt.which)
         books = (late if name in (EVENTUALLY, AT_LEAST_ONCE) else self._findings for name in NAMES)
-        return tuple(each.result(name, GUARANTEES[name]) for name, each in zip(NAMES, books, strict=True))
+        first, *others = (book.result(name, GUARANTEES[name]) for name, book in zip(NAMES, books, strict=True))
+        return replace(first, seen=self._evidence()), *others
+
+    def _evidence(self) -> Evidence:
+        """A pattern that never matches has checked nothing."""
+        settings = self._settings
+
+        def counted_by(key: str, name: str, times: int, kind: str = "promise") -> Seen:
+            fact = f'no line ever matched "{brief(getattr(settings, key))}", the pattern of {key}'
+            unmatched = Remark("unmatched", fact, "compare it with what the programs print")
+            return Seen(kind, name, times, if_never=unmatched if getattr(settings, key) else None)
+
+        seen = (
+            *self._calls.seen(),
+            counted_by("leader", "terms with a leader", len(self._leaders.terms), LEADER),
+            counted_by("acknowledged", "records acknowledged", len(self.records.acknowledged)),
+            counted_by("processed", "records processed", len(self.records.processed)),
+            counted_by("acquired", "locks taken", self._locks.acquisitions),
+            Seen("promise", "signs of progress", self._signs.lines),
+        )
+        has_work = any(part.times for part in seen)
+        are_alone = all(len(node.factories) == 1 for node in self._world.nodes.values())
+        traces = evidence_in(self.lives.all, len(self._peers) > 1, are_alone, has_work)
+        return Evidence(seen=seen).plus(traces)
 
     def summary(self) -> str:
         """What the programs have stated, so that a reader sees whether the checks had anything to check."""
@@ -278,28 +372,6 @@ def checker_of(world: World, service: str) -> PromiseChecker | None:
     return _CHECKERS.get((id(world), service))
 
 
-class PromiseSettling:
-    """Waits, after all faults have ended, until each promise is kept or overdue, and then for `rest`."""
-
-    def __init__(self, session: Running, service: str, rest: Settling) -> None:
-        self._world, self._checker, self._rest = session.world, checker_of(session.world, service), rest
-        self._since: int | None = None
-        """When the programs that must end had ended. What is promised later is not waited for: it may never stop."""
-        self._awaited: Debt | None = None
-
-    def look(self) -> str | None:
-        if (checker := self._checker) is not None:
-            if self._since is None:
-                self._awaited = next((each for each in checker.unfinished() if not checker.is_overdue(each)), None)
-                self._since = None if self._awaited else self._world.now
-            if self._since is not None:
-                self._awaited = next(checker.awaited(self._since), None)
-        return None if self._awaited else self._rest.look()
-
-    def why_not(self) -> str:
-        return f"the programs were still at work: {self._awaited.sentence}" if self._awaited else self._rest.why_not()
-
-
 LOOK = 100_000
 """Virtual time between two looks for a lack of progress (us)."""
 
@@ -312,7 +384,10 @@ class ProgramWatcher:
 
     def __init__(self, world: World, service: str, settings: PromiseSettings, clients: tuple[str, ...]) -> None:
         self._world, self._service = world, service
-        self._crashes, self._promises = NoCrash(world, service), PromiseChecker(world, service, settings, clients)
+        self._crashes, self._promises = (
+            NoCrash(world, service, bool(getattr(settings, "restart", 0))),
+            PromiseChecker(world, service, settings, clients),
+        )
         self._looked_at = 0
 
     @property

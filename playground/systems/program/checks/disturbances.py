@@ -5,12 +5,19 @@ from __future__ import annotations
 from nodes import faults
 from nodes.observation import Booted, Crashed, Injected, Observation
 
+STATES: dict[type, str] = {
+    faults.Kill: "killed",
+    faults.PowerLoss: "silent",
+    faults.Pause: "paused",
+    faults.StopService: "stopped",
+}
+"""What a fault makes of its node, until that boots again."""
+
 
 class Disturbances:
-    """Follows the faults of a world. `servers` are the nodes of which a minority may be dead without harm."""
+    """Follows the faults of a world."""
 
-    def __init__(self, servers: tuple[str, ...]) -> None:
-        self._servers = servers
+    def __init__(self) -> None:
         self._in_effect: set[tuple[str, ...]] = set()
         self.changed_at = 0
         """When a fault has last begun or ended (us)."""
@@ -19,19 +26,18 @@ class Disturbances:
     def are_over(self) -> bool:
         return not self._in_effect
 
-    @property
-    def are_bearable(self) -> bool:
-        """Whether nothing is wrong but that a minority of the servers was killed.
+    def are_bearable(self, servers: tuple[str, ...]) -> bool:
+        """Whether nothing is wrong but that a minority of these servers was killed.
 
         Their ports refuse connections, so a client knows at once. A silent server may hold it up for a whole timeout at
         each attempt.
         """
-        dead = [each for each in self._in_effect if each[0] == "killed" and each[1] in self._servers]
-        return len(dead) == len(self._in_effect) and 2 * len(dead) < max(1, len(self._servers))
+        dead = [node for node in self.dead if node in servers]
+        return len(dead) == len(self._in_effect) and 2 * len(dead) < max(1, len(servers))
 
     @property
     def dead(self) -> list[str]:
-        return [each for each in self._servers if ("killed", each) in self._in_effect]
+        return sorted(fault[1] for fault in self._in_effect if fault[0] == "killed")
 
     def observe(self, seen: Observation) -> None:
         match seen:
@@ -42,7 +48,7 @@ class Disturbances:
             case Crashed(_, node):
                 self._in_effect.add(("silent", node))
             case Booted(_, node):
-                self._in_effect -= {("killed", node), ("silent", node), ("paused", node)}
+                self._in_effect -= {(state, node) for state in STATES.values()}
             case _:
                 return
         self.changed_at = seen.at
@@ -57,12 +63,8 @@ class Disturbances:
                 self._in_effect.discard(("link", source, target))
             case faults.Resume(node):
                 self._in_effect.discard(("paused", node))
-            case faults.Kill(node):
-                self._in_effect.add(("killed", node))
-            case faults.PowerLoss(node):
-                self._in_effect.add(("silent", node))
-            case faults.Pause(node):
-                self._in_effect.add(("paused", node))
+            case faults.Kill(node) | faults.PowerLoss(node) | faults.Pause(node) | faults.StopService(node):
+                self._in_effect.add((STATES[type(fault)], node))
             case faults.Restart() | faults.Skew() | faults.When():
                 pass
             case _ if isinstance(fault, faults.LinkFault):

@@ -2,18 +2,10 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
-
 from playground.checks.findings import Findings
 from playground.io.escaping import brief
 from playground.systems.program.checks import AT_MOST_ONCE, IN_ORDER
-
-
-class Report(NamedTuple):
-    """Who has said something of a record, and when (us)."""
-
-    node: str
-    at: int
+from playground.systems.program.checks.statements import Report
 
 
 class Records:
@@ -55,7 +47,8 @@ class Records:
             self.repeats += 1
             if self._exactly_once:
                 sentence = f'"{brief(record)}" was processed again; {first.node} had done so at {first.at / 1e6:.3f} s'
-                self._findings.add(AT_MOST_ONCE, sentence, tuple(dict.fromkeys((report.node, first.node))))
+                nodes = tuple(dict.fromkeys((report.node, first.node)))
+                self._findings.add(AT_MOST_ONCE, sentence, nodes, leads=(report.lead, first.lead))
             return
         self.processed[record], self._turn[record] = report, len(self._turn)
         self.waiting.pop(record, None)
@@ -67,4 +60,6 @@ class Records:
             return
         if self._turn[pair[1]] < self._turn[earlier]:
             sentence = f'"{brief(earlier)}" was processed after "{brief(pair[1])}", but was sent before it'
-            self._findings.add(IN_ORDER, sentence, tuple(dict.fromkeys(self.processed[each].node for each in pair)))
+            reports = [self.processed[record] for record in pair]
+            nodes = tuple(dict.fromkeys(report.node for report in reports))
+            self._findings.add(IN_ORDER, sentence, nodes, leads=tuple(report.lead for report in reports))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from typing import Literal
 
 from algorithms.machine import Microseconds, Record
 from playground.io.escaping import brief
@@ -14,6 +15,9 @@ class PromiseSettings(Record, frozen=True, kw_only=True):
 
     In the patterns of records and locks, the group `id` names the record or the lock; without one, the first group or
     else the whole match does. `acknowledged` may have a group `key`, and `acquired` a group `token`.
+
+    If the line of a new leader has no term, `leader` can also match an earlier line, whose group `next` is the term for
+    which the program stands. If other programs print the line too, its group `leader` says who leads.
     """
 
     acknowledged: str = ""
@@ -44,13 +48,19 @@ class PromiseSettings(Record, frozen=True, kw_only=True):
     """The nodes whose programs must come to their end."""
     run_time: Microseconds = 0
     """How long those take without faults. They get this time in addition to `patience`."""
+    lasting: Microseconds = 0
+    """For how long progress must go on after it has returned. It then includes the answers to clients, and `patience`
+    follows the programs' own timeouts too."""
+    talking: Literal["", "some", "all"] = ""
+    """Which of the programs that never end must keep talking, to another program or to a server."""
     patience: Microseconds = 0
     """How long programs may take to recover. By default a little more than the longest timeout of their clients."""
 
 
 def check_promises(table: Table, settings: PromiseSettings) -> None:
     """Raise BadInput for a pattern that is no regular expression, and for settings that lack their counterpart."""
-    for key in ("acknowledged", "processed", "acquired", "released", "never", "eventually", "sometimes", "progress"):
+    of_things = ("acknowledged", "processed", "acquired", "released", "leader")
+    for key in (*of_things, "never", "eventually", "sometimes", "progress"):
         given = getattr(settings, key)
         for pattern in (given,) if isinstance(given, str) else given:
             try:
@@ -59,6 +69,11 @@ def check_promises(table: Table, settings: PromiseSettings) -> None:
                 raise table.wrong(key, f'"{key}": "{brief(pattern)}" is not a regular expression: {error}') from None
             if not pattern and not isinstance(given, str):
                 raise table.wrong(key, f'"{key}" has an empty pattern, which every line would match')
+    if settings.leader and not (leader := re.compile(settings.leader)).groups - ("leader" in leader.groupindex):
+        raise table.wrong(
+            "leader",
+            f'"leader" needs a group for the term, as in "leads term (\\d+)", unlike "{brief(leader.pattern)}"',
+        )
     if bool(settings.acquired) != bool(settings.released):
         key = "acquired" if settings.acquired else "released"
         raise table.wrong(key, 'a lock needs both patterns, "acquired" and "released"')

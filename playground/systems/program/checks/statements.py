@@ -8,12 +8,26 @@ from collections.abc import Iterator
 from contextlib import suppress
 from typing import NamedTuple
 
+from playground.checks.verdict import Lead
+from playground.io.escaping import brief
 from playground.systems.program.checks.settings import PromiseSettings
 
 TEXT = r'"(?:[^"\\]|\\.)*"'
 CALL = re.compile(rf"promise: ([a-z]+)( not)? ({TEXT})(?: ({TEXT}))?$")
 """It need not begin the line, because the program may have left its own last line open."""
 DETAILS = ("key", "token")
+
+
+class Report(NamedTuple):
+    """Who has said something, when (us), and in which line. The playground's own requests have none."""
+
+    node: str
+    at: int
+    line: str = ""
+
+    @property
+    def lead(self) -> Lead:
+        return Lead(self.at, self.node, f'printed "{brief(self.line, 200)}"' if self.line else "had it acknowledged")
 
 
 class Statement(NamedTuple):
@@ -34,16 +48,17 @@ class LineReader:
         kinds = ("never", "eventually", "sometimes", "progress")
         self._of_lines = [(kind, re.compile(text)) for kind in kinds for text in getattr(settings, kind)]
 
-    def read(self, line: str) -> Iterator[Statement]:
+    def read(self, line: str, is_traceback: bool = False) -> Iterator[Statement]:
+        """A traceback quotes source code, such as `print("sent", job)`, which says nothing of records or progress."""
         if call := CALL.search(line):
             with suppress(ValueError):
                 yield Statement(call[1], json.loads(call[3]), not call[2], call[4] and json.loads(call[4]))
             line = line[: call.start()]
-        for kind, pattern in self._of_things if line else ():
+        for kind, pattern in self._of_things if line and not is_traceback else ():
             # A line that names a record twice has still processed it only once.
             yield from dict.fromkeys(_about(kind, each) for each in pattern.finditer(line) if each[0])
         for kind, pattern in self._of_lines if line else ():
-            if pattern.search(line):
+            if pattern.search(line) and not (is_traceback and kind == "progress"):
                 yield Statement("printed" if kind == "eventually" else kind, pattern.pattern, True, line)
 
 

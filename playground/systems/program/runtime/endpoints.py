@@ -29,6 +29,7 @@ from playground.systems.program.calls import (
     Port,
     Room,
     SetKeepAlive,
+    Used,
 )
 from playground.systems.program.runtime.descriptors import FAILED, HUNG_UP, READABLE, WRITABLE, Description
 from playground.systems.program.runtime.names import ANY, BROADCAST, HOSTS, LOOPBACK, Address, is_loopback
@@ -39,6 +40,8 @@ EPHEMERAL = range(32_768, 61_000)
 LARGEST_DATAGRAM = 65_507
 MOST_DATAGRAMS = 1_024
 """How many may wait to be read. Later ones are dropped."""
+MOST_USED = 200
+"""How many addresses that the program tries to reach are told to the machine."""
 KEEP_ALIVE = {
     (SOL_SOCKET, SO_KEEPALIVE): 0,
     (IPPROTO_TCP, getattr(_socket, "TCP_KEEPIDLE", getattr(_socket, "TCP_KEEPALIVE", -1))): 7_200,
@@ -54,6 +57,7 @@ _streams: dict[int, Stream] = {}
 _stream_numbers = count(1, 2)
 _forwarded: dict[int, tuple[str, int]] = {}
 """By a port of `localhost`: the server and port that `playground serve` would offer there."""
+_used: set[tuple[Address, bool, bool]] = set()
 
 
 class Endpoint(Description):
@@ -79,7 +83,7 @@ class Endpoint(Description):
             raise failure(errno.EINVAL)
         if self.family == AF_INET:
             host = HOSTS.address_of(address[0])
-            if host not in (ANY, HOSTS.addresses[HOSTS.own]) and not is_loopback(host):
+            if not HOSTS.may_bind(host):
                 raise failure(errno.EADDRNOTAVAIL)
             if not 0 <= address[1] <= 0xFFFF:
                 raise OverflowError("bind(): port must be 0-65535.")
@@ -92,9 +96,24 @@ class Endpoint(Description):
     def _free_port(self) -> int:
         first = SCHEDULER.rng.randrange(len(EPHEMERAL))
         for step in range(len(EPHEMERAL)):
-            if (self.type, port := EPHEMERAL[(first + step) % len(EPHEMERAL)]) not in _bound:
+            port = EPHEMERAL[(first + step) % len(EPHEMERAL)]
+            if (self.type, port) not in _bound and HOSTS.may_pick(port, self.type == SOCK_STREAM):
                 return port
         raise failure(errno.EADDRNOTAVAIL)
+
+    def _tell_of(self, address: Address, is_bound: bool) -> None:
+        is_tcp = self.type == SOCK_STREAM
+        if (address, is_tcp, is_bound) not in _used and (is_bound or len(_used) < MOST_USED):
+            _used.add((address, is_tcp, is_bound))
+            SCHEDULER.calls.append(Used(*address, is_tcp, is_bound))
+
+    def _node_on_shared_host(self, address: Address) -> str:
+        """The node that has this address of the shared computer; empty if none has. The own node comes first."""
+        if not HOSTS.is_shared:
+            return ""
+        if (is_loopback(address[0]) or address[0] == ANY) and self._neighbour(address) is not None:
+            return HOSTS.own
+        return HOSTS.neighbour_at(*address, self.type == SOCK_STREAM)
 
     def _expose(self) -> None:
         if self.family == AF_INET and not HOSTS.is_private(self.local[0]) and not self._is_exposed:
@@ -105,7 +124,7 @@ class Endpoint(Description):
         """The own address, as the peer at `host` sees it."""
         if not self._place:
             self.bind((ANY, 0))
-        usual = LOOPBACK if is_loopback(host) or host == ANY else HOSTS.addresses[HOSTS.own]
+        usual = LOOPBACK if is_loopback(host) or host == ANY else HOSTS.address
         return usual if self.local[0] == ANY else self.local[0], self.local[1]
 
     def _neighbour(self, address: Any) -> Any:
@@ -163,8 +182,10 @@ class Stream(Endpoint):
             self.bind((ANY, 0))
         if self.backlog is None:
             self.backlog = deque()
-        if self.family == AF_INET and is_loopback(self.local[0]):
-            SCHEDULER.calls.append(Hidden(self.local[1]))
+        if self.family == AF_INET:
+            self._tell_of(self.local, is_bound=True)
+            if is_loopback(self.local[0]) and not HOSTS.is_shared:
+                SCHEDULER.calls.append(Hidden(self.local[1]))
         self._expose()
         self.refresh()
 
@@ -187,7 +208,8 @@ class Stream(Endpoint):
         """Begin to connect. It has succeeded or failed when the stream is writable."""
         if self.family == AF_INET:
             address = HOSTS.address_of(address[0]), address[1]
-            node = HOSTS.node_at(address[0])
+            self._tell_of(address, is_bound=False)
+            node = self._node_on_shared_host(address) or HOSTS.node_at(address[0])
             self.local = self._source_for(address[0])
             if node != HOSTS.own and HOSTS.is_private(self.local[0]):
                 raise failure(errno.EINVAL)
@@ -347,6 +369,8 @@ class Mailbox(Endpoint):
 
     def bind(self, address: Any) -> None:
         super().bind(address)
+        if self.family == AF_INET and address[1]:
+            self._tell_of(self.local, is_bound=True)
         self._expose()
 
     def connect(self, address: Any) -> None:
@@ -366,12 +390,17 @@ class Mailbox(Endpoint):
             return len(data)
         host, port = HOSTS.address_of(address[0]), address[1]
         source = self._source_for(host)
+        self._tell_of((host, port), is_bound=False)
+        if (neighbour := self._node_on_shared_host((host, port))) not in ("", HOSTS.own):
+            SCHEDULER.calls.append(Packet(source[1], neighbour, port, data))
+            return len(data)
         for node, each in HOSTS.addresses.items():
             if node != HOSTS.own and host in (each, *BROADCAST):
                 SCHEDULER.calls.append(Packet(source[1], node, port, data))
         own = HOSTS.addresses[HOSTS.own]
         host = own if host in BROADCAST else host
-        if (host in (own, ANY) or is_loopback(host)) and (receiver := self._neighbour((host, port))) is not None:
+        is_local = host in (own, ANY) or is_loopback(host) or neighbour == HOSTS.own
+        if is_local and (receiver := self._neighbour((host, port))) is not None:
             receiver.take(data, source)
         return len(data)
 
@@ -396,7 +425,7 @@ class Mailbox(Endpoint):
 def _on_accepted(news: Accepted) -> None:
     accepted = _streams[news.stream] = Stream()
     accepted.number, accepted.is_established = news.stream, True
-    accepted.local, accepted.peer = (HOSTS.addresses[HOSTS.own], news.port), _address(news)
+    accepted.local, accepted.peer = (HOSTS.address, news.port), HOSTS.source(news.node, news.peer_port, is_tcp=True)
     accepted.refresh()
     listener = _bound.get((SOCK_STREAM, news.port))
     if isinstance(listener, Stream) and listener.backlog is not None:
@@ -408,11 +437,7 @@ def _on_accepted(news: Accepted) -> None:
 
 def _on_packet(news: Packet) -> None:
     if isinstance(mailbox := _bound.get((SOCK_DGRAM, news.port)), Mailbox):
-        mailbox.take(news.data, _address(news))
-
-
-def _address(news: Accepted | Packet) -> Address:
-    return HOSTS.addresses.get(news.node, ANY), news.peer_port
+        mailbox.take(news.data, HOSTS.source(news.node, news.peer_port, is_tcp=False))
 
 
 def _on_bytes(news: Bytes) -> None:

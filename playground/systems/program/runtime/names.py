@@ -9,7 +9,7 @@ import platform
 from ipaddress import ip_address
 from typing import Any
 
-from playground.systems.program.calls import Host, Launch
+from playground.systems.program.calls import Host, Launch, Neighbours
 from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.stand_ins import failure, replace
 
@@ -30,13 +30,34 @@ class Hosts:
         """By name in lower case, and by address."""
         self.has_one_interface = False
         """Whether a port is reached at all addresses of the node, to whichever it is bound."""
+        self.is_shared = False
+        """Whether all programs seem to run on one computer."""
+        self.bound: dict[tuple[int, bool], dict[str, str]] = {}
+        """On that computer, by port and whether it is for TCP, and by address: the node whose program has bound it."""
+        self._senders: dict[int, str] = {}
+        """By port: the node whose datagram has last come from there."""
 
     def begin(self, launch: Launch) -> None:
         self.own, self.addresses, self.has_one_interface = launch.node, {}, launch.is_for_trio
         self._nodes = {alias.lower(): node for alias, node in launch.aliases.items()}
         for node, address in launch.addresses.items():
             self._add(Host(node, address))
+        self.is_shared = launch.one_host
         SCHEDULER.handlers[Host] = self._add
+
+    def meet(self, neighbours: Neighbours) -> None:
+        for address, port, is_tcp, node in neighbours.ports:
+            self.bound.setdefault((port, is_tcp), {})[address] = node
+
+    @property
+    def name(self) -> str:
+        """The own host name."""
+        return "localhost" if self.is_shared else self.own
+
+    @property
+    def address(self) -> str:
+        """The own address, as other programs see it."""
+        return LOOPBACK if self.is_shared else self.addresses[self.own]
 
     def _add(self, host: Host) -> None:
         self.addresses[host.node] = host.address
@@ -65,9 +86,38 @@ class Hosts:
             raise failure(errno.ENETUNREACH)
         return self._nodes[address]
 
+    def neighbour_at(self, address: str, port: int, is_tcp: bool) -> str:
+        """The node whose program is at this port of the shared computer; empty if there is none."""
+        owners = self.bound.get((port, is_tcp), {})
+        if not is_loopback(address) and address != ANY:
+            return owners.get(address, "")
+        found = owners.get(LOOPBACK if address == ANY else address) or owners.get(ANY)
+        return found or ("" if is_tcp else self._senders.get(port, ""))
+
+    def source(self, node: str, port: int, is_tcp: bool) -> Address:
+        """Where a connection or a datagram of another node seems to come from."""
+        if not self.is_shared:
+            return self.addresses.get(node, ANY), port
+        if not is_tcp:
+            self._senders[port] = node
+        owners = self.bound.get((port, is_tcp), {})
+        return next((address for address in owners if owners[address] == node and address != ANY), LOOPBACK), port
+
+    def may_bind(self, address: str) -> bool:
+        """The shared computer has whichever address of a local network the programs expect."""
+        is_own = address in (ANY, self.addresses[self.own]) or is_loopback(address)
+        return is_own or (self.is_shared and ip_address(address).is_private)
+
+    def may_pick(self, port: int, is_tcp: bool) -> bool:
+        """Whether a free port can be this one. On the shared computer, no other node picks the same."""
+        if not self.is_shared:
+            return True
+        nodes = list(self.addresses)
+        return nodes[port % len(nodes)] == self.own and (port, is_tcp) not in self.bound
+
     def is_private(self, address: str) -> bool:
         """Whether a socket with this address of the node is cut off from the other nodes."""
-        return is_loopback(address) and not self.has_one_interface
+        return is_loopback(address) and not self.has_one_interface and not self.is_shared
 
     def name_of(self, address: str) -> str:
         return "localhost" if is_loopback(address) else self._nodes.get(address, address)
@@ -114,13 +164,14 @@ def _host_entry(host: str) -> tuple[str, list[str], list[str]]:
 
 
 def install() -> None:
+    SCHEDULER.handlers[Neighbours] = HOSTS.meet  # They come with the first question, before `begin`.
     replace(_socket, "getaddrinfo", _getaddrinfo)
     replace(_socket, "getnameinfo", _getnameinfo)
-    replace(_socket, "gethostname", lambda: HOSTS.own)
+    replace(_socket, "gethostname", lambda: HOSTS.name)
     replace(_socket, "gethostbyname", lambda host: HOSTS.address_of(host))
     replace(_socket, "gethostbyname_ex", _host_entry)
     replace(_socket, "gethostbyaddr", _host_entry)
-    replace(platform, "node", lambda: HOSTS.own)
+    replace(platform, "node", lambda: HOSTS.name)
     if hasattr(os, "uname"):
         real = os.uname()
-        replace(os, "uname", lambda: os.uname_result((real[0], HOSTS.own, *real[2:])))
+        replace(os, "uname", lambda: os.uname_result((real[0], HOSTS.name, *real[2:])))

@@ -101,6 +101,8 @@ class Requests:
         kind = type(result).__name__
         if type(result).__module__ == "algorithms.machine" and kind in ("Ok", "Failed", "Unknown"):
             self._reply(request, kind, result.value if kind == "Ok" else result.reason)
+        elif request.function in ("put", "append") and result is False:
+            self._reply(request, "Unknown", f"{request.function} has returned False")
         elif request.function in ("put", "append"):
             self._reply(request, "Ok", None)
         elif isinstance(result, Value):

@@ -18,7 +18,7 @@ from typing import Any
 from playground.systems.program.runtime import descriptors
 from playground.systems.program.runtime.descriptors import NON_BLOCKING, TABLE, WRITABLE
 from playground.systems.program.runtime.endpoints import KEEP_ALIVE, Mailbox, Stream
-from playground.systems.program.runtime.names import ANY
+from playground.systems.program.runtime.names import ANY, HOSTS, LOOPBACK
 from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.stand_ins import failure, replace
 from playground.systems.program.runtime.tree import TREE
@@ -39,7 +39,8 @@ class Closed:
 class Socket:
     """Options are kept and do nothing, except for `SO_LINGER` and those of the keep-alive.
 
-    Nodes have no IPv6. A server that binds `::` for both versions gets IPv4. No other IPv6 socket can be reached.
+    Nodes have no IPv6. A server that binds `::` for both versions gets IPv4. No other IPv6 socket can be reached,
+    except at `::1` of a shared computer.
     """
 
     __slots__ = ("_end", "_family", "_number", "_proto", "_timeout", "_type")
@@ -128,7 +129,8 @@ class Socket:
     def _shown(self, address: Any) -> Any:
         if self._family != AF_INET6:
             return address
-        return "::" if address[0] == ANY else f"::ffff:{address[0]}", address[1], 0, 0
+        known = {ANY: "::", LOOPBACK: "::1"} if HOSTS.is_shared else {ANY: "::"}
+        return known.get(address[0], f"::ffff:{address[0]}"), address[1], 0, 0
 
     def _meant(self, address: Any) -> Any:
         if self._family == AF_UNIX:
@@ -136,9 +138,14 @@ class Socket:
             return path if path.startswith("\0") else TREE.absolute(path)
         if not isinstance(address, tuple) or len(address) < 2 or not isinstance(address[1], int):
             raise TypeError("an address must be a tuple of a host and a port")
+        if self._family == AF_INET6 and self._is_shared_loopback(address):
+            return LOOPBACK, address[1]
         if self._family == AF_INET6 and not address[0].startswith("::ffff:"):
             raise failure(errno.ENETUNREACH)
         return address[0].removeprefix("::ffff:") if self._family == AF_INET6 else address[0], address[1]
+
+    def _is_shared_loopback(self, address: Any) -> bool:
+        return HOSTS.is_shared and address[0] in ("::1", "localhost")
 
     def getsockname(self) -> Any:
         return self._shown(self._end.local)
@@ -157,6 +164,8 @@ class Socket:
                     TREE.create(place)
         elif address[0] in ("", "::") and not Socket.getsockopt(self, _socket.IPPROTO_IPV6, _socket.IPV6_V6ONLY):
             self._end.bind((ANY, address[1]))
+        elif self._is_shared_loopback(address):
+            self._end.bind((LOOPBACK, address[1]))
         else:
             self._end.family, self._end.local = AF_INET6, (ANY, address[1])
 

@@ -75,7 +75,7 @@ def test_a_record_is_lost_only_when_the_programs_have_had_time_without_faults():
     stage = Stage(**RECORDS)
     assert stage.play("a: sent x", "a: sent y", "b: done y", faults.Pause("b"), 20) == {}
     assert stage.play(faults.Resume("b"), 4) == {}
-    assert stage.play(2) == {"at-least-once": '"x" was acknowledged and never processed'}
+    assert stage.play(2) == {"at-least-once": '"x" was acknowledged and never processed within 5s without faults'}
 
 
 def test_a_record_may_be_processed_before_it_is_acknowledged():

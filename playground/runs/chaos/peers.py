@@ -1,0 +1,252 @@
+"""The schedule `peers`: faults for a cluster whose servers are users' programs, such as a Raft in three terminals.
+
+Nothing is known of its protocol, and its timeouts may be 150 ms or 40 s. So every time is a multiple of the scenario's
+`gap`, which stands for an election timeout, or outlasts a timeout on which a program has waited, or ends when the other
+programs are seen to react. Half of the faults stay while the next one strikes, so that it interrupts a recovery.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable
+
+from algorithms.machine import Send
+from algorithms.units import MS, SECOND
+from nodes.observation import Observation, Turn, Watch
+from nodes.random_streams import RandomStream
+from playground.runs.chaos.choices import Choices
+from playground.runs.chaos.fault_kinds import KINDS, named
+from playground.runs.chaos.injector import NETWORK, Injector, Lines
+from playground.runs.chaos.picker import Names, minority_of
+from playground.runs.chaos.profiles import Aim
+from playground.runs.chaos.programs import shut_down
+from playground.runs.chaos.subject import program_services
+from playground.runs.chaos.timeouts import LONGEST, ClientTimeouts
+from playground.runs.lives import Life, Lives
+from playground.session.language.values import OnLinks
+
+CHEAP = 3_000
+"""A wait that takes more turns of the cluster is rare. A busy one may have set itself a timeout of a minute."""
+FORGETFUL_RUNS = 0.25
+"""The share of seeds in which a program that saves nothing returns amid the faults. Otherwise its loss of memory would
+hide every other bug."""
+
+
+def at_peers(injector: Injector) -> Lines:
+    return PeerSchedule(injector).lines()
+
+
+class Traffic:
+    """Who sends to whom. Attach `observe` to the turns of the servers."""
+
+    def __init__(self, servers: Names, silence: int) -> None:
+        self._servers, self._silence = servers, silence
+        self.sent_at: dict[tuple[str, str], int] = {}
+        self.fresh = 0
+        """How often a link has carried a packet after a `silence`, as when a follower asks another for its vote."""
+
+    def observe(self, seen: Observation) -> None:
+        if type(seen) is not Turn:
+            return
+        for effect in seen.effects:
+            if type(effect) is Send and effect.target != seen.node and effect.target in self._servers:
+                last = self.sent_at.get((seen.node, effect.target))
+                self.fresh += last is None or seen.at - last > self._silence
+                self.sent_at[seen.node, effect.target] = seen.at
+
+    def partners(self, node: str, now: int) -> int:
+        """To how many servers it has sent lately."""
+        return sum(source == node and now - at <= self._silence for (source, _), at in self.sent_at.items())
+
+
+class PeerSchedule:
+    """The faults of one seed."""
+
+    def __init__(self, injector: Injector) -> None:
+        self._injector, self._chaos, self._servers = injector, injector.chaos, injector.spec.nodes
+        self._random = Choices(RandomStream(injector.seed, "chaos", "peers"))
+        self._service = program_services(injector.spec)[0]
+        self._pace = max(10 * MS, injector.chaos.gap)
+        self._traffic = Traffic(self._servers, 2 * self._pace)
+        self._may_forget = self._random.sometimes(FORGETFUL_RUNS)
+        self._savers: set[str] = set()
+        self._timeouts: set[int] = set()
+        self._patience = ClientTimeouts()
+
+    def lines(self) -> Lines:
+        injector, chaos, random = self._injector, self._chaos, self._random
+        injector.now, injector.until = 0, sys.maxsize  # A fault may outlast the time in which faults begin.
+        yield from injector.wait(0)
+        injector.watch(Watch(self._traffic.observe, self._service, self._servers))
+        yield from injector.wait(random.any((chaos.start, chaos.start, chaos.start, random.between(0, chaos.start))))
+        permitted = [aim for aim in injector.profile.targets if aim.kind in chaos.kinds]
+        drawn = [aim for aim in permitted if random.sometimes(0.6)] or permitted
+        rounds = random.any(injector.profile.counts)
+        while rounds > 0 or injector.now < chaos.start + chaos.duration:
+            rounds -= 1
+            yield from injector.wait(self._time(1 / 50, 2))
+            self._look_at_programs()
+            victims = {aim: self._victims(aim) for aim in drawn}
+            possible = [aim for aim in drawn if victims[aim] for _ in range(aim.weight)]
+            if not possible:
+                yield from injector.end()
+                continue
+            aim, earlier = random.any(possible), injector.nodes_with_faults()
+            if aim.kind == "bounce":
+                yield from self._restart_between_rivals(victims[aim])
+                continue
+            yield from self._round(aim, victims[aim])
+            if _is_crash(aim) and not self._may_return(victims[aim]):
+                break
+            yield from injector.end(earlier if random.sometimes(0.5) and not _is_crash(aim) else None)
+        yield from injector.end()
+
+    def _round(self, aim: Aim, victims: Names) -> Lines:
+        """Begin a fault, and wait until it has lasted long enough."""
+        injector, random, leaders = self._injector, self._random, self._leaders()
+        has_new_leader, fresh = self._sees_new_leader(), self._traffic.fresh
+        is_test_of_election = aim.kind == "kill" and aim.hits == "leader" and len(self._servers) > 2 and bool(leaders)
+        if is_test_of_election and random.sometimes(0.5):
+            # The others can only be held to electing a new leader while nothing else is wrong.
+            yield from injector.end()
+            yield from self._begin(aim, victims)
+            yield from self._wait_until(has_new_leader, self._time_to_recover() + 2 * SECOND)
+            yield from injector.wait(self._time(1 / 50, 2))
+            return
+        yield from self._begin(aim, victims)
+        choice = random.between(0, 7)
+        if choice == 0:
+            yield from injector.wait(self._time(1 / 8, 1))
+        elif choice <= 2 and (timeout := self._a_timeout()):
+            yield from injector.wait(timeout + timeout * random.between(0, 49) // 100 + self._time(1 / 8, 1))
+        elif aim.hits == "servers" and aim.kind in ("lose", "duplicate", "slow-link"):
+            yield from injector.wait(self._time(1, 8))
+        else:
+            limit = max(3 * self._pace, min(self._cheap_time(), LONGEST) if choice == 3 else 0)
+            awaits_leader = bool(leaders) and random.sometimes(0.7)
+            yield from self._wait_until(has_new_leader if awaits_leader else lambda: self._traffic.fresh > fresh, limit)
+            yield from injector.wait(random.any((self._time(1 / 50, 1), self._time(1, 8))))
+
+    def _restart_between_rivals(self, voter: Names) -> Lines:
+        """The others time out apart. The voter hears one half, restarts and hears the other: it must know its vote."""
+        injector, random = self._injector, self._random
+        others = random.shuffled(tuple(node for node in self._servers if node not in voter))
+        halves = {"the first half": others[: len(others) // 2], "the second half": others[len(others) // 2 :]}
+        yield from injector.end()
+        yield from injector.cut(NETWORK, *halves.values(), both=True)
+        for name, half in halves.items():
+            yield from injector.hold(name, half, voter)
+        yield from injector.begin("kill", voter)
+        yield from injector.wait(self._time(2, 4))
+        for name in halves:
+            yield from injector.end(voter)
+            yield from injector.wait(self._time(1 / 32, 1 / 16))
+            yield from injector.end([name])
+            yield from self._wait_until(self._sees_new_leader(), self._pace // 4)
+            if injector.nodes_with_faults() != [NETWORK]:
+                yield from injector.begin("kill", voter)
+                yield from injector.wait(MS)
+        yield from injector.end()
+
+    # ------------------------------------------------------------ whom
+
+    def _leaders(self) -> dict[str, str]:
+        """By running program: the last term that it has said it leads."""
+        views = ((node, self._injector.session.world.view(node, self._service)) for node in self._servers)
+        return {node: term for node, view in views if (term := getattr(view, "leads", ""))}
+
+    def _sees_new_leader(self) -> Callable[[], bool]:
+        """A condition that holds once a program claims a term that it has not claimed until now."""
+        before = self._leaders().items()
+        return lambda: not self._leaders().items() <= before
+
+    def _ranked(self) -> Names:
+        """The leader first: that of the highest term, or else the server that talks to most others."""
+        terms, now = self._leaders(), self._injector.now
+
+        def rank(node: str) -> tuple[int, str, int]:
+            return len(term := terms.get(node, "")), term, self._traffic.partners(node, now)
+
+        return tuple(sorted(self._random.shuffled(self._servers), key=rank, reverse=True))
+
+    def _victims(self, aim: Aim) -> Names:
+        """Empty if the fault is not possible now."""
+        ranked, world = self._ranked(), self._injector.session.world
+        victims = {
+            "leader": ranked[:1],
+            "program": (self._random.any(ranked),),
+            "minority": ranked[: minority_of(ranked)],
+            "followers": ranked[1:],
+        }.get(aim.hits, ranked)
+        if KINDS[aim.kind].hits != "server" or aim.kind == "isolate":
+            return victims if len(ranked) > 1 or aim.hits != "servers" else ()  # A lone server is cut from its clients.
+        are_running = all(getattr(world.view(node, self._service), "role", "") == "running" for node in victims)
+        if not are_running or any(world.node(node).paused for node in victims):
+            return ()
+        is_barred = {*victims} & {*self._chaos.spare} or (len(victims) > 1 and not self._savers.issuperset(victims))
+        if aim.kind == "bounce":
+            return victims if len(ranked) > 2 and self._may_return(victims) and not is_barred else ()
+        return () if _is_crash(aim) and is_barred else victims
+
+    def _may_return(self, victims: Names) -> bool:
+        return self._may_forget or self._savers.issuperset(victims)
+
+    # ------------------------------------------------------------ what
+
+    def _begin(self, aim: Aim, victims: Names) -> Lines:
+        injector, random, servers = self._injector, self._random, self._servers
+        key = f"{NETWORK} at {injector.now}"
+        others = tuple(node for node in servers if node not in victims) or injector.spec.clients
+        match aim.kind:
+            case "kill" if len(victims) == 1 and random.sometimes(injector.profile.graceful_runs):
+                yield from shut_down(injector, self._service, victims[0])
+            case "kill" | "power-loss" | "pause":
+                yield from injector.begin(aim.kind, victims)
+            case "isolate" | "halves":  # Clients still reach both sides.
+                yield from injector.start(key, OnLinks("cut", named(victims), named(others), True))
+            case "cut":
+                yield from injector.start(key, OnLinks("cut", named(victims), named([random.any(others)]), True))
+            case "one-way-cut":
+                sources, targets = random.any(((victims, others), (others, victims)))
+                yield from injector.start(key, OnLinks("cut", named(sources), named(targets)))
+            case "reorder":  # All servers time out, and then hear of each other's elections at once.
+                yield from injector.hold(key, servers if len(victims) > 1 else others, victims)
+            case _:
+                amounts = {"slow-link": self._time(1 / 16, 1), "lose": random.between(10, 60) / 100, "duplicate": 1.0}
+                links = named(servers), named(servers), False
+                yield from injector.start(key, OnLinks(KINDS[aim.kind].begin, *links, (amounts[aim.kind],)))
+
+    # ------------------------------------------------------------ how long
+
+    def _look_at_programs(self) -> None:
+        found = dict(Lives[Life](self._injector.session.world, self._service).look())
+        self._patience.add_own(found.values())
+        self._savers |= {node for node, activity in found.items() if activity.has_saved}
+        waits = (wait.duration for activity in found.values() for wait in activity.timeouts)
+        self._timeouts |= {duration for duration in waits if self._pace <= duration <= 2 * LONGEST}
+
+    def _time(self, least: float, most: float) -> int:
+        """Between these multiples of the pace, in whole milliseconds."""
+        return max(MS, self._random.scaled(int(least * self._pace), int(most * self._pace)) // MS * MS)
+
+    def _cheap_time(self) -> int:
+        world = self._injector.session.world
+        return CHEAP * world.now // max(1, world.turns)
+
+    def _a_timeout(self) -> int:
+        """One on which a program has waited; 0 if there is none."""
+        limit = sys.maxsize if self._random.sometimes(0.1) else self._cheap_time()
+        timeouts = sorted(timeout for timeout in self._timeouts if timeout <= limit)
+        return max(self._random.any(timeouts), self._random.any(timeouts)) // MS * MS if timeouts else 0
+
+    def _time_to_recover(self) -> int:
+        """The patience of the programs' checks."""
+        settings = next(service.settings for service in self._injector.spec.services if service.name == self._service)
+        return getattr(settings, "patience", 0) or max(self._patience.patience, getattr(settings, "lasting", 0))
+
+    def _wait_until(self, holds: Callable[[], bool], limit: int) -> Lines:
+        yield from self._injector.wait_until(holds, limit, max(MS, self._pace // 50))
+
+
+def _is_crash(aim: Aim) -> bool:
+    return KINDS[aim.kind].end == "restart"

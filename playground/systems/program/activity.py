@@ -1,0 +1,79 @@
+"""What one life of a node's program has done, for the checks and the rehearsal. None of it affects the run."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+
+from playground.checks.evidence import Remark
+from playground.systems.program.calls import Raised, Timeout, Used
+from playground.systems.program.tracebacks import Tracebacks
+
+NEXT, TERM, LEADER = "next", "term", "leader"
+"""The groups that a pattern of leaders may have."""
+
+
+class Activity:
+    """The machine fills it in. `leader` is the setting of that name."""
+
+    def __init__(self, leader: str = "") -> None:
+        self.lines = 0
+        self.has_saved = False
+        """Whether it has written to a file."""
+        self.heard = Counter[str]()
+        """By node: how often bytes of that node's program have arrived at an open socket."""
+        self.replies = 0
+        """How often bytes of a simulated system have."""
+        self.addresses: list[Used] = []
+        self.timeouts: list[Timeout] = []
+        self.imported: list[str] = []
+        """The client libraries that it has imported, unless its warm parent had."""
+        self.crashes: list[str] = []
+        """What has ended the program each time. A supervisor may have started it again."""
+        self.raised: list[Raised] = []
+        self.breakpoints: list[Remark] = []
+        """Those that it has passed over."""
+        self.tracebacks = Tracebacks()
+        self.claims = Claims(leader)
+
+    @property
+    def has_tried(self) -> bool:
+        """Whether it has tried to reach anybody, even at an address that leads nowhere."""
+        return any(not address.is_bound for address in self.addresses)
+
+    @property
+    def claiming_lines(self) -> list[str]:
+        """The first line in which it has claimed each term."""
+        return list(self.claims.made.values())
+
+    def take_line(self, line: str) -> None:
+        self.lines += 1
+        if not self.tracebacks.take(line):
+            self.claims.read(line)
+
+
+class Claims:
+    """Reads in the lines of one program which terms it says it leads."""
+
+    def __init__(self, pattern: str) -> None:
+        self._pattern = re.compile(pattern) if pattern else None
+        self._next = ""
+        """The term for which it has last stood."""
+        self.made: dict[tuple[str, str], str] = {}
+        """By term and leader, which is empty for the program itself: the first line that says so."""
+
+    @property
+    def own(self) -> str:
+        """The last term that it has led; empty if there is none."""
+        return next((term for term, leader in reversed(self.made) if not leader), "")
+
+    def read(self, line: str) -> None:
+        if self._pattern is None or (match := self._pattern.search(line)) is None:
+            return
+        named = match.groupdict()
+        if named.get(NEXT):
+            self._next = named[NEXT]
+            return
+        others = (text for number, text in enumerate(match.groups(), 1) if number != match.re.groupindex.get(LEADER))
+        if term := named.get(TERM) or next(filter(None, others), self._next):
+            self.made.setdefault((term, named.get(LEADER) or ""), line)

@@ -1,0 +1,64 @@
+"""Turns the traces that programs have left into evidence: messages, output, crashes and tracebacks."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from playground.checks.evidence import PEER_MESSAGE, Evidence, Remark, Seen
+from playground.io.escaping import brief
+from playground.io.wording import listed
+from playground.systems.program.activity import Activity
+
+LONGEST_FAILURE = 150
+MOST_ADDRESSES = 3
+IDLE = Remark(
+    "idle",
+    "the programs printed nothing, wrote nothing and talked to nobody",
+    "see that each script starts its work when it is run",
+)
+APART = Remark("apart", "the programs never sent each other a message", "see that each knows its peers")
+
+
+def evidence_in(lives: Sequence[tuple[str, Activity]], must_talk: bool, may_talk: bool, has_work: bool) -> Evidence:
+    """`lives` have their nodes. `has_work` says whether another check has seen something work.
+
+    Programs that `may_talk` have no service, so whatever they send must be meant for each other.
+    """
+    activities = [life for _, life in lives]
+    unheard = APART if must_talk and not has_work else None
+    if any(life.has_tried for life in activities):
+        unheard = Remark("unheard", "the programs send, but none ever heard another", _about_addresses(activities))
+    arrived = sum(life.heard.total() for life in activities)
+    seen = [
+        Seen(PEER_MESSAGE, "messages between programs", arrived, if_never=unheard if may_talk else None),
+        Seen("crash", "crashes", sum(len(life.crashes) for life in activities)),
+        Seen("lost-thread", "threads and tasks that died", sum(len(life.raised) for life in activities)),
+        Seen("traceback", "logged tracebacks", sum(map(_logged, activities))),
+    ]
+    if activities and not has_work and not any(life.has_tried for life in activities):
+        traces = sum(life.lines + life.has_saved for life in activities)
+        seen.append(Seen("output", "lines and files written", traces, if_never=IDLE))
+    return Evidence(seen=tuple(seen), remarks=tuple(remark for node, life in lives for remark in _remarks(node, life)))
+
+
+def _about_addresses(activities: list[Activity]) -> str:
+    used = [address for life in activities for address in life.addresses]
+    bound = {(address.port, address.is_tcp) for address in used if address.is_bound}
+    missed = {f"{address.host}:{address.port}" for address in used if (address.port, address.is_tcp) not in bound}
+    return f"no program listens at {listed(sorted(missed)[:MOST_ADDRESSES])}" if missed else "compare their addresses"
+
+
+def _logged(life: Activity) -> int:
+    """Python prints a traceback for each crash too."""
+    return max(0, life.tracebacks.count - len(life.crashes) - len(life.raised))
+
+
+def _remarks(node: str, life: Activity) -> Iterator[Remark]:
+    yield from life.breakpoints
+    for failure in life.crashes[:1]:
+        yield Remark("crash", f"the program on {node} crashed: {brief(failure, LONGEST_FAILURE)}")
+    for raised in life.raised[:1]:
+        owner = "" if raised.is_own else " of a library"
+        yield Remark("lost-thread", f"a {raised.what}{owner} died on {node}: {brief(raised.failure, LONGEST_FAILURE)}")
+    if _logged(life):
+        yield Remark("traceback", f"{node} logged a traceback: {brief(life.tracebacks.first, LONGEST_FAILURE)}")
