@@ -7,7 +7,9 @@ from typing import Any
 
 import msgspec
 
-from algorithms.maelstrom.protocol import DISK, OPERATOR, TIMER, Body, ErrorCode, encode, error
+from algorithms.maelstrom.protocol import DISK, OPERATOR, TIMER, Body, ErrorCode, error
+
+_ENCODE = msgspec.json.Encoder().encode
 
 
 class Node:
@@ -70,7 +72,9 @@ class Node:
 
     def send(self, target: str, type: str, /, **fields: Any) -> None:
         """Send a message. It may be lost, late or delivered twice. Write `from_` for a field named `from`."""
-        self.__emit(target, {"type": type, **{name.removesuffix("_"): value for name, value in fields.items()}})
+        if "_ " in " ".join(fields) + " ":  # Much faster than to copy the fields of every message.
+            fields = {name.removesuffix("_"): value for name, value in fields.items()}
+        self.__emit(target, {"type": type, **fields})
 
     def call(self, target: str, type: str, then: Callable[[Body], object], /, **fields: Any) -> None:
         """Send a request, and call `then` with its reply or error, once at most."""
@@ -152,4 +156,4 @@ class Node:
         self.on_start()
 
     def __emit(self, target: str, body: Body, source: str = "") -> None:
-        self.__lines.append(encode({"src": source or self.name, "dest": target, "body": body}))
+        self.__lines.append(_ENCODE({"src": source or self.name, "dest": target, "body": body}).decode())

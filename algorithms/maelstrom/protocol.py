@@ -124,5 +124,8 @@ As in Maelstrom, `null` will do for an empty list, because that is how Go writes
 OWN = "own"
 """The workload whose requests a class or a lab brings."""
 
+INDEPENDENT = ("unique-ids", "echo")
+"""Workloads that each server can serve on its own."""
+
 CONVERGENT = ("broadcast", "g-set", "g-counter", "pn-counter")
 """Workloads whose reads may be stale, as long as every server has everything in the end."""

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
+from algorithms.maelstrom.protocol import INDEPENDENT
 from playground.checks.evidence import Evidence, Seen, answered, heard
 from playground.checks.histories.history import Operation
 from playground.systems.maelstrom.rules.results import of_rules
@@ -19,7 +20,11 @@ def of_servers(lives: Sequence[Lives]) -> Evidence:
 
 
 def of_peers(lives: Sequence[Lives]) -> Seen:
-    return heard(sum(server.heard_from_peers for server in lives), sum(server.sent_to_peers for server in lives))
+    """Servers that share data must talk, unless they leave that to a shared service."""
+    settings, to_services = lives[0].setup.settings, sum(server.sent_to_services for server in lives)
+    is_needed = bool(settings.node) and len(lives) > 1 and settings.workload not in INDEPENDENT
+    arrived, sent = sum(server.heard_from_peers for server in lives), sum(server.sent_to_peers for server in lives)
+    return heard(arrived + to_services, sent + to_services, is_needed)
 
 
 def of_requests(workload: str, operations: Sequence[Operation]) -> tuple[Seen, ...]:

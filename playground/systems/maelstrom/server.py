@@ -101,7 +101,7 @@ class _Line(msgspec.Struct):
     src: str | None = None
 
 
-_LINE = msgspec.json.Decoder(_Line)
+_LINE, _BODY, _STATUS = msgspec.json.Decoder(_Line), msgspec.json.Decoder(dict), msgspec.json.Decoder(Status)
 SHORT_LINE = 400
 """Characters. Most lines, such as heartbeats and timers, are short and come again and again."""
 
@@ -114,13 +114,14 @@ def _read(text: str, server: str) -> tuple[str, Any]:
     if line.dest in (TIMER, DISK):
         return line.dest, timer_request(line.body) if line.dest == TIMER else line.body
     if line.dest in (STATUS, OPERATOR):
-        return line.dest, msgspec.json.decode(line.body, type=Status if line.dest == STATUS else dict)
-    body, service = msgspec.json.decode(line.body, type=dict), line.dest if line.dest in SHARED_SERVICES else ""
+        return line.dest, (_STATUS if line.dest == STATUS else _BODY).decode(line.body)
+    body, service = _BODY.decode(line.body), line.dest if line.dest in SHARED_SERVICES else ""
     alias = "" if line.src == server else line.src or ""
-    return line.dest, Message(brief(str(body.get("type", ""))), encode(body), alias, service)
+    return line.dest, Message(_brief(str(body.get("type", ""))), encode(body), alias, service)
 
 
 _read_short = lru_cache(maxsize=4_096)(_read)
+_brief = lru_cache(maxsize=256)(brief)
 
 
 class Lives:
@@ -132,10 +133,11 @@ class Lives:
         """If it is not given, the system replaces it by that of the cluster."""
         self.known = dict.fromkeys((*self.nodes, *setup.clients, *SHARED_SERVICES))
         """The names that its messages may have as sender and target."""
+        self.clients = dict.fromkeys(setup.clients)
         self.boots = 0
         self.messages = 0
         """The messages to servers and shared services, and the replies of the services."""
-        self.sent_to_peers = self.heard_from_peers = 0
+        self.sent_to_peers = self.sent_to_services = self.heard_from_peers = 0
         self.sends = 0
         """The requests of clients to append to a log."""
         self.slowdown = 1.0
@@ -240,16 +242,12 @@ class Server:
         return self._effects
 
     def _take(self, event: Event, now: int) -> None:
+        if type(event) is Received and isinstance(event.message, Message):  # A pattern would take a tenth of the turn.
+            self._receive(event.source, event.message)
+            return
         match event:
-            case Received(source, Message(_, text, alias) as message):
-                is_request = (alias or source) in self.lives.setup.clients
-                if is_request and not self.lives.delivery.accepts(source, message):
-                    return
-                self._received += 1
-                self.lives.heard_from_peers += source != self.lives.name and source in self.lives.nodes
-                self.lives.sends += is_request and not alias and message.type_name == "send"
-                self._lines_in_second -= is_request and not alias  # Its reply is no part of a flood.
-                (self._waiting if is_request and self._greetings else self._inbox).append((alias or source, text))
+            case TimerFired(name) if not name.startswith("("):
+                self._inbox.append((TIMER, encode(self._timers.fired(name, now))))
             case Received(_, MembersChanged()):
                 self._effects.append(SetTimer(NEWS, MS, LATEST_NEWS))
             case TimerFired(name) if name == NEWS:
@@ -258,11 +256,21 @@ class Server:
                 self._inbox.append(("", ""))
             case TimerFired(name) if name == HANDSHAKE:
                 self._halt(PROTOCOL, f"did not answer {self._greetings[0]['type']} within 10 s")
-            case TimerFired(name):
-                self._inbox.append((TIMER, encode(self._timers.fired(name, now))))
             case Started(saved):
                 self._greet(saved)
                 self._tell_members()
+
+    def _receive(self, source: str, message: Message) -> None:
+        lives, alias = self.lives, message.src
+        is_request = (alias or source) in lives.clients
+        if is_request and not lives.delivery.accepts(source, message):
+            return
+        self._received += 1
+        lives.heard_from_peers += source != lives.name and source in lives.nodes
+        if is_request and not alias:
+            lives.sends += message.type_name == "send"
+            self._lines_in_second -= 1  # Its reply is no part of a flood.
+        (self._waiting if is_request and self._greetings else self._inbox).append((alias or source, message.text))
 
     def _tell_members(self) -> None:
         shared = self.lives.shared
@@ -385,8 +393,9 @@ class Server:
             self.guest.recall(earlier)
         self._taken = len(self._inputs)
         output = self.guest.react(self._inputs[-1])
-        self.lives.slowdown = max(self.lives.slowdown, self.guest.slowdown)
-        self.lives.has_own_timers |= self.guest.has_own_timers
+        if self._settings.mode != "class":
+            self.lives.slowdown = max(self.lives.slowdown, self.guest.slowdown)
+            self.lives.has_own_timers |= self.guest.has_own_timers
         return output
 
     def _obey(self, text: str) -> None:
@@ -409,7 +418,7 @@ class Server:
         before, self.status = self.status, status
         if status.role and before.role and (status.role, status.term) != (before.role, before.term):
             rule = LEADS.id if status.role == "leader" else RESIGNS.id if before.role == "leader" else ""
-            role, term = brief(status.role), status.term or 0
+            role, term = _brief(status.role), status.term or 0
             self._effects.append(Note(f"is {role} in term {term}", "", rule, REPORTS.words(role=role, term=term)))
 
     def _send(self, target: str, message: Message) -> None:
@@ -425,6 +434,7 @@ class Server:
         self._effects.append(Send(lives.setup.services_node if service else target, message))
         self._sent += 1
         lives.sent_to_peers += target != lives.name and target in lives.nodes
+        lives.sent_to_services += bool(service)
         lives.messages += 2 if service else target in lives.nodes
 
     def _halt(self, check: str, sentence: str) -> None:

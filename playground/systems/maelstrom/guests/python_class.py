@@ -233,7 +233,8 @@ class ClassGuest(Guest):
 
     def turn(self, given: Input) -> Output:
         """`react` for a caller that is `supervised`."""
-        code, remarks = self._code, list[Remark]()
+        code = self._code
+        remarks: list[Remark] = []
         if isinstance(code, Code) and (code.has_breakpoint or DEBUGGING.get() is not None):
             with code.stoppable(given, remarks):
                 return self._turn(given, remarks)
@@ -249,6 +250,8 @@ class ClassGuest(Guest):
                     lines = self._call(given, remarks)
             else:
                 lines = self._call(given, remarks)
+            if not remarks and not given.wants_attributes:
+                return Output(lines)
             changes = tuple(self._copier.changes(self.subject())) if given.wants_attributes else ()
             return Output(lines, remarks=tuple(remarks), attributes=changes)
         except KeyboardInterrupt:
