@@ -119,7 +119,7 @@ def declared(node: str, changes: str = "") -> tuple[str, str]:
     if not isinstance(requests := getattr(kind, "workload", None), dict):
         raise BadInput(f"the workload {OWN} needs a class with its requests, as in workload = {EXAMPLE}")
     # The two scenarios differ only in whether their clients ask.
-    return f"{NAME}-{'lin-kv' if requests else 'election'}", f"workload={OWN},nodes=3,{faults}"
+    return f"{NAME}-{'lin-kv' if requests else 'election'}", f"workload={OWN},{faults}"
 
 
 def _states_workload(kind: type) -> bool:

@@ -10,14 +10,14 @@ import inspect
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
+from copy import deepcopy
 from enum import Enum
 from typing import Any, NamedTuple
 
-import msgspec
 from msgspec.structs import replace
 
 from algorithms.maelstrom.node import Node
-from algorithms.maelstrom.protocol import Body, encode
+from algorithms.maelstrom.protocol import Body
 from playground.io.errors import nearest
 from playground.systems.maelstrom.guests.attributes import copy_of, value_of
 from playground.systems.maelstrom.guests.python_class import supervised
@@ -70,7 +70,8 @@ class Referee:
         """By server and attribute."""
         self._lives: dict[str, dict[str, Any]] = {}
         """By server: what a rule may read besides its attributes."""
-        self._requests: list[str] = []
+        self._requests: list[Body] = []
+        """Only rules see these. Copying all of them for each call would take longer than the run."""
         self._memories: dict[str, dict[Any, Any]] = {}
         self._outcomes: dict[str, Outcome] = {}
         self._watched: dict[str, frozenset[str]] = {}
@@ -106,13 +107,13 @@ class Referee:
 
     def asked(self, client: str, request: Body) -> int:
         """Take a client's request. Returns its number."""
-        self._requests.append(encode({**request, "src": client, "reply": None}))
+        self._requests.append({**deepcopy(request), "src": client, "reply": None})
         self._touch(REQUESTS)
         return len(self._requests) - 1
 
     def after_reply(self, number: int, server: str, reply: Body) -> list[Ruling]:
         """Take the reply that has ended a request. Returns the rules that it has broken."""
-        self._requests[number] = encode(msgspec.json.decode(self._requests[number]) | {"reply": reply})
+        self._requests[number] |= {"reply": reply}
         self._touch(REQUESTS)
         return self._apply(server)
 
@@ -188,7 +189,7 @@ class Referee:
             "servers": lambda: list(servers.values()),
             "self": lambda: servers[node],
             "members": lambda: list(self._epochs[-1]),
-            "requests": lambda: [msgspec.json.decode(request) for request in self._requests],
+            "requests": self._requests.copy,
             "memory": lambda: self._memories.setdefault(rule.statement.check, {}),
         }
         try:
