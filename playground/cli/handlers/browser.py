@@ -14,6 +14,7 @@ from playground.io.escaping import as_argument, visible
 from playground.io.output_file import Output
 from playground.io.terminal import say
 from playground.runs.scenario import load
+from playground.search.stored_story import story_of
 
 
 def export_page(runs: tuple[str, ...], html: str, seed: int | None, title: str | None, force: bool) -> int:
@@ -30,8 +31,14 @@ def export_page(runs: tuple[str, ...], html: str, seed: int | None, title: str |
         for run, name in zip(runs, names, strict=True)
     }
     diverged = {name: each.saved_run() for name, each in found.items() if each.divergence}
-    title = title or getattr(found[names[0]].run, "title", "") or "A recorded run"
-    content = page({name: each.run for name, each in found.items()}, title, diverged).encode()
+    first = found[names[0]]
+    if len(runs) == 1 and first.stored is not None and (told := story_of(first.stored)) is not None:
+        from tui.filming.found import Film, film_page
+
+        content = film_page(Film(told, first.stored.recording), title).encode()
+    else:
+        title = title or getattr(first.run, "title", "") or "A recorded run"
+        content = page({name: each.run for name, each in found.items()}, title, diverged).encode()
     output.write(content)
     if not output.is_device:
         say(f"Wrote {visible(html)} ({len(content) // 1_000:,} kB); open it in a browser.")

@@ -7,7 +7,14 @@ from collections.abc import Sequence
 
 from playground.io.errors import BadInput
 from playground.io.terminal import is_served
-from playground.runs.scenario import Scenario, load
+from playground.runs.scenario import Scenario, built_in, load
+from playground.session.own_code import OPTIONS, is_hosted
+from playground.session.plugin.catalogue import OWN_CODE
+from playground.session.recording import changed
+from playground.session.spec import Spec
+
+SCRIPTING = ("faults", "time", "nemesis_interval", "server_latency", "recovery")
+"""The keys of `--with` that ask for a scenario's steps or random faults."""
 
 
 def _needs_terminal(instead: str) -> None:
@@ -31,10 +38,23 @@ def show_cluster(
     _needs_terminal(f"playground run {scenario or 'raft-leader-crash'}")
     from tui.app import play as show
 
-    usual = loaded.seed if loaded else 1
-    return show(
-        None, usual if seed is None else seed, speed, loaded, None, glyphs, from_zero, coach=coach, settings=settings
-    )
+    seed = (loaded.seed if loaded else 1) if seed is None else seed
+    if loaded and scenario and (spec := _cluster_to_watch(scenario, loaded)):
+        return show(spec, seed, speed, glyphs=glyphs, from_zero=from_zero, settings=settings)
+    return show(None, seed, speed, loaded, None, glyphs, from_zero, coach=coach, settings=settings)
+
+
+def _cluster_to_watch(name: str, scenario: Scenario) -> Spec | None:
+    """The bare cluster, if the user has named their code but no steps or faults. Then the faults are theirs to cause.
+
+    Its clients look for a server that answers, or the refusals of followers would look like an outage.
+    """
+    options, spec = OPTIONS.get(), scenario.spec
+    asked = {change.partition("=")[0].strip() for change in options.changes.split(",")}
+    is_bare = name.endswith(".py") or (bool(options.node) and name in built_in())
+    if not (is_bare and is_hosted(spec) and asked.isdisjoint(SCRIPTING)):
+        return None
+    return spec if asked & {"find_leader", "server"} else changed(spec, [f"{OWN_CODE}.client.find_leader=true"])
 
 
 def _try(scenario: Scenario | None, settings: Sequence[str]) -> None:
@@ -46,13 +66,20 @@ def _try(scenario: Scenario | None, settings: Sequence[str]) -> None:
 
 
 def open_recording(run: str, why: bool, check: str) -> int:
-    """Show a run at its last moment, or at a violation. Returns the exit code."""
+    """Show a run at its last moment or at a violation, and a found one as a film. Returns the exit code."""
     from playground.cli.handlers.opening import opened
     from playground.debug.travel.sharing import recorded
     from playground.debug.violations import fatal_moment
+    from playground.search.stored_story import story_of
 
     found = opened(run)
+    told = None if why or check else story_of(found.stored)
     _needs_terminal("playground why" if why or check else "playground replay")
+    if told is not None and found.stored is not None:
+        from tui.screens.film import show_film
+
+        if not show_film(told, found.stored.recording):
+            return found.code
     from tui.app import play as show
 
     with found.playing():

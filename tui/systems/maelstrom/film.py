@@ -1,0 +1,137 @@
+"""The picture of each step of a found run. It is made from the story alone: nothing is replayed, and no code runs."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from rich.cells import cell_len
+
+from playground.io.escaping import visible
+from playground.search.told import Told
+from playground.session.recording import Recording
+from playground.session.session import Session
+from playground.systems.maelstrom.portrait import LogTail, Portrait, portrait_of
+from playground.systems.maelstrom.settings import SERVICES_NODE
+from playground.systems.maelstrom.specs import hosted, settings_of
+from playground.systems.maelstrom.state import title_of
+from tui.drawing.canvas import Canvas, Machine
+from tui.drawing.glyphs import Kind
+from tui.drawing.theme import ink
+from tui.frame.moment import Aim, Moment
+from tui.frame.scene import Flight, Memory, Scene
+from tui.frame.screen_time import ScreenTime
+from tui.frame.topology import arrange
+from tui.systems.maelstrom.messages import kind_of
+from tui.systems.maelstrom.tile import Group, Sitter, draw_group
+from tui.tiles.member import Member
+from tui.tiles.traffic import UNSPOKEN
+
+LEAVING, WAITING, ARRIVING = 0.35, 0.5, 0.9
+"""How far a message has come in the step that sends it, in those that it sits out, and in the one that delivers it."""
+REMARKS = {"fire": "times out", "restart": "RESTARTS", "stall": "disk stalls"}
+"""What stands below a server, by the kind of its step."""
+
+
+class Letter(NamedTuple):
+    """A message in one picture. Its `mark` is `late`, `copy`, `lost`, `delayed` or empty."""
+
+    source: str
+    target: str
+    type_name: str
+    progress: float
+    mark: str
+
+
+class Stage:
+    """The pictures of one story. Picture 0 is the start, and picture N follows the Nth step."""
+
+    def __init__(self, told: Told, recording: Recording) -> None:
+        spec = recording.spec
+        self._told, self._service, self._workload = told, hosted(spec), settings_of(spec).workload
+        self._session = Session(spec, recording.seed)  # It stays at time 0. The shared parts of a tile need one.
+        self.title = title_of(settings_of(spec).node)
+        ends = (name for step in told.steps for name in (step.source, *(target for target, _, _ in step.sent)) if name)
+        self._clients = tuple(sorted({self._place_of(name) for name in ends} - {*spec.nodes}))
+        servers = {name: Machine(name, hue) for hue, name in enumerate(spec.nodes)}
+        self.machines = servers | {name: Machine(name, None) for name in self._clients}
+
+    def _place_of(self, name: str) -> str:
+        """The shared services, such as lin-kv, live on one machine."""
+        spec = self._session.spec
+        return name if name in (*spec.nodes, *spec.clients) else SERVICES_NODE
+
+    def draw(self, canvas: Canvas, number: int) -> None:
+        """The servers after this step, above a list of its messages."""
+        spec, rows = self._session.spec, 1 if canvas.height < 16 else 2
+        letters = self._letters(number)
+        flights = [self._flight(letter) for letter in letters if letter.source != letter.target]
+        moment = Moment(self._session.world, Aim(self._service.name, "", spec.clients), {}, {})
+        topology = arrange(spec.nodes, self._clients, frozenset())
+        scene = Scene(self._session, moment, self._service, topology, ScreenTime(), Memory(), lambda: flights)
+        draw_group(canvas.part(0, 0, canvas.width, canvas.height - rows), scene, self._group(number))
+        _list_messages(canvas.part(0, canvas.height - rows, canvas.width, rows), letters)
+
+    def _group(self, number: int) -> Group:
+        told, steps = self._told, self._told.steps[:number]
+        servers = {}
+        for name in self._session.spec.nodes:
+            own = [step for step in steps if step.node == name]
+            states = [told.start.get(name, {}), *(step.attributes for step in own)]
+            portrait = portrait_of(states[-1], self._workload)
+            if not own:
+                servers[name] = Sitter(_first_role(portrait), None, portrait, told.start_timers.get(name, {}), {})
+                continue
+            last, replaced = own[-1], {}
+            if last is steps[-1]:
+                before = portrait_of(states[-2], self._workload).values
+                replaced = {key: before.get(key, "") for key, now in portrait.values.items() if now != before.get(key)}
+            remark = REMARKS.get(last.kind, "") if last is steps[-1] else ""
+            servers[name] = Sitter(visible(last.role), last.term, portrait, last.timers, replaced, remark)
+        logs = (portrait_of(attributes, self._workload).log for attributes in told.start.values())
+        authors = {step.term: step.node for step in steps if step.role == "leader" and step.term is not None}
+        now, clients = steps[-1].at if steps else 0, [Member(name) for name in self._clients]
+        return Group(servers, now, next(filter(None, logs), LogTail()), authors, clients)
+
+    def _letters(self, number: int) -> list[Letter]:
+        """What the step gets and sends, and what a later step will get late."""
+        if not number:
+            return []
+        steps, found = self._told.steps, []
+        step = steps[number - 1]
+        if step.source:
+            found.append(Letter(step.source, step.node, step.message_type, ARRIVING, step.mark))
+        for target, type_name, fate in step.sent:
+            found.append(Letter(step.node, target, type_name, 1.0 if fate else LEAVING, fate))
+        for later in steps[number:]:
+            if later.mark == "late" and later.sent_in < step.number:
+                found.append(Letter(later.source, later.node, later.message_type, WAITING, "delayed"))
+        return found
+
+    def _flight(self, letter: Letter) -> Flight:
+        """Every message has words here, whatever its kind."""
+        kind, words = kind_of(letter.type_name, {}), visible(f"{letter.mark.upper()} {letter.type_name}".strip())
+        source, target = self._place_of(letter.source), self._place_of(letter.target)
+        kind = Kind.OTHER if kind in UNSPOKEN else kind
+        return Flight(source, target, kind, letter.progress, lost=letter.mark == "lost", words=words)
+
+
+def _first_role(portrait: Portrait) -> str:
+    """A story has the reported role only from a server's first step on."""
+    words = (value.lower() for value in portrait.values.values())
+    return next((word for word in words if word in ("follower", "candidate", "leader")), "")
+
+
+def _list_messages(canvas: Canvas, letters: list[Letter]) -> None:
+    """The graph may have no room for their words. Those with a mark come first, so that they are never cut off."""
+    colors, x, y = canvas.colors, 0, 0
+    grounds = {"lost": colors.vermilion, "late": colors.gold, "copy": colors.pink}
+    targets: dict[tuple[str, str, str], list[str]] = {}
+    for letter in sorted(letters, key=lambda letter: letter.mark not in grounds):
+        targets.setdefault((letter.source, letter.type_name, letter.mark), []).append(letter.target)
+    for (source, type_name, mark), names in targets.items():
+        words, badge = visible(f"{source} → {' '.join(names)} {type_name}"), mark and f" {visible(mark).upper()} "
+        if x and x + cell_len(badge + words) + 1 > canvas.width:
+            x, y = 0, y + 1
+        if badge:
+            x = canvas.put(x, y, badge, ink(colors.ink, grounds.get(mark, colors.dim), bold=True)) + 1
+        x = canvas.fitted(x, y, words, colors.text) + 3
