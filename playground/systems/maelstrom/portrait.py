@@ -27,6 +27,7 @@ COMMIT = ("commitindex", "commit", "commitidx", "commitlength", "committed", "la
 BASE = ("base", "logbase", "baseindex", "snapshotindex", "lastincludedindex", "logoffset", "offset", "logstart")
 VOTES = ("votes", "votesreceived", "votesgranted", "receivedvotes", "grantedvotes", "voters", "votecount")
 VOTED_FOR = ("votedfor", "vote")
+PHASE = ("role", "state", "phase", "status", "mode")
 
 
 class LogEntry(NamedTuple):
@@ -65,6 +66,8 @@ class Portrait(NamedTuple):
     votes: tuple[str, ...] | int | None = None
     """Who has voted for it, or only how many have."""
     voted_for: str = ""
+    phase: str = ""
+    """The word in an attribute such as `state`, in lower case."""
 
 
 def portrait_of(attributes: Mapping[str, Any], workload: str) -> Portrait:
@@ -76,7 +79,8 @@ def portrait_of(attributes: Mapping[str, Any], workload: str) -> Portrait:
     if name and log is None:
         plain[name] = writer.plain(attributes[name])
     values = {visible(other): visible(text(value)) for other, value in plain.items()}
-    return Portrait(values, log, _votes(_named(plain, VOTES)), text(_named(plain, VOTED_FOR)))
+    phase = _named({other: value for other, value in values.items() if value.isidentifier()}, PHASE) or ""
+    return Portrait(values, log, _votes(_named(plain, VOTES)), text(_named(plain, VOTED_FOR)), phase.lower())
 
 
 def _normal(name: str) -> str:

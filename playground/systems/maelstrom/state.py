@@ -111,7 +111,8 @@ class MaelstromState(ServiceState):
             return Status(Health.DOWN, ELECTION, sentence, ELECTION, due=due)
         old = self.leaders[0].node if self.leaders else ""
         cause = f"The leader {self.servers.absence([old])}" if old else "Nobody leads"
-        wait = f"; {first}'s timer {brief(timer, 16)} has {lasting(max(0, due - self.world.now))} left" if first else ""
+        left = lasting(max(0, due - self.world.now))
+        wait = f"; {first}'s timer ({brief(timer, 16)}) has {left} left" if first else ""
         headline = f"leader is {self.servers.trouble(old)}" if old else "no leader"
         return Status(Health.DOWN, headline, f"{cause}{wait}.", ELECTION, due=due)
 

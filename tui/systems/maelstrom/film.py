@@ -10,7 +10,7 @@ from playground.io.escaping import visible
 from playground.search.told import Told
 from playground.session.recording import Recording
 from playground.session.session import Session
-from playground.systems.maelstrom.portrait import LogTail, Portrait, portrait_of
+from playground.systems.maelstrom.portrait import LogTail, portrait_of
 from playground.systems.maelstrom.settings import SERVICES_NODE
 from playground.systems.maelstrom.specs import hosted, settings_of
 from playground.systems.maelstrom.state import title_of
@@ -79,7 +79,7 @@ class Stage:
             states = [told.start.get(name, {}), *(step.attributes for step in own)]
             portrait = portrait_of(states[-1], self._workload)
             if not own:
-                servers[name] = Sitter(_first_role(portrait), None, portrait, told.start_timers.get(name, {}), {})
+                servers[name] = Sitter(portrait.phase, None, portrait, told.start_timers.get(name, {}), {})
                 continue
             last, replaced = own[-1], {}
             if last is steps[-1]:
@@ -113,12 +113,6 @@ class Stage:
         source, target = self._place_of(letter.source), self._place_of(letter.target)
         kind = Kind.OTHER if kind in UNSPOKEN else kind
         return Flight(source, target, kind, letter.progress, lost=letter.mark == "lost", words=words)
-
-
-def _first_role(portrait: Portrait) -> str:
-    """A story has the reported role only from a server's first step on."""
-    words = (value.lower() for value in portrait.values.values())
-    return next((word for word in words if word in ("follower", "candidate", "leader")), "")
 
 
 def _list_messages(canvas: Canvas, letters: list[Letter]) -> None:

@@ -137,7 +137,7 @@ def _member(canvas: Canvas, group: Group, name: str, servers: int) -> Member:
         if chosen is not None and (chosen.role, chosen.term) == ("candidate", own.term):
             member = member._replace(remark=f"votes for {own.portrait.voted_for}", tone="good")
     else:
-        member = Member(name, own.role)
+        member = Member(name, own.role or own.portrait.phase)
     member = member._replace(remark=own.remark, tone="waiting") if own.remark else member
     return member._replace(badge="" if own.term is None else f"term {own.term}")
 
@@ -225,7 +225,7 @@ def _attributes(scene: Scene, group: Group) -> list[Attribute]:
     values = []
     for title in dict.fromkeys(title for own in servers.values() for title in own.portrait.values):
         texts = {name: own.portrait.values.get(title, "") for name, own in servers.items()}
-        if all(texts[name].lower() == own.role for name, own in servers.items()) and any(texts.values()):
+        if all(texts[name].lower() == (own.role or own.portrait.phase) for name, own in servers.items()) and any(texts.values()):
             continue  # The graph shows the role.
         replaced = {name: own.replaced[title] for name, own in servers.items() if title in own.replaced}
         values.append(Attribute(title, texts, replaced, widths.get(title, 0)))
