@@ -187,8 +187,11 @@ def conclude(ending: Ending) -> Conclusion:
     polled = (each for name, each in run.histories.items() if "poll" in state_of(run.session.system(name)).blocking)
     if any(each.f == "commit" for history in polled for each in history):
         counting.append("Automatic offset commits count as requests.")
-    run.finish()
-    checks = [each for each in run.result().checks if each.name != STEPS]
+    # Servers that are played from a transcript cannot go on after its end, and would be blamed for that.
+    can_settle = not any(getattr(service.settings, "transcript", "") for service in scenario.spec.services)
+    if can_settle:
+        run.finish()
+    checks = [check for check in run.result().checks if check.name != STEPS and (can_settle or check.name != LIVENESS)]
     figures = {name: _checked(each, name, checks, ending.seen.get(name, Harm())) for name, each in figures.items()}
     late = any(figures[name].lost > old.lost or figures[name].stale > old.stale for name, old in ending.seen.items())
     late |= any(_is_after(each, recording.until) for each in checks if each.holds is False)
