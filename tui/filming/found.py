@@ -60,8 +60,8 @@ class Film:
         self.ending = [Paragraph(self.end, "", visible(fact.text)) for fact in told.facts]
         self.ending.append(Paragraph(self.end, "✗", visible(told.conclusion), (*map(visible, told.calls),)))
         cited = {number for fact in told.facts for number in (fact.first_step, fact.last_step)}
-        self.cited = [place for place, step in enumerate(told.steps, 1) if step.number in cited]
-        """The places of the steps that the facts name."""
+        self.cited = [place for place, step in enumerate(told.steps, 1) if step.number in cited] or [self._steps]
+        """The places of the steps that the facts name, or else of the last one."""
 
     def where(self, place: int) -> str:
         return "the start" if not place else "the end" if place == self.end else f"step {place} of {self._steps}"
@@ -97,13 +97,15 @@ class Film:
                 yield paragraph, f"{'' if at else paragraph.label:>{margin - 1}} ", text
 
     def _draw_story(self, canvas: Canvas, place: int) -> None:
-        """The current line stays in sight, with more of the past than of the future."""
+        """The current line stays in sight. If the end has no room for all steps, it shows those that the facts name."""
         if canvas.height < 3:
             return
         draw_box(canvas, "story")
         inner, colors = canvas.part(1, 1, canvas.width - 3, canvas.height - 2), canvas.colors
         rows = list(self._rows(self.story, inner.width))
         marked = self.cited if place == self.end else [place]
+        if place == self.end and len(rows) > inner.height:
+            rows = [row for row in rows if row[0].place in (*marked, self._steps)]
         own = [at for at, (paragraph, _, _) in enumerate(rows) if paragraph.place == min(place, self._steps)]
         first = max(0, min(own[0], own[-1] + 1 - inner.height * 3 // 4, len(rows) - inner.height))
         for y, (paragraph, label, text) in enumerate(rows[first : first + inner.height]):

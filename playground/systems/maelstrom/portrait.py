@@ -70,9 +70,16 @@ class Portrait(NamedTuple):
     """The word in an attribute such as `state`, in lower case."""
 
 
-def portrait_of(attributes: Mapping[str, Any], workload: str) -> Portrait:
+class _AsTold(Writer):
+    """For the attributes in a story. They are plain already, and a second pass would quote their numeric keys."""
+
+    def plain(self, value: Any, depth: int = 0) -> Any:
+        return value
+
+
+def portrait_of(attributes: Mapping[str, Any], workload: str, are_told: bool = False) -> Portrait:
     """A bounded copy, which later turns do not change."""
-    writer = Writer(WORKLOADS.get(workload, {}), shows_keys=True)
+    writer = (_AsTold if are_told else Writer)(WORKLOADS.get(workload, {}), shows_keys=True)
     name = next((name for name in attributes if _normal(name) == "log"), "")
     plain = {other: writer.plain(value) for other, value in attributes.items() if other != name}
     log = _log(attributes[name], plain, writer) if name else None

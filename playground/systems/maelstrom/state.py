@@ -18,7 +18,8 @@ from playground.status.state import Leader, Member, ServiceState
 from playground.status.story import Narrator
 from playground.status.values import Health, Status
 from playground.status.words import lasting
-from playground.systems.maelstrom.guests.attributes import value_of
+from playground.systems.maelstrom.guests.attributes import attributes_of, value_of
+from playground.systems.maelstrom.guests.python_class import ClassGuest
 from playground.systems.maelstrom.portrait import REQUESTS, LogTail, Portrait, portrait_of
 from playground.systems.maelstrom.server import DIES, LEADS, REPORTS, RESIGNS, Server
 
@@ -36,7 +37,10 @@ def title_of(node: str) -> str:
 
 def portrait_of_server(server: Server) -> Portrait:
     """It is empty for a program, and in a recording that has no attributes."""
-    attributes = {name: value_of(copy) for name, copy in server.attributes().items()}
+    if isinstance(server.guest, ClassGuest):  # A copy of a long log would take longer than a frame.
+        attributes = attributes_of(server.guest.subject())
+    else:
+        attributes = {name: value_of(copy) for name, copy in server.attributes().items()}
     return portrait_of(attributes, server.lives.setup.settings.workload)
 
 

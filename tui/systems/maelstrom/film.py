@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from rich.cells import cell_len
 
 from playground.io.escaping import visible
-from playground.search.told import Told
+from playground.search.told import Attributes, Timers, Told, ToldStep
 from playground.session.recording import Recording
 from playground.session.session import Session
-from playground.systems.maelstrom.portrait import LogTail, portrait_of
+from playground.systems.maelstrom.portrait import LogTail, Portrait, portrait_of
 from playground.systems.maelstrom.settings import SERVICES_NODE
 from playground.systems.maelstrom.specs import hosted, settings_of
 from playground.systems.maelstrom.state import title_of
@@ -69,28 +70,36 @@ class Stage:
         topology = arrange(spec.nodes, self._clients, frozenset())
         scene = Scene(self._session, moment, self._service, topology, ScreenTime(), Memory(), lambda: flights)
         draw_group(canvas.part(0, 0, canvas.width, canvas.height - rows), scene, self._group(number))
-        _list_messages(canvas.part(0, canvas.height - rows, canvas.width, rows), letters)
+        below = canvas.part(0, canvas.height - rows, canvas.width, rows)
+        _list_messages(below, letters)
+        if number and self._told.steps[number - 1].kind == "calm":
+            below.fitted(0, 0, "These are the servers as they were when the faults ended.")
 
     def _group(self, number: int) -> Group:
         told, steps = self._told, self._told.steps[:number]
-        servers = {}
-        for name in self._session.spec.nodes:
-            own = [step for step in steps if step.node == name]
-            states = [told.start.get(name, {}), *(step.attributes for step in own)]
-            portrait = portrait_of(states[-1], self._workload)
-            if not own:
-                servers[name] = Sitter(portrait.phase, None, portrait, told.start_timers.get(name, {}), {})
-                continue
-            last, replaced = own[-1], {}
-            if last is steps[-1]:
-                before = portrait_of(states[-2], self._workload).values
-                replaced = {key: before.get(key, "") for key, now in portrait.values.items() if now != before.get(key)}
-            remark = REMARKS.get(last.kind, "") if last is steps[-1] else ""
-            servers[name] = Sitter(visible(last.role), last.term, portrait, last.timers, replaced, remark)
-        logs = (portrait_of(attributes, self._workload).log for attributes in told.start.values())
+        servers = {name: self._sitter(name, steps) for name in told.servers}
+        logs = (self._portrait(attributes).log for attributes in told.start.values())
         authors = {step.term: step.node for step in steps if step.role == "leader" and step.term is not None}
         now, clients = steps[-1].at if steps else 0, [Member(name) for name in self._clients]
         return Group(servers, now, next(filter(None, logs), LogTail()), authors, clients)
+
+    def _sitter(self, name: str, steps: Sequence[ToldStep]) -> Sitter:
+        """The server after these steps. What the last one has changed stands out."""
+        own = [step for step in steps if step.node == name]
+        states = [self._told.start.get(name, {}), *(step.attributes for step in own)]
+        portrait = self._portrait(states[-1])
+        if not own:
+            return Sitter(portrait.phase, None, portrait, _own(self._told.start_timers.get(name, {})), {})
+        last = own[-1]
+        sitter = Sitter(visible(last.role), last.term, portrait, _own(last.timers), {})
+        if last is not steps[-1]:
+            return sitter
+        before = self._portrait(states[-2]).values
+        replaced = {title: before.get(title, "") for title, now in portrait.values.items() if now != before.get(title)}
+        return sitter._replace(replaced=replaced, remark=REMARKS.get(last.kind, ""))
+
+    def _portrait(self, attributes: Attributes) -> Portrait:
+        return portrait_of(attributes, self._workload, are_told=True)
 
     def _letters(self, number: int) -> list[Letter]:
         """What the step gets and sends, and what a later step will get late."""
@@ -113,6 +122,11 @@ class Stage:
         source, target = self._place_of(letter.source), self._place_of(letter.target)
         kind = Kind.OTHER if kind in UNSPOKEN else kind
         return Flight(source, target, kind, letter.progress, lost=letter.mark == "lost", words=words)
+
+
+def _own(timers: Timers) -> Timers:
+    """Those of the server's host have names in parentheses."""
+    return {name: timer for name, timer in timers.items() if not name.startswith("(")}
 
 
 def _list_messages(canvas: Canvas, letters: list[Letter]) -> None:

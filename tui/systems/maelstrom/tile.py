@@ -26,8 +26,8 @@ STANDS_OUT = 1.0
 """Seconds for which a value that has changed is marked."""
 MOST_TIMERS = 3
 """Columns. Some code has a timer for each request."""
-WITH_VALUES = 40
-"""Columns from which the logs show values, and not only indexes."""
+WITH_VALUES, FEW_ENTRIES = 40, 3
+"""Logs show values, and not only indexes, from so many columns on, or up to so many entries."""
 
 
 class Sitter(NamedTuple):
@@ -200,7 +200,7 @@ def _entry_words(payload: object, room: int) -> str:
 
 def _draw_logs(panel: Canvas, scene: Scene, logs: Logs, rows: int) -> int:
     """Returns the rows used, with an empty one if the table below can spare it."""
-    if panel.width >= WITH_VALUES or not logs.terms.final:
+    if panel.width >= WITH_VALUES or logs.last <= FEW_ENTRIES or not logs.terms.final:
         draw_logs(panel.part(0, 0, panel.width, rows), scene, logs, (), 0)
     else:
         draw_outline(panel.part(0, 0, panel.width, rows), scene, logs)
