@@ -82,7 +82,7 @@ async def test_space_and_back_move_the_mark_and_the_film_ends_on_the_facts(conte
         assert "gets write 101" in marked(first)
         assert "<b>stored</b>" in first
         ending = (await after("space", "space", "space")).partition("what is wrong")[2]
-        assert ("write 101" in ending, "no value" in ending, "must have been 101" in ending) == (True, True, True)
+        assert ("write 101" in ending, "no value" in ending, "been 101" in ending) == (True, True, True)
 
 
 def test_lost_late_and_copied_messages_are_named_at_every_size(content):

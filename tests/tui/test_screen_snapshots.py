@@ -12,6 +12,7 @@ from math import inf
 
 import msgspec
 import pytest
+from helpers.screen.own_raft import own_raft
 from helpers.screen.piloting import main_screen, newcomer, press
 from pytest_textual_snapshot import SVGImageExtension
 
@@ -25,15 +26,18 @@ from playground.teaching.lessons.progress import Sitting
 from tui.app import PlaygroundApp, lesson_screen
 from tui.config import Config
 from tui.input.actions import add_machine
-from tui.live.pace import Pace
+from tui.live.pace import AUTOMATIC, Pace
 from tui.live.runs import fresh, staged
 from tui.live.served import ServedRun
+from tui.screens.main import MainScreen
 from tui.screens.serving import ServingScreen
 
 SEED = 7
 STORY = ((1_200_000, "cut n2 -- n5"), (1_300_000, "slow n1 -> n3 20ms"), (1_400_000, "kill leader(raft)"))
 ELECTION = 1_629_500
 """A time during the election, microseconds."""
+VOTING = 1_500
+"""Microseconds after which some requests for votes have been answered."""
 
 
 def paused() -> PlaygroundApp:
@@ -82,6 +86,18 @@ def with_a_violation() -> PlaygroundApp:
     return PlaygroundApp(main_screen(run, Config()))
 
 
+def electing_in_own_code() -> PlaygroundApp:
+    """A user's Raft, whose leader has been killed. The first votes for its successor are under way."""
+    run = fresh(own_raft(), 1, AUTOMATIC, paused=True)
+    run.run_to(1_000_000)
+    run.do("kill leader(maelstrom)")
+    while not run.session.state("maelstrom").in_role("candidate"):
+        run.run_to(run.now + 1_000)
+    run.run_to(run.now + VOTING)
+    run.patience = inf
+    return PlaygroundApp(MainScreen(run, Config()))
+
+
 def serving() -> PlaygroundApp:
     """A cluster that waits for real clients. Its ports are any that are free, but they show the usual numbers."""
     live = ServedRun(served_scenario(["raft"], None, (), print), Binding())
@@ -111,6 +127,7 @@ SCREENS: dict[str, tuple[Callable[[], PlaygroundApp], tuple[str, ...]]] = {
     "console": (paused, (":",)),
     "violation": (with_a_violation, ("!", "d")),
     "serving": (serving, ()),
+    "own": (electing_in_own_code, ()),
 }
 """How to get to each: an app, and keys."""
 

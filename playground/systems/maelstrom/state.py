@@ -5,6 +5,7 @@ The algorithm is unknown, so every sentence is a reading of one machine, and non
 
 from __future__ import annotations
 
+from collections import Counter
 from pathlib import PurePath
 from typing import Any
 
@@ -25,7 +26,7 @@ from playground.systems.maelstrom.server import DIES, LEADS, REPORTS, RESIGNS, S
 
 ELECTION = "election"
 MOST_CAMPAIGNS = 3
-"""The story tells so many between two leaders. A server that is cut off campaigns for ever."""
+"""The story tells so many of each server between two leaders. A server that is cut off campaigns for ever."""
 
 
 def title_of(node: str) -> str:
@@ -129,7 +130,7 @@ class MaelstromNarrator(Narrator):
     def __init__(self, *given: Any) -> None:
         super().__init__(*given)
         self._known: dict[str, Member] = {}
-        self._campaigns = 0
+        self._campaigns = Counter[str]()
 
     def narrate(self, state: MaelstromState, turn: Turn | None) -> None:
         before, self._known = self._known, state.members
@@ -140,12 +141,12 @@ class MaelstromNarrator(Narrator):
                 continue
             if member.leads:
                 self.say(f"{name} {cause}becomes the leader{_in_term(member)}.", (name,), is_outcome=True)
-                self._campaigns = 0
+                self._campaigns.clear()
             elif old.leads and member.role and cause:  # Without a turn, it has been restarted.
                 self.say(f"{name} {cause}steps down{_in_term(member)}.", (name,), Health.DEGRADED)
-            elif member.role == "candidate" and self._campaigns < MOST_CAMPAIGNS:
+            elif member.role == "candidate" and self._campaigns[name] < MOST_CAMPAIGNS:
                 self.say(f"{name} {cause}becomes a candidate{_in_term(member)}.", (name,), Health.DEGRADED)
-                self._campaigns += 1
+                self._campaigns[name] += 1
         machine = self.world.machine(turn.node, self.service) if turn is not None else None
         if turn is not None and isinstance(machine, Server) and machine.end:
             self.say(f"{turn.node} {machine.end.splitlines()[0]}", (turn.node,), Health.DOWN)
