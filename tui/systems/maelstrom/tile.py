@@ -10,6 +10,7 @@ from typing import NamedTuple
 from playground.io.escaping import visible
 from playground.systems.maelstrom.portrait import LogTail, Portrait
 from playground.systems.maelstrom.server import Server
+from playground.systems.maelstrom.settings import SERVICES_NODE
 from playground.systems.maelstrom.state import election_timer, own_timers, portrait_of_server
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
@@ -17,7 +18,7 @@ from tui.drawing.glyphs import Kind, Role
 from tui.drawing.paper import clip
 from tui.frame.scene import Flight, Scene
 from tui.tiles.attributes import Attribute, draw_attributes
-from tui.tiles.graph import Graph, Spoke
+from tui.tiles.graph import Graph, Spoke, clients_of
 from tui.tiles.logs import Entry, Log, Logs, Terms, draw_indexes, draw_logs, draw_outline
 from tui.tiles.member import Member, Tally, candidate, rows_of
 from tui.tiles.replicas import draw_list, draw_with_graph
@@ -28,6 +29,7 @@ MOST_TIMERS = 3
 """Columns. Some code has a timer for each request."""
 WITH_VALUES, FEW_ENTRIES = 40, 3
 """Logs show values, and not only indexes, from so many columns on, or up to so many entries."""
+FACTS = {"in": "messages in", "out": "messages out", "said": "printed last"}
 
 
 class Sitter(NamedTuple):
@@ -51,7 +53,7 @@ class Group(NamedTuple):
     new_log: LogTail
     authors: Mapping[int, str]
     """By term: its leader."""
-    clients: Sequence[Member] | None = None
+    clients: Sequence[Member]
 
 
 class Changes:
@@ -87,11 +89,13 @@ def _take(scene: Scene) -> Group:
         if isinstance(machine, Server) and not machine.end:
             portrait = portrait_of_server(machine)
             if not portrait.values:  # A program shows only what it reports and prints.
-                portrait = Portrait({name: fact for name, fact in machine.view().facts.items() if name != "role"})
+                portrait = Portrait({FACTS.get(title, title): fact for title, fact in machine.view().facts.items()})
             role, term = visible(machine.status.role), machine.status.term
             servers[name] = Sitter(role, term, portrait, {}, changes.recent(scene, name, portrait))
     authors = {leadership.term: leadership.node for leadership in scene.timeline.leaderships if leadership.node}
-    return Group(servers, scene.world.now, scene.timeline.memory or LogTail(), authors)
+    links = scene.world.network.links_from.get(SERVICES_NODE, {})  # One exists once a shared service has answered.
+    clients = [*clients_of(scene), *([Member(SERVICES_NODE)] if any(name in links for name in servers) else [])]
+    return Group(servers, scene.world.now, scene.timeline.memory or LogTail(), authors, clients)
 
 
 def draw_group(canvas: Canvas, scene: Scene, group: Group) -> None:
