@@ -5,12 +5,16 @@ from __future__ import annotations
 from functools import cached_property
 from typing import Any
 
+from msgspec.structs import replace
+
+from algorithms.machine import Rule
 from nodes.observation import Turn
 from playground.io.escaping import brief
 from playground.status.state import ServiceState
 from playground.status.story import Narrator
 from playground.status.values import SENTENCE, Health, Status
 from playground.status.words import they
+from playground.systems.program.calls import STDERR, STDOUT
 
 
 class ProgramState(ServiceState):
@@ -24,6 +28,12 @@ class ProgramState(ServiceState):
         on_clients = [each for each in self.servers.clients if getattr(spec.client_settings(each), "program", "")]
         return {node: self.field(node, "role") for node in (*on_servers, *on_clients)}
 
+    @cached_property
+    def claims(self) -> dict[str, str]:
+        """By node: the last term that its program has said it leads, newest first. None says when it steps down."""
+        terms = {node: term for node in self.programs if (term := self.field(node, "leads"))}
+        return dict(sorted(terms.items(), key=lambda claim: (len(claim[1]), claim[1]), reverse=True))
+
     def field(self, node: str, name: str) -> str:
         """A field of the node's view; empty while it is down."""
         return getattr(self.world.view(node, self.service), name, "")
@@ -36,7 +46,7 @@ class ProgramState(ServiceState):
             sentence = f"{failed[0]} has failed: {self.field(failed[0], 'failure') or 'it will be started again'}"
             return Status(health, "a program has failed", brief(sentence, SENTENCE - 3))
         if not roles or any(node in self.servers for node in roles):
-            return super().status
+            return self._with_claim(super().status)
         if out := [node for node in roles if not self.servers.runs(node) or not self._is_connected(node)]:
             health = Health.DOWN if len(out) == len(roles) else Health.DEGRADED
             return Status(health, self.servers.short_absence(out), f"{self.servers.absence(out)}.")
@@ -44,15 +54,25 @@ class ProgramState(ServiceState):
             return Status(Health.OK, "healthy", f"{they(running, 'is', 'are', 3)} running.")
         return Status(Health.OK, "ended", "All programs have ended.")
 
+    def _with_claim(self, status: Status) -> Status:
+        if not self.claims:
+            return status
+        node, term = next(iter(self.claims.items()))
+        rest = "." if status.health is Health.OK else f"; {status.sentence}"
+        return replace(status, sentence=f"{node} has said that it leads term {brief(term, 12)}{rest}")
+
     def _is_connected(self, node: str) -> bool:
         others = [each for each in self.servers.names if self.servers.runs(each)]
         return not others or bool(self.servers.reached(node, others))
 
 
 class ProgramNarrator(Narrator):
+    cues = (Rule(STDOUT, ""), Rule(STDERR, ""))
+
     def __init__(self, *given: Any) -> None:
         super().__init__(*given)
         self._roles: dict[str, str] = {}
+        self._claims: dict[str, str] = {}
 
     def narrate(self, state: ProgramState, turn: Turn | None) -> None:
         before, self._roles = self._roles, state.programs
@@ -62,3 +82,7 @@ class ProgramNarrator(Narrator):
             elif role != before.get(node) and role == "failed":
                 failure = state.field(node, "failure")
                 self.say(f"The program on {node} failed{f': {failure}' if failure else ''}.", (node,), Health.DOWN)
+        known, self._claims = self._claims, state.claims
+        for node, term in self._claims.items():
+            if term != known.get(node):
+                self.say(f"{node} says that it leads term {brief(term, 12)}.", (node,), is_outcome=True)

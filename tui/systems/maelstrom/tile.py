@@ -229,7 +229,9 @@ def _attributes(scene: Scene, group: Group) -> list[Attribute]:
     values = []
     for title in dict.fromkeys(title for own in servers.values() for title in own.portrait.values):
         texts = {name: own.portrait.values.get(title, "") for name, own in servers.items()}
-        if all(texts[name].lower() == (own.role or own.portrait.phase) for name, own in servers.items()) and any(texts.values()):
+        if all(texts[name].lower() == (own.role or own.portrait.phase) for name, own in servers.items()) and any(
+            texts.values()
+        ):
             continue  # The graph shows the role.
         replaced = {name: own.replaced[title] for name, own in servers.items() if title in own.replaced}
         values.append(Attribute(title, texts, replaced, widths.get(title, 0)))

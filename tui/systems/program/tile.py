@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from textwrap import wrap
 
-from playground.io.escaping import visible
+from playground.io.escaping import brief, visible
 from playground.systems.program.settings import ClientSettings, ServerSettings
+from playground.systems.program.state import ProgramState
 from playground.systems.program.views import ProgramView
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
+from tui.drawing.glyphs import Role
 from tui.frame.scene import Flight, Scene
 from tui.systems import usual
 from tui.tiles.graph import Graph, draw_strip
@@ -34,12 +36,28 @@ def _with_servers(canvas: Canvas, scene: Scene, clients: list[str]) -> None:
     """Programs on servers talk to each other, so their output stands beside the graph of their messages."""
     views = {name: scene.moment.view(name, scene.spec.name) for name in scene.moment.servers}
     roles = {name: view.role if isinstance(view, ProgramView) else "down" for name, view in views.items()}
-    members = [Member(name, role, ill=role == "failed") for name, role in roles.items()]
+    state = scene.state
+    claims = state.claims if isinstance(state, ProgramState) else {}
+    members = [_member(canvas, name, role, claims) for name, role in roles.items()]
     graph = Graph(members, wording=_words, clients=[Member(name) for name in clients], has_mesh=True)
     nodes = [*(name for name, role in roles.items() if role != "idle"), *clients] or [*roles]
     if not draw_with_graph(canvas, scene, graph, lambda panel: _draw_programs(panel, scene, nodes), len(nodes), 99):
         draw_strip(canvas.part(0, 0, canvas.width, 2), scene, graph)
         _draw_programs(canvas.part(0, 2, canvas.width, canvas.height), scene, nodes)
+
+
+def _member(canvas: Canvas, name: str, role: str, claims: dict[str, str]) -> Member:
+    """Those that have claimed the newest term wear the crown."""
+    if name not in claims:
+        return Member(name, role, ill=role == "failed")
+    term = brief(claims[name], 12)
+    if claims[name] != next(iter(claims.values())):
+        return Member(name, f"led term {term}")
+    crown, meaning = (
+        canvas.look.glyphs.roles[Role.LEADER],
+        "a program that has said it leads; no running one has named a later term",
+    )
+    return Member(name, "leader", crown, meaning, loud=True, badge=f"term {term}")
 
 
 def _words(flight: Flight) -> str:
