@@ -130,7 +130,8 @@ def test_a_run_without_a_story_has_no_film_and_a_damaged_story_is_refused(conten
 @pytest.mark.slow
 def test_the_page_steps_like_the_screen_and_keeps_text_as_text(content, tmp_path: Path):
     (found := tmp_path / "found.json").write_bytes(content)
-    assert _main(["export", str(found), "--html", str(page := tmp_path / "found.html")]) == 0
+    page = tmp_path / "found.html"
+    assert _main(["export", str(found), "--html", str(page)]) == 0
     with chromium(tmp_path / "profile") as browser:
         browser.open(page.as_uri())
         browser.until(lambda: browser.texts(".where") == ["the start"])

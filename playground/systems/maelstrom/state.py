@@ -140,7 +140,7 @@ class MaelstromNarrator(Narrator):
             if member == old:
                 continue
             if member.leads:
-                self.say(f"{name} {cause}becomes the leader{_in_term(member)}.", (name,), is_outcome=True)
+                self.say_elected(f"{name} {cause}becomes the leader{_in_term(member)}.", name)
                 self._campaigns.clear()
             elif old.leads and member.role and cause:  # Without a turn, it has been restarted.
                 self.say(f"{name} {cause}steps down{_in_term(member)}.", (name,), Health.DEGRADED)

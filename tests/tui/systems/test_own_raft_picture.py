@@ -35,7 +35,7 @@ def screen(run: Replay, size: tuple[int, int] = (120, 34)) -> str:
 def test_the_tile_is_called_after_the_file_and_shows_the_leader_the_timers_and_the_logs(run, size):
     text, leader = screen(run, size), run.session.leader(SERVICE)
     assert re.search(rf"♛{leader}\s+term 1", text)
-    assert len(re.findall(r"n\d +t1 .*┃", text)) == 5
+    assert len(re.findall(r"n\d .*┃", text)) == 5
     assert text.count("━━") >= 4
     assert ("my_raft.py" in text, SERVICE in text) == (True, False)
 
@@ -44,7 +44,7 @@ def test_the_bar_in_each_log_stands_behind_the_entry_that_its_server_has_committ
     run.do(f"isolate {(leader := run.session.leader(SERVICE))}")
     run.session.run_until(900_000)
     node = run.session.world.machine(leader, SERVICE).guest.subject()
-    row = re.search(rf"{leader} t1 ([\d ]*)┃([\d ]*)", screen(run, (80, 22)))
+    row = re.search(rf"{leader} +([\d ]*)┃([\d ]*)", screen(run, (80, 22)))
     assert (int(row[1].split()[-1]), int(row[2].split()[-1])) == (node.last_applied, len(node.log))
 
 
