@@ -59,7 +59,14 @@ def how_to_install(extra: str) -> str:
     return f'to get it, run pip install ".[{extra}]" in a clone of the playground'
 
 
+def _is_short_for(word: str, name: str) -> bool:
+    letters = iter(name)
+    return name[:1] == word[:1] and all(letter in letters for letter in word)
+
+
 def nearest(word: str, known: Iterable[str]) -> str:
     """`; did you mean "..."?` with the known word most similar to `word`, or an empty text if none is similar."""
-    close = get_close_matches(word, list(known), n=1, cutoff=0.5) if len(word) <= LONGEST else []
+    close = get_close_matches(word, list(known), n=3, cutoff=0.5) if len(word) <= LONGEST else []
+    if "_" in word:  # `min_isr` means `min_insync_replicas`, although `strict_min_isr` has more of its letters.
+        close.sort(key=lambda name: not _is_short_for(word, name))
     return f'; did you mean "{close[0]}"?' if close else ""

@@ -186,9 +186,9 @@ def fault_kinds() -> str:
     return table(("kind of fault", "effect"), rows)
 
 
-def served(package: str, name: str = "served") -> str:
-    """What real clients are served, from a module of this package below `playground.systems`."""
-    module = import_module(f"playground.systems.{package}.{name}")
+def served(path: str) -> str:
+    """What real clients are served, from this module below `playground.systems`."""
+    module = import_module(f"playground.systems.{path}")
     return table(module.COLUMNS, module.rows())
 
 
@@ -216,11 +216,11 @@ TABLES: Mapping[str, Callable[[], str]] = {
     "profiles": lambda: table(("profile", "faults"), ((f"`{name}`", each.summary) for name, each in PROFILES.items())),
     "corrections": corrections,
     "limits": lambda: table(("what", "at most", "beyond it"), limits()),
-    "Kafka requests": lambda: served("broker.kafka"),
-    "Kafka settings without effect": lambda: served("broker.kafka", "without_effect"),
-    "Redis server's settings": lambda: served("redis_server"),
-    "Redis commands": lambda: served("store.redis"),
-    "ZooKeeper requests": lambda: served("keeper.zookeeper"),
+    "Kafka requests": lambda: served("broker.kafka.served"),
+    "Kafka settings without effect": lambda: served("broker.kafka.without_effect"),
+    "Redis server's settings": lambda: served("redis_server.served"),
+    "Redis commands": lambda: served("store.redis.served"),
+    "ZooKeeper requests": lambda: served("keeper.zookeeper.served"),
     "stable API": lambda: described(STABLE),
     "provisional API": lambda: described(PROVISIONAL),
 }
