@@ -9,8 +9,6 @@ from playground.systems.program.failures import Frame, place
 BEGINNING = "Traceback (most recent call last):"
 FRAME = re.compile(r'[\s|]+File "(.+)", line (\d+)')
 CHAINING = ("During handling of the above exception", "The above exception was the direct cause")
-MOST_LINES = 12
-"""How many of the last lines of the first traceback are kept."""
 
 
 class Tracebacks:
@@ -20,7 +18,6 @@ class Tracebacks:
         self.count = 0
         self.first = ""
         """As in `KeyError: 'x' (server.py, line 5)`."""
-        self.first_lines: tuple[str, ...] = ()
         self._lines: list[str] = []
         """Those of the traceback that is under way."""
         self._is_chained = False
@@ -36,8 +33,7 @@ class Tracebacks:
         elif line[:1].isspace():
             self._lines.append(line)
         else:
-            if not self.first:
-                self.first, self.first_lines = f"{line}{place(self._frames())}", (*self._lines, line)[-MOST_LINES:]
+            self.first = self.first or f"{line}{place(self._frames())}"
             self._lines = []
         return True
 

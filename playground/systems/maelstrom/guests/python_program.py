@@ -35,7 +35,6 @@ from playground.systems.maelstrom.guests.guest import Guest, Input, Output, log_
 from playground.systems.maelstrom.guests.program import MOST_BYTES, Command, Program
 from playground.systems.program import calls, disk
 from playground.systems.program.calls import EPOCH, Launch, Piped
-from playground.systems.program.failures import ALTERNATIVE
 from playground.systems.program.process import Process, Refused
 from playground.systems.program.tracebacks import Tracebacks
 
@@ -131,7 +130,8 @@ class PythonProgram:
     def speaks_maelstrom(self) -> bool:
         """Whether it is a node, by its source. If a module that is elsewhere may do the talking, it is sent `init`."""
         text = "\n".join(self.sources)
-        if "in_reply_to" in text and re.search(r"stdin\b|\b(input|read|open|dup)\((0\b|\))|\bfileinput\b", text):
+        reads_input = re.search(r"stdin\b|\binput\(\)|\b(read|open|fdopen|dup)\(0\b|\bfileinput\b", text)
+        if reads_input and "in_reply_to" in text and "dest" in text:
             return True
         with suppress(Refused):
             return has_unknown_imports(self.script) and any("init_ok" in line for line in self._greeting().lines)
@@ -169,8 +169,8 @@ class PythonProgram:
         return output
 
     def fall_back(self, predicate: str) -> None:
-        """Run in real time from now on. `predicate` follows the program's name."""
-        reason = predicate.partition("\n")[0].removesuffix(f"; {ALTERNATIVE}").partition("; if it needs longer")[0]
+        """Run in real time from now on. `predicate` follows the program's name; a remedy after it is dropped."""
+        reason = predicate.partition("; ")[0]
         self.refusal = f"{calls.script_of(self._invocation.arguments)} {reason}"
         inform(f"{self.refusal}. So it runs in real time, where runs do not repeat and cannot be searched.")
 
@@ -267,7 +267,7 @@ class SimulatedProgram(Guest):
                 turn.end = _ending(failure)
             case calls.Refuse(sentence):
                 raise process.refusal(sentence)
-            case calls.Port() | calls.Hidden() | calls.Connect() | calls.Packet():
+            case calls.Port() | calls.Hidden() | calls.Used() | calls.Connect() | calls.Packet():
                 raise process.refusal("opens a socket, although a node is reached only through its standard input")
 
     def _take_log(self, line: str, turn: _Turn) -> None:

@@ -10,6 +10,7 @@ from collections.abc import Callable
 from itertools import count
 from typing import Any
 
+from playground.systems.program.calls import Launch
 from playground.systems.program.runtime.scheduler import SCHEDULER, never
 from playground.systems.program.runtime.stand_ins import remove, replace
 
@@ -19,34 +20,41 @@ FREE_READINGS = 5_000
 """A thread that reads a clock so often at one instant is waiting for it to move, and has to pause."""
 
 _readings, _read_at = count(), 0
+_readings_differ, _latest = False, -1
+"""Computing takes no time here, but on a real computer it does, and nodes make their unique ids from that."""
 
 
-def _count_reading() -> None:
-    global _readings, _read_at
+def _count_reading() -> int:
+    """Returns the microseconds by which this reading is ahead of the node's clock."""
+    global _readings, _read_at, _latest
     if _read_at != SCHEDULER.now:
         _readings, _read_at = count(), SCHEDULER.now
     elif next(_readings) >= FREE_READINGS:
         SCHEDULER.pause()
+    if not _readings_differ:
+        return 0
+    _latest = max(_latest + 1, SCHEDULER.now)
+    return _latest - SCHEDULER.now
 
 
 def monotonic() -> float:
-    _count_reading()
-    return (UPTIME + SCHEDULER.now) / 1e6
+    lead = _count_reading()
+    return (UPTIME + SCHEDULER.now + lead) / 1e6
 
 
 def monotonic_ns() -> int:
-    _count_reading()
-    return (UPTIME + SCHEDULER.now) * 1_000
+    lead = _count_reading()
+    return (UPTIME + SCHEDULER.now + lead) * 1_000
 
 
 def wall() -> float:
-    _count_reading()
-    return SCHEDULER.wall / 1e6
+    lead = _count_reading()
+    return (SCHEDULER.wall + lead) / 1e6
 
 
 def wall_ns() -> int:
-    _count_reading()
-    return SCHEDULER.wall * 1_000
+    lead = _count_reading()
+    return (SCHEDULER.wall + lead) * 1_000
 
 
 def sleep(seconds: float) -> None:
@@ -95,3 +103,9 @@ def install() -> None:
     _set_class_method(datetime.datetime, "now", _now)
     _set_class_method(datetime.datetime, "utcnow", lambda kind: _now(kind, datetime.UTC).replace(tzinfo=None))
     _set_class_method(datetime.date, "today", lambda kind: kind.fromtimestamp(wall()))
+
+
+def begin(launch: Launch) -> None:
+    """Other programs keep the clocks with which their runs were recorded."""
+    global _readings_differ
+    _readings_differ = launch.is_piped

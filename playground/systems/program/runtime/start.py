@@ -79,6 +79,7 @@ def main(argument: tuple[Launch, str, Files], line: Line) -> None:
     names.HOSTS.begin(launch)
     TREE.begin(saved, real_getcwd())
     endpoints.begin(launch)
+    clocks.begin(launch)
     loops.begin(launch)
     polling.begin(launch)
     _set_variables(launch)

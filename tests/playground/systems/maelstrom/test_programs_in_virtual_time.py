@@ -120,6 +120,11 @@ input()""")
     assert 10_000_000 <= times[-1] <= 10_100_000
 
 
+def test_two_readings_of_a_clock_differ_as_on_a_real_computer() -> None:
+    text = on_each_request("assert time.time() < time.time() and time.time_ns() < time.time_ns(); serve(line)")
+    assert failures(run(with_program(text))) == {}
+
+
 def test_after_a_pause_the_clock_has_jumped_and_a_timer_runs_out_once() -> None:
     ticking = """
 ticks = []
