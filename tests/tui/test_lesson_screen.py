@@ -139,6 +139,16 @@ async def test_clicks_type_an_answer_and_close_the_console() -> None:
         assert not reader.screen.has_class("typing")
 
 
+async def test_an_answer_is_typed_below_its_question_and_the_key_that_goes_on_places_it() -> None:
+    body = "```predict\nHow many follow?\nanswer {count(follower(raft))}\n```\n\n```run\nwait 1s\n```\n"
+    async with reading(written(body)) as reader:
+        await reader.press("n", "1")
+        assert ("How many follow?" in reader.sees, "Your bet: 1_" in reader.sees) == (True, True)
+        assert "again" not in reader.sees
+        await reader.press("n")
+        assert reader.screen.lesson.player.bets == {0: "1"}
+
+
 async def test_a_run_is_told_in_sentences_and_its_commands_are_a_key_away() -> None:
     async with reading(written(ASK)) as reader:
         assert ("Kill n1." in reader.sees, "> kill n1" in reader.sees) == (True, False)

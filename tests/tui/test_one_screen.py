@@ -247,6 +247,8 @@ async def test_the_header_speaks_of_the_services_that_are_shown():
     async with app.run_test(size=(120, 36)) as pilot:
         app.main.playback.act("stop keeper on n1")
         await let_pass(app, pilot, 100_000)
+        assert "healthy" not in shown(app).splitlines()[0], "The tiles say it."
+        await press(pilot, "enter")
         assert "✓ ring, Raft and broker healthy" in shown(app).splitlines()[0]
         await press(pilot, "o")
         assert "! keeper: n1 stopped" in shown(app).splitlines()[0]

@@ -29,7 +29,7 @@ SECOND = 1_000_000
 @pytest.fixture(autouse=True)
 def keyframes_by_turns(monkeypatch: pytest.MonkeyPatch) -> None:
     """So that nothing here depends on how fast the computer is."""
-    monkeypatch.setattr(live, "WORK_PER_KEYFRAME", 0)
+    monkeypatch.setattr(live, "TIME_PER_KEYFRAME", 0)
     monkeypatch.setattr(live, "FEWEST_TURNS", 150)
     monkeypatch.setattr(live.LiveRun, "patience", 600.0)
     monkeypatch.setattr(stride, "LONGEST_STRIDE", 150_000)
@@ -196,7 +196,8 @@ async def test_the_words_about_a_moment_go_when_time_runs_on() -> None:
     main = main_screen(fresh(Spec(), 1, Pace(1.0), paused=True), Config())
     async with PlaygroundApp(main).run_test(size=(120, 36)) as pilot:
         main.console.enter("go 300ms")
-        assert main.controls.status.plain.startswith("now at 0.3")
+        main.console.enter("go 200ms")
+        assert main.controls.status.plain == "Back at 0.20 s. Space plays it again."
         await pilot.press("space")
         assert not main.controls.status.plain
 

@@ -157,7 +157,7 @@ class Playback:
         self.refuse_if_held()
         self.run.paused = not self.run.paused
         if not self.run.paused:
-            self._voice.say("")  # What was said while time stood, such as "now at 2 s", was about that moment.
+            self._voice.say("")  # What was said while time stood, such as "Back at 2 s", was about that moment.
         self.go_or_stand()
 
     def refuse_if_held(self) -> None:

@@ -282,6 +282,8 @@ class Tour:
         self._place = 0
         self._since: int | None = None
         """When the present step's key was pressed; None while the step asks for it."""
+        self._ignored = -1
+        """The latest step at which the user has done something else than it asks for."""
         self._nodes: tuple[str, ...] = ()
         self._explained: dict[str, tuple[int, bool]] = {}
         """By term: the step that has explained it, and whether it did so while it asked for its key."""
@@ -326,6 +328,8 @@ class Tour:
             self.follow(run)
         elif action in CHANGES and self._since is not None:
             self._place, self._since = self._place + 1, None
+        elif action in ("", *CHANGES) and self._since is None:
+            self._ignored = self._place
 
     def cancelled(self) -> None:
         """The user has closed the choice of a partition without one."""
@@ -363,7 +367,9 @@ class Tour:
         return self._words(run, selected).text
 
     def spotlight(self, run: LiveRun) -> Spotlight:
-        """What the text speaks of."""
+        """What the text speaks of. A user who tries something else gets to see all tiles meanwhile."""
+        if self._ignored == self._place and self._since is None:
+            return Spotlight()
         _, system, thing = self._words(run, "")
         return Spotlight(next((spec.name for spec in run.session.spec.services if spec.kind == system), ""), thing)
 

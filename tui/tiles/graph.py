@@ -101,10 +101,16 @@ def draw_graph(canvas: Canvas, scene: Scene, graph: Graph) -> None:
     for member in members:
         _card(canvas, member, points[member.name], places, taken)
     traffic.draw(canvas, graph.wording if is_roomy else None)
-    if not (places.walls or is_roomy or clients) and any(each.timer is not None for each in members):
+    if not (places.walls or is_roomy or clients):
+        _explain(canvas, members)
+
+
+def _explain(canvas: Canvas, members: Sequence[Member]) -> None:
+    """The upper corners of a small graph say what the bars and the short badges are."""
+    if any(member.timer is not None for member in members):
         canvas.text(0, 0, f"{canvas.look.glyphs.bar_full} timer", canvas.colors.dim)
-    if not (places.walls or is_roomy or clients) and (badged := next((it for it in members if it.short_badge), None)):
-        canvas.right(0, f"{badged.badge[0]}: {badged.badge.split()[0]}")
+    if noun := next((member.badge.split()[0] for member in members if member.short_badge), ""):
+        canvas.right(0, f"{noun[0]}: {noun}")
 
 
 def draw_strip(canvas: Canvas, scene: Scene, graph: Graph) -> None:

@@ -148,7 +148,7 @@ def _mark(logs: Logs, index: int, before: int | None) -> int:
     if before is None:
         is_needed = len({term for term, _ in terms}) > 1
     else:
-        is_needed = any(_term(log, before) not in (None, term) for term, log in terms)
+        is_needed = any(_term(log, before) != term for term, log in terms)
     return max(len(str(term)) + 2 for term, _ in terms) if is_needed else 0
 
 

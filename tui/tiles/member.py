@@ -214,13 +214,16 @@ def draw_rows(canvas: Canvas, scene: Scene, draw: Callable[[Canvas, str], None])
 
 
 def draw_state(row: Canvas, member: Member) -> None:
-    """Fill a short row with the member's remark, role or timer."""
+    """Fill a short row with the member's remark, role or timer, and its term if that leaves room."""
     if row.machines[member.name].paused:
         member = Member(member.name, "paused", member.sign, member.meaning, ill=True)
+    badge_at = row.width - 1 - len(member.short_badge)
     if member.remark and not member.tally:
-        row.text(0, 0, fitting(member.remark, row.width - 1), member.remark_color(row))
+        x = row.text(0, 0, fitting(member.remark, row.width - 1), member.remark_color(row))
     elif member.timer is not None:
-        draw_timer(row, 0, 0, min(8, row.width - 1), member)
+        x = draw_timer(row, 0, 0, min(8, badge_at - bool(member.short_badge)), member)
     else:
         x = row.sign(0, 0, member.sign, row.color_of(member.name), member.meaning) if member.sign else 0
-        row.text(x, 0, fitting(member.caption, row.width - 1 - x), member.color(row), member.loud)
+        x = row.text(x, 0, fitting(member.caption, row.width - 1 - x), member.color(row), member.loud)
+    if x < badge_at:
+        row.text(badge_at, 0, member.short_badge)

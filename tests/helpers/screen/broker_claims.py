@@ -214,7 +214,7 @@ BROKER = {
     "No controller has a majority of the voters .<ns>.": lambda f, names: (
         no_controller(f) and any({*names} <= {*f.state(it).raft.configuration.voters} for it in f.up)
     ),
-    "No controller can get a majority, which it needs to replace leaders": no_controller,
+    "The brokers can no longer elect a controller, which replaces leaders": no_controller,
     "<*> <n> has waited (<#> of|over) <t> for <*>'s heartbeat": has_waited,
     "The controller has not taken <ns> back yet": lambda f, names: not any(map(f.image.is_active, names)),
     "The controller <n> {misses} <ns>": lambda f, name, names: f.works(name) and not f.reach(name, names),

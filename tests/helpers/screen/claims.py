@@ -134,7 +134,7 @@ ELECTIONS = {
     "No (old |new )?(voter|acceptor) is running": lambda f: any(
         not any(map(f.runs, half)) for name in f.up for half in (f.voters, *f.halves(name))
     ),
-    "no {majority}|No voter reaches enough of the {voters} that its log names": lambda f: (
+    "no {majority}|The {majority} is lost|No voter reaches enough of the {voters} that its log names": lambda f: (
         not any(map(f.has_majority, f.running))
     ),
     "no leader|Nobody leads|leader is (cut off|paused)": lambda f: f.is_leaderless,

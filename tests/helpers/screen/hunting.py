@@ -64,7 +64,11 @@ def spec_of(kind, settings):
     else:
         spec = working(Spec(clients=("c1", "c2"), services=(service_of(kind),)), rate=8)
     service = spec.services[0]
-    return replace(spec, services=(replace(service, settings=replace(service.settings, **dict(settings))),))
+    own = dict(settings)
+    if client := own.pop("client", ()):
+        special = tuple(replace(it, settings=replace(it.settings, **dict(client))) for it in service.special)
+        service = replace(service, client=replace(service.client, **dict(client)), special=special)
+    return replace(spec, services=(replace(service, settings=replace(service.settings, **own)),))
 
 
 class Hunt:

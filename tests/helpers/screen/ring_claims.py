@@ -166,10 +166,10 @@ RING = {
     "the change is not in force yet": lambda f: f.ring.coming,
     "The new weights are in force": lambda f: not f.ring.coming,
     "The store has <#> nodes? now": lambda f, count: count == len(f.ring.names) and not f.ring.coming,
-    "<#> cop(y|ies) {has} moved": lambda f, count: count == f.arrived(),
-    "Without a ring .node = hash mod <#>., <#> would have": lambda f, count, moved: (
-        count == len(f.ring.names) and moved > len(f.moves())
+    "<#> cop(y was|ies were) made( .hash mod <#> would need <#>.)?": lambda f, made, count, rival: (
+        made == f.arrived() and (count is None or (count == len(f.ring.names) and rival > len(f.moves())))
     ),
+    "An old copy stays until every owner has confirmed the key": lambda f: f.arrived() > 0,
     "The change of members is taken back, and the keys stay where they were": lambda f: not f.ring.coming,
 }
 

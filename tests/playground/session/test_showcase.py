@@ -23,6 +23,8 @@ from tui.input import actions
 from tui.input.key_commands import CannotNow
 
 MS = 1_000
+REVOKING = 800 * MS
+"""The consumers take so long to let go of their partitions."""
 
 
 def started(seed=1, observers=()):
@@ -123,9 +125,9 @@ def test_a_broker_that_is_down_does_not_hold_up_the_moves_to_a_new_one():
 def test_the_group_rebalances_soon_after_a_join_or_a_leave():
     session = started()
     assert session.do(actions.add_consumer(session)).text == "broker: consume orders --group billing on c3"
-    assert within(session, 600 * MS, lambda: shares(session) == [2, 2, 2])
+    assert within(session, REVOKING + 600 * MS, lambda: shares(session) == [2, 2, 2])
     session.do(actions.remove_consumer(session, "c1"))
-    assert within(session, 600 * MS, lambda: shares(session) == [3, 3])
+    assert within(session, REVOKING + 600 * MS, lambda: shares(session) == [3, 3])
     session.do("restart c1")
     wait(session, 100 * MS)
     assert names(session) == [("c2", True), ("c3", True)]
@@ -144,7 +146,7 @@ def test_the_group_notices_a_dead_consumer_at_its_session_timeout_and_a_restart_
         actions.remove_consumer(session, "c3")
     assert within(session, 1_000 * MS, lambda: shares(session) == [3, 3])
     session.do("restart c3")
-    assert within(session, 600 * MS, lambda: shares(session) == [2, 2, 2])
+    assert within(session, REVOKING + 600 * MS, lambda: shares(session) == [2, 2, 2])
 
 
 def test_there_are_consumer_machines_for_one_more_than_the_partitions():

@@ -91,7 +91,8 @@ def test_a_join_says_how_many_copies_move_and_what_the_machine_is_to_the_others(
     assert told[""] == ["Added the machine n6."]
     assert told["ring"] == [
         "n6 joins the ring, so 161 of 720 copies of keys must move.",
-        "The store has 6 nodes now; 161 copies have moved. Without a ring (node = hash mod 6), 370 would have.",
+        "The store has 6 nodes now; 161 copies were made (hash mod 6 would need 370). "
+        "An old copy stays until every owner has confirmed the key.",
     ]
     assert told["broker"] == ["n6 is a broker now. It gets existing partitions only on request."]
     assert told["raft"] == ["n6 has no vote until a change of members adds it."]
@@ -319,6 +320,4 @@ def test_a_machine_that_is_added_during_a_partition_is_said_to_be_outside_it():
     session, monitor = watched(Spec(services=(service_of("ring"),)), 10 * MS)
     assert after(session, monitor, "add node n6", 0)[""] == ["Added the machine n6."]
     session.do("partition n1 n2 | n3 n4 n5 n6")
-    assert after(session, monitor, "add node n7", 0)[""] == [
-        "Added the machine n7. Its links are new, so no cut or partition affects it."
-    ]
+    assert after(session, monitor, "add node n7", 0)[""] == ["Added the machine n7, with links to all."]

@@ -14,16 +14,16 @@ SMALL = {"width": 840, "height": 540}
 """A window of 120 by 36 cells, which is cheap to paint without a graphics card."""
 
 TOUR = (
-    ("x", "Watch n3 go back to work"),
+    ("x", "hand any hints over to n3"),
     ("p", "Press Enter"),
-    ("Enter", "(?s)Tour 3/(?!.*Press Enter)"),
-    ("H", "Tour 4/"),
-    ("n", "Tour 5/"),
-    ("m", "Tour 6/"),
-    ("f", "Tour 7/"),
-    ("Escape", "Tour 8/"),
-    ("<", "Tour 9/"),
-    ("Enter", "Tour 10/"),
+    ("Enter", "(?s)Tour, 3 of(?!.*Press Enter)"),
+    ("H", "Tour, 4 of"),
+    ("n", "Tour, 5 of"),
+    ("m", "Tour, 6 of"),
+    ("f", "Tour, 8 of"),
+    ("Escape", "Tour, 9 of"),
+    ("<", "Tour, 10 of"),
+    ("Enter", "Tour, 11 of"),
     ("L", "This course"),
 )
 """Each key, and what it leads to. Time stands, and the key of the next step skips the watching."""

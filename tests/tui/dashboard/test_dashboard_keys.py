@@ -17,14 +17,14 @@ async def click(pilot, part, kind, value=None):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("size", "tiles"), [((80, 24), 3), ((120, 36), 3), ((200, 60), 5)])
+@pytest.mark.parametrize(("size", "tiles"), [((80, 24), 3), ((120, 36), 3), ((200, 60), 3)])
 async def test_the_first_picture_has_live_tiles_and_the_keys_that_matter(size, tiles):
     app = newcomer()
     async with app.run_test(size=size) as pilot:
         await press(pilot, "x")
         screen = shown(app)
         assert screen.count(" clients ") == tiles + 1, "Each tile has a strip, and the machines have a caption."
-        assert all(words in screen for words in (" ring ", " Raft ", " broker ", "240", "orders", "billing"))
+        assert all(words in screen for words in (" ring ", " Raft ", " broker ", "producer", "topic", "consumer"))
         footer = "".join(screen.splitlines()[-2:])
         assert all(words in footer for words in ("x Restart", "p Partition", "H Heal", "n Add node", "m Add consumer"))
 
@@ -63,7 +63,8 @@ async def test_the_tour_takes_one_key_a_step_and_waits_for_each_outcome():
         line = app.main.controls.touring.line
         commands = []
         steps = (("x", "x to kill"), ("x", "x to restart"), ("p", "Press p"), ("enter", "Press Enter"),
-                 ("H", "Press H"), ("n", "Press n"), ("m", "Press m"), ("f", "Press f"), ("escape", "Esc stops"),
+                 ("H", "Press H"), ("n", "Press n"), ("m", "Press m"), ("x", "kill the consumer"),
+                 ("f", "Press f"), ("escape", "Esc stops"),
                  ("<", "Press <"), ("enter", "Press enter"))  # fmt: skip
         for key, asked in steps:
             for _ in range(14):

@@ -11,7 +11,7 @@ from playground.debug.travel.sharing import recorded
 from playground.runs.conclusion import conclude
 from playground.runs.scenario import built_in, load, read_scenario
 from playground.session.spec import Spec
-from playground.status.values import Line
+from playground.status.values import Line, LineKind
 from tui.app import PlaygroundApp, prepared
 from tui.config import Config
 from tui.dashboard import layout
@@ -153,24 +153,16 @@ def test_an_answer_that_comes_only_after_a_later_step_names_that_step():
     ]
 
 
-def test_outcomes_stay_in_the_story_when_minor_lines_scroll_away():
+def test_an_election_stays_in_sight_when_other_lines_scroll_it_away():
     with closing(Watched(Spec())) as board:
         run = board.run
         board.do("pause n1")
-        for text in (
-            "First outcome.",
-            "Second outcome.",
-            *(f"Detail {each}." for each in range(30)),
-            *["Again."] * 300,
-        ):
-            run.monitor.tell(Line(run.now + 1, "raft", text, is_outcome="outcome" in text))
-        rows = [each.strip(" │").split("  ")[-1] for each in board.text(layout.STORY, (120, 6)).splitlines()[1:-1]]
-        assert [each.split()[-2:] for each in rows[:3]] == [
-            ["Paused", "n1."],
-            ["First", "outcome."],
-            ["Second", "outcome."],
-        ]
-        assert rows[3].endswith("Again.")
+        run.monitor.tell(Line(run.now + 1, "raft", "n2 wins.", kind=LineKind.ELECTED))
+        for text in (*(f"Detail {number}." for number in range(30)), *["Again."] * 300):
+            run.monitor.tell(Line(run.now + 1, "raft", text))
+        border, *rows, _ = board.text(layout.STORY, (120, 6)).splitlines()
+        assert "Raft: n2 wins." in border
+        assert [row.strip(" │").split()[-1] for row in rows] == ["27.", "28.", "29.", "Again."]
 
 
 def test_a_description_in_wide_characters_is_whole_and_a_narrow_screen_has_the_steps_below_it():

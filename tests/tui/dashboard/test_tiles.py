@@ -129,7 +129,7 @@ def test_a_dead_consumer_keeps_its_wires_while_its_lag_grows(board):
 
 def test_a_partition_whose_leader_is_dead_says_so_and_internal_topics_are_hidden(board):
     board.do("kill partition-leader(orders/2)", then=100 * MS)
-    assert "no leader" in row(board.text("broker"), "p2")
+    assert re.search(r" p2 no leader", board.text("broker"))
     assert "__cons" not in board.text("broker")
     board.view.everything = True
     assert "__cons" in board.text("broker")
@@ -166,13 +166,17 @@ def test_one_way_and_partial_cuts_look_different_from_each_other_and_from_a_part
 
 
 @pytest.mark.slow
-def test_what_happened_keeps_the_fault_and_each_systems_latest_reaction(board):
-    board.do("kill n3", then=1_500 * MS)
-    story = board.text("story", (120, 6))
-    assert "┆ lines left out" in story
-    who = [line[2:].split()[2] for line in story.splitlines()[1:-1]]
-    assert who[0] == "you"
-    assert sorted(who[1:]) == ["Raft", "broker", "ring"]
+def test_what_happened_only_scrolls_and_keeps_the_election(board):
+    board.do("mute n3")
+    before = []
+    for _ in range(40):
+        board.do(then=25 * MS)
+        story = board.text("story", (120, 6))
+        rows = [row.strip("│ ") for row in story.splitlines()[1:-1] if row.strip("│ ")]
+        kept = [row for row in before if row in rows]
+        assert kept == before[len(before) - len(kept) :] == rows[: len(kept)]
+        before = rows
+    assert re.search(r"n\d wins term 2", story)
 
 
 @pytest.mark.slow
@@ -252,7 +256,7 @@ def test_a_file_that_takes_long_is_no_outage_unless_its_client_is_cut_off():
         assert "✓ healthy" in board.text("ring")
         assert "c1 writes a file" in board.text("ring")
         board.do("partition c1 | A B C", then=1_500 * MS)
-        assert "c1 is stuck" in board.text("ring")
+        assert all(words in board.text("ring") for words in ("! degraded", "c1 waits for a chunk"))
 
 
 @pytest.mark.slow
@@ -459,7 +463,8 @@ def test_nobody_catches_up_with_a_restarted_leader_before_it_has_its_log(board):
 
 def test_a_paused_follower_is_marked_in_the_rows_of_its_partitions(board):
     board.do("pause n2")
-    assert "‖n2" in row(board.text("broker"), "p0")
+    assert re.search(r"p0 .*‖n2", board.text("broker", (100, 24)))
+    assert re.search(r"p0 (waits for|needs) n2", board.text("broker"))
 
 
 def test_a_stored_value_that_is_cut_short_says_so(board):

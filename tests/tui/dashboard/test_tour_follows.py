@@ -52,7 +52,7 @@ def test_no_election_is_promised_while_full_disks_prevent_it(board):
 
 def test_a_machine_that_restarts_at_once_is_not_said_to_be_behind(board):
     board.user("kill n5", 0)
-    assert board.user("restart n5", 0) == "Watch n5 go back to work, and catch up on any missed writes."
+    assert board.user("restart n5", 0) == "Watch the ring hand any hints over to n5."
 
 
 def test_a_term_is_explained_before_its_first_use_and_only_then(board):
@@ -117,9 +117,9 @@ def test_machines_without_a_vote_do_not_count(board):
     assert "nothing crosses" in strip
 
 
-def test_a_bridge_counts_its_links(board):
+def test_a_bridge_names_its_links(board):
     board.do("cut n1 n2 -- n4 n5")
-    assert "links are cut" in board.text("ring", (60, 20))
+    assert "n1 and n2 cannot talk to n4 and n5" in board.text("ring", (60, 20))
 
 
 def test_the_tour_waits_for_the_systems_that_a_zoom_hides(board):

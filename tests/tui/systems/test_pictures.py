@@ -147,9 +147,9 @@ def test_the_logs_have_indexes_values_and_terms(board):
     leader = raft(board, board.run.session.leader("raft"))
     put = leader.log.entry(leader.log.last_index).payload.command
     text = text_of(board, "raft", SIZES[-1])
-    assert re.search(rf"logs .* {leader.log.last_index} +commit", text)
+    assert re.search(rf"logs t1 .* {leader.log.last_index} +commit", text)
     assert f"{put.key}={put.value}" in text
-    assert re.search(rf"{leader.name} +t1 .* ┃.* {leader.commit_index}\b", text)
+    assert re.search(rf"{leader.name} +k.* ┃.* {leader.commit_index}\b", text)
     assert {"app1", "app2"} <= set(text.split())
 
 
@@ -251,7 +251,7 @@ def test_a_topic_is_still_shown_while_the_brokers_restart(board):
     board.do("restart all", then=5 * MS)
     assert text_of(board, "broker", TILE).count("no leader") == 6
     assert all(word not in text_of(board, "broker") for word in ("♛", "leads p"))
-    assert "6 of 6 held up" in board.text("broker")
+    assert "✕ unavailable" in board.text("broker")
     assert " served" not in board.text("broker")
 
 

@@ -56,7 +56,8 @@ def test_a_short_row_says_that_its_server_is_paused():
 def test_a_term_is_marked_only_where_it_begins_in_that_row():
     with played("raft-figure-7") as board:
         rows = [re.findall(r"\bt\d+", row) for row in text_of(board, "raft").splitlines()]
-        assert ["t1", "t2", "t3"] in rows
+        assert ["t2", "t3"] in rows
+        assert "logs t1" in text_of(board, "raft"), "All logs begin in this term, which is no server's."
         assert all(len(marks) == len(set(marks)) for marks in rows)
 
 

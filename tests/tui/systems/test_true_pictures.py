@@ -63,6 +63,7 @@ def test_a_service_is_not_down_for_requests_that_were_given_up_before_its_new_le
     board = paxos_with_a_hole(cluster)
     step_until(board, lambda: board.run.session.state("paxos").leader)
     board.do(then=20 * MS)
+    board.view.zoom = "tile"
     assert "Paxos: recovering" in board.text("header", (120, 1))
     assert "leads now, but the clients are still unserved" in board.text("paxos", (120, 20))
     board.do(then=800 * MS)
@@ -253,7 +254,7 @@ def test_a_tile_with_hundreds_of_tokens_shows_a_key_and_its_replicas(cluster):
     board.do("put x 1 --w 3", then=100 * MS)
     text = text_of(board, "ring", TILE)
     assert "320 tokens" in text
-    assert re.search(r"◉ x lives on( n\d✓){3}", text), text
+    assert re.search(r"◉ x walks clockwise to( n\d✓){3}", text), text
 
 
 def test_a_client_whose_session_has_ended_behind_its_back_stays_in_the_picture(cluster):
@@ -274,7 +275,7 @@ def test_a_partition_without_a_leader_shows_no_outdated_watermark():
 def test_what_a_dead_leader_has_committed_stays_committed_even_if_a_rule_is_switched_off():
     with played("raft-figure-8-counting-any-term") as board:
         step_until(board, lambda: any("drops its committed" in line.text for line in board.run.monitor.story))
-        assert re.search(r"n1 +t1 +no-op +t2  no-op", text_of(board, "raft", ZOOM))
+        assert re.search(r"n1 +no-op +t2  no-op", text_of(board, "raft", ZOOM))
 
 
 def test_a_group_has_a_lag_before_its_first_assignment():
@@ -303,7 +304,7 @@ def test_a_torn_entry_does_not_count_and_a_wiped_disk_shows_at_once():
     with closing(Watched()) as board:
         board.do("disk n2 lie", then=2_000 * MS)
         board.do("power-loss n2", then=1_000 * MS)
-        last, behind = re.search(r"n2 t1.* (\d+) +\((\d+) behind", board.text("raft")).groups()
+        last, behind = re.search(r"n2.* (\d+) +\((\d+) behind", board.text("raft")).groups()
         leader = board.run.session.world.machine(board.run.session.leader("raft"), "raft")
         assert int(last) + int(behind) == leader.state.log.last_index
         board.do("disk n2 wipe")

@@ -123,8 +123,9 @@ def _label(partition: Partition, with_topic: bool, is_roomy: bool) -> str:
 def _heading(canvas: Canvas, left: int, topic: str, has_consumers: bool) -> None:
     """The topic's name stands above its partitions, which begin in the column `left`. Several topics have none."""
     colors = canvas.colors
-    start = canvas.text(0, 0, "producers " if left else "")
-    end = canvas.right(0, "consumers" if has_consumers else "")
+    plural = "s" * (canvas.width >= len("producers topic consumers"))
+    start = canvas.text(0, 0, f"producer{plural} " if left else "")
+    end = canvas.right(0, f"consumer{plural}" if has_consumers else "")
     canvas.target(end, 0, canvas.width - end, "thing", "consumers")
     room = canvas.part(start, 0, end - start - 1, 1)
     wordings = (f"topic {topic}", "topic" if left else topic) if topic else ("topics",)

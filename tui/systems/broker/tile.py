@@ -120,6 +120,8 @@ def _panel(canvas: Canvas, scene: Scene, is_detailed: bool, is_alone: bool) -> N
         room = canvas.part(0, 0, width, max(rows_of_logs(shown), height - table - notes))
         y = _logs(room, scene, state, partitions, shown, groups)
     rest = height - y
+    if not (is_detailed or members or waiting_of(group, len(partitions))) and group.state is not None:
+        needed = 0  # The group's row says least: the table shows its consumers and their lag.
     rows = max(min(rest - needed, table), min(rest, 3), rest - notes - (1 if is_detailed else 2))
     chosen = shown.name if shown and y else scene.chosen
     y += draw_table(canvas.part(0, y, width, rows), scene, partitions, group, chosen)

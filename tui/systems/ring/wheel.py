@@ -267,7 +267,7 @@ class Wheel:
             top, widest = (canvas.height - len(lines) + 1) // 2, max(map(cell_len, lines))
             rows = [(canvas.start_of(canvas.width // 2, cell_len(each)), y, each) for y, each in enumerate(lines, top)]
             has_room = widest <= 2 * (self._oval.across - INSIDE) - 3 and len(lines) <= max(2, self._oval.down - 7)
-            if has_room and all(labels.is_free(x - 1, y, cell_len(text) + 2) for x, y, text in rows):
+            if has_room and all(labels.is_free(x, y, cell_len(text)) for x, y, text in rows):
                 for x, y, text in rows:
                     canvas.text(x, y, text, colors.bright if y == top else "", bold=y == top)
                 return
@@ -291,11 +291,10 @@ class Wheel:
         if self._is_crowded:  # Not all tokens are named, so they cannot be counted on the ring.
             return (keys, each, tokens), (keys, tokens), (keys,), (count, noun)
         places, *others = {*Counter(circle_of(self._new).owners).values()} or {0}
-        if places > 1 and not others and not spread.idle:
-            twice = f"{places} places"
-            return (
-                (keys, f"{twice} per node", "even the load"),
-                (twice, "per node even", "the load"),
-                (twice, "per node"),
-            )
+        if is_even and places > 1 and not others:  # Why each node is on the ring several times.
+            several = f"{places} places"
+            if self._margin:
+                why = (keys, each, f"{several} per node", "even the load"), (keys, each, several, "per node")
+                return *why, (keys, each), (keys,)
+            return (several, "per node, for", "an even load"), (several, "per node"), (f"{places} spots", "a node")
         return (keys, each), (keys,), (count, noun)

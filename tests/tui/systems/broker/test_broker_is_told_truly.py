@@ -17,11 +17,13 @@ from tui.input.actions import add_machine
 
 TO_P3 = "follow produce orders {} v --partition 3"
 RESTART_WHILE_JOINING = 560, "add consumer", 20, "kill c3", 300, "restart c3", 300, "restart c1"
+QUICK = (("revoke_time", 0),)
+"""The moments of these tests are those of a group that rebalances as fast as its messages travel."""
 
 
 def after(*actions):
     """A number lets so many milliseconds pass. The hunt checks every sentence on the way."""
-    hunt = Hunt("broker")
+    hunt = Hunt("broker", client=QUICK)
     for each in actions:
         if isinstance(each, int):
             hunt.run(each * MS)
@@ -146,7 +148,7 @@ def test_a_record_of_an_open_transaction_is_not_called_safe(monkeypatch):
 def test_a_leader_that_is_to_leave_has_its_mark_beside_the_crown():
     with closing(Watched(spec_of("broker", ()))) as board:
         board.do("cut n4 -- n2", "reassign orders/3 n5 n1 n2", then=100 * MS)
-        text = board.text("broker", (40, 24))
+        text = board.text("broker", (100, 24))
         assert "♛-n4" in text
         assert "- leaving" in text
 
@@ -217,7 +219,7 @@ def test_a_topic_has_no_single_number_of_replicas_while_a_partition_moves():
 
 
 def tile_after(*actions):
-    with closing(Watched(spec_of("broker", ()))) as board:
+    with closing(Watched(spec_of("broker", (("client", QUICK),)))) as board:
         for each in actions:
             board.do(then=each * MS) if isinstance(each, int) else board.do(each)
         return text_of(board, "broker", (36, 16))

@@ -1,5 +1,6 @@
 """What the ring says of deleted keys, of copies on nodes that are down, and of files that do not come back."""
 
+import re
 from contextlib import closing
 
 import pytest
@@ -52,7 +53,7 @@ def test_a_key_is_deleted_although_a_replica_that_is_down_still_has_it():
 def test_a_value_that_is_the_word_deleted_lives():
     with watched() as board:
         board.do("put x deleted", then=50 * MS)
-        assert "x lives on" in text_of(board, "ring", TILE)
+        assert "x lives on" in text_of(board, "ring")
 
 
 def test_a_change_counts_the_keys_whose_replicas_are_all_down():
@@ -310,7 +311,7 @@ def test_copies_that_were_wiped_before_their_turn_have_not_moved():
     hunt.do("remove node n2", then=100 * MS)
     hunt.do("kill n2", "disk n2 wipe", "restart n2", then=500 * MS)
     assert hunt.facts.arrived() < len(hunt.facts.moves())
-    assert (times_told(hunt, "copies have moved"), hunt.wrong) == (1, [])
+    assert (times_told(hunt, "copies were made"), hunt.wrong) == (1, [])
 
 
 def test_a_change_that_got_a_new_goal_on_its_way_ends_without_a_count():
@@ -318,9 +319,9 @@ def test_a_change_that_got_a_new_goal_on_its_way_ends_without_a_count():
         board.do("remove node n1", then=50 * MS)
         board.do("remove node n2", then=12_000 * MS)
         assert "The store has 3 nodes now." in board.whole((200, 50))
-        assert "moved" not in board.whole((200, 50))
+        assert not re.search("moved|made|copied", board.whole((200, 50)))
         board.do("add node n6", then=12_000 * MS)
-        assert "copies have moved" in board.whole((200, 50))
+        assert "copies were made" in board.whole((200, 50))
 
 
 def test_a_stand_in_for_a_future_replica_is_told():

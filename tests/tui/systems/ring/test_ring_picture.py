@@ -123,7 +123,7 @@ def test_every_token_of_the_dashboard_has_its_name_and_no_label_covers_another(b
         tokens = Counter(text for text in on_ring(canvas)[0] if text in ring.nodes)
         assert all(tokens[name] >= 2 for name in ring.nodes), canvas.page.plain()
         named = [(each, text) for each, text in labels(canvas, "node") if len(text) > 1]
-        assert all(text == each.value for each, text in named), canvas.page.plain()
+        assert all(text in (each.value, "1st", "2nd", "3rd") for each, text in named), canvas.page.plain()
         cells = Counter((each.y, x) for each, text in named for x in range(each.x, each.x + len(text) + 1))
         assert max(cells.values()) == 1, canvas.page.plain()
         assert look.glyphs.braille or "?" not in map(in_ascii, canvas.page.plain())

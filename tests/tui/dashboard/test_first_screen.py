@@ -1,0 +1,154 @@
+"""The first screen holds still, and shows one thing at a time."""
+
+import re
+from contextlib import closing
+
+import pytest
+from helpers.screen.boards import Watched
+from helpers.screen.hunting import spec_of
+from helpers.screen.pictures import TILE, text_of
+from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts
+
+from playground.runs.following.follower import sample
+from tui.dashboard.picture import Spotlight
+from tui.dashboard.sides import behind_the_wall, partition_command
+from tui.drawing.style import Look
+from tui.live.following import FIRST_VALUE, Following
+
+MS = 1_000
+
+
+def alone(kind):
+    return closing(Watched(spec_of(kind, ())))
+
+
+def names_by_side(text):
+    """The servers to the left and to the right of the wall, in the rows that it crosses."""
+    rows = [row.partition("╳") for row in text.splitlines() if "╳" in row]
+    return [{name for row in rows for name in re.findall(r"n\d", row[side])} for side in (0, 2)]
+
+
+def test_every_picture_has_the_wall_and_the_same_sides_even_when_the_larger_one_has_lost_its_majority():
+    with closing(Watched()) as board:
+        board.do(partition_command(board.run.session, {"n1", "n2"}), "kill n4", then=100 * MS)
+        board.do("kill n5")
+        for text in (board.text("machines", (120, 4)), *map(board.text, ("ring", "raft", "broker"))):
+            assert names_by_side(text) == [{"n3", "n4", "n5"}, {"n1", "n2"}], text
+
+
+@pytest.mark.parametrize("fault", ["partition n1 n2 n3 app1 | n4 n5 app2", "cut n4 n5 -- n1 n2 n3"])
+def test_a_new_machine_joins_the_selected_side_and_no_side_moves(fault):
+    with alone("ring") as board:
+        board.do(fault)
+        for new in ("n6", "n7"):
+            board.do(f"add node {new}", *behind_the_wall(board.run.session, new, "n5"))
+        assert names_by_side(board.text("machines", (160, 4))) == [{"n1", "n2", "n3"}, {"n4", "n5", "n6", "n7"}]
+
+
+def test_a_column_of_the_logs_is_one_index_and_a_term_stands_at_its_node():
+    with alone("raft") as board:
+        board.do(then=500 * MS)
+        board.do("kill n1", then=1_500 * MS)
+        graph, _, logs = text_of(board, "raft", TILE).partition("logs")
+        rows = [row.partition("(")[0] for row in logs.splitlines()[1:]]
+        columns = {(number.start(), number[0]) for row in rows for number in re.finditer(r"\b\d+", row)}
+        assert len(columns) == len(dict(columns)) > 5
+        assert ("⋯" in rows[1], "behind" in logs, "t1" in logs) == (True, True, False)
+        assert re.search("n2 +t1", graph)
+
+
+def test_a_planned_step_names_no_machine():
+    with closing(Watched()) as board:
+        for service in board.run.log.services:
+            following = Following(board.run.session)
+            board.do(sample(board.run.session, service, True, FIRST_VALUE))
+            planned = set()
+            for _ in range(40):
+                following.show_all()
+                planned |= set(following.followed.ahead)
+                board.do(then=500)
+            following.close()
+            assert planned
+            assert not re.search(r"\b(n|c|app)\d", " ".join(planned))
+
+
+@pytest.mark.parametrize(("fault", "badge"), [("lose * -- * 99%", "lossy links"), ("slow * -- * 20s", "slow links")])
+def test_beside_a_weak_link_the_status_is_the_fault_and_a_count(fault, badge):
+    with alone("ring") as board:
+        board.do(fault)
+        for _ in range(4):
+            board.do(then=200 * MS)
+            text = board.text("ring", (100, 20))
+            assert badge in text.splitlines()[0]
+            assert re.search(r" 0 of \d+ requests were served in the last \d+ ms\.", text)
+
+
+def test_records_flow_and_pile_up_in_a_rebalance_and_then_drain():
+    with alone("broker") as board:
+        board.do(then=500 * MS)
+        heading, *rows = text_of(board, "broker", TILE).splitlines()[:13]
+        assert heading.split() == ["producers", "topic", "orders", "consumers"]
+        assert any("▮" in row[:10] for row in rows)
+        assert any("▮" in row[28:] for row in rows)
+        board.do("add consumer")
+        piles = []
+        for _ in range(8):
+            board.do(then=250 * MS)
+            piles.append(sum(row[10:28].count("▮") for row in text_of(board, "broker", TILE).splitlines()[:13]))
+        assert (max(piles) >= 12, piles[-1] <= 3) == (True, True), piles
+
+
+def test_the_small_ring_explains_its_places_and_its_walk():
+    with alone("ring") as board:
+        text = text_of(board, "ring", TILE)
+        assert all(words in text for words in ("2 places", "even load", "◉k1", "1st", "3rd", "k1 walks clockwise to"))
+
+
+def test_other_tiles_are_dimmed_and_without_colour_the_one_spoken_of_is_framed():
+    with closing(Watched()) as board:
+        plain = {name: board.canvas(name).page.styles for name in ("ring", "raft")}
+        board.view.spotlight = Spotlight("raft")
+        assert [board.canvas(name).page.styles == plain[name] for name in plain] == [False, True]
+        assert ["╔" in board.text(name, look=Look(monochrome=True)) for name in plain] == [False, True]
+        board.view.spotlight = Spotlight("raft", ("node", "n3"))
+        assert "► ♛n3" in board.text("raft")
+
+
+@pytest.mark.slow
+async def test_the_arrows_follow_the_strip_and_the_pointer_is_always_in_it():
+    app = newcomer()
+    async with app.run_test(size=(120, 36)) as pilot:
+        await press(pilot, "escape", "p", "s", "n")
+        strip = shown(app).splitlines()[2]
+        names, pointed = re.findall(r"(?:n|c|app)\d", strip), []
+        assert names[names.index("n3") :][:3] == ["n3", "n5", "n6"]
+        for _ in names:
+            await press(pilot, "right")
+            pointed += re.findall(r"▸ ?(\w+) ?◂", shown(app).splitlines()[2])
+        start = names.index("n3") + 1
+        assert pointed == names[start:] + names[:start]
+
+
+@pytest.mark.slow
+async def test_a_tour_that_was_left_can_be_resumed_and_does_not_come_back_by_itself():
+    app = newcomer()
+    async with app.run_test(size=(120, 36)) as pilot:
+        await press(pilot, "x", "x", "escape")
+        assert ("Press t to resume it" in shown(app), "Tour, " in shown(app)) == (True, False)
+        await press(pilot, "t")
+        assert "Tour, 2 of" in shown(app)
+    with closing(again := newcomer()):
+        assert again.main.controls.touring.tour is None
+
+
+@pytest.mark.slow
+async def test_back_goes_to_just_before_each_action_and_says_which():
+    app = newcomer()
+    async with app.run_test(size=(120, 36)) as pilot:
+        for command in ("kill n1", "kill n2"):
+            answer(app, command)
+            await let_pass(app, pilot, 200 * MS)
+        await press(pilot, "<")
+        assert (texts(app), 'just before "Killed n2"' in shown(app)) == (["kill n1"], True)
+        await press(pilot, "<")
+        assert (texts(app), 'just before "Killed n1"' in shown(app)) == ([], True)
