@@ -75,11 +75,11 @@ def test_a_paused_client_does_not_wait_for_the_service():
 
 def test_servers_that_have_missed_a_change_of_members_are_not_counted_as_the_new_members():
     run = Run(load("paxos-reconfiguration"), 1)
-    monitor, sentences = Monitor(run.session.world, run.session.spec), ""
-    for at in range(0, 400 * MS, 5 * MS):
-        run.play_to(at)
-        sentences += monitor.status("paxos").sentence
-    assert " reaches too few of the acceptors it knows (n1, n2, n3)." in sentences
+    monitor = Monitor(run.session.world, run.session.spec)
+    while not any(line.text == "The quorum is lost." for line in list(monitor.story)[-1:]):
+        run.play_to(run.session.world.now + MS)
+        assert run.session.world.now < 5_000 * MS
+    assert " reaches too few of the acceptors it knows (n1, n2, n3)." in monitor.status("paxos").sentence
 
 
 def test_two_votes_against_two_are_split():

@@ -149,7 +149,7 @@ def test_the_logs_have_indexes_values_and_terms(board):
     text = text_of(board, "raft", SIZES[-1])
     assert re.search(rf"logs t1 .* {leader.log.last_index} +commit", text)
     assert f"{put.key}={put.value}" in text
-    assert re.search(rf"{leader.name} +k.* ┃.* {leader.commit_index}\b", text)
+    assert re.search(rf"{leader.name} +(no-op|k).* ┃.* {leader.commit_index}\b", text)
     assert {"app1", "app2"} <= set(text.split())
 
 

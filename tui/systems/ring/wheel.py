@@ -263,9 +263,10 @@ class Wheel:
     def _middle(self, labels: Labels) -> None:
         """The longest of a few wordings for which the labels leave room."""
         canvas, colors = self._canvas, self._canvas.colors
-        for lines in self._wordings():
+        for lines, shift in product(self._wordings(), (0, 1, -1, 2, -2)):
+            middle = canvas.width // 2 + shift
             top, widest = (canvas.height - len(lines) + 1) // 2, max(map(cell_len, lines))
-            rows = [(canvas.start_of(canvas.width // 2, cell_len(each)), y, each) for y, each in enumerate(lines, top)]
+            rows = [(canvas.start_of(middle, cell_len(each)), y, each) for y, each in enumerate(lines, top)]
             has_room = widest <= 2 * (self._oval.across - INSIDE) - 3 and len(lines) <= max(2, self._oval.down - 7)
             if has_room and all(labels.is_free(x, y, cell_len(text)) for x, y, text in rows):
                 for x, y, text in rows:
