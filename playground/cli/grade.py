@@ -35,8 +35,9 @@ def grade(**options: Any) -> int:
     record, and this one cannot repeat its run.
 
     For a lab, SOLUTION is the folder with the learner's Python file, which runs in a sandbox; or give a program with
-    --node. Exit code 1 if a test fails. With --csv, it is the submissions of a whole class, as Moodle, Canvas,
-    Blackboard, Gradescope or GitHub Classroom deliver them, and the exit code is 0 whatever the marks are.
+    --node. Exit code 1 if a test fails, 3 if the search is undecided. With --csv, it is the submissions of a whole
+    class, as Moodle, Canvas, Blackboard, Gradescope or GitHub Classroom deliver them, and the exit code is 0 whatever
+    the marks are.
     """
     from playground.cli.handlers.grade import grade_work
 

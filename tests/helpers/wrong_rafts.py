@@ -11,12 +11,29 @@ _SAVE = '        if message["entries"]:\n            self.persist_log()  # Befor
 _ACKNOWLEDGE = '        self.send(message["src"], "progress", term=self.term, ok=True, index=index)\n'
 _APPEND = "self.log.append([self.term, request])"
 _LOCAL_READ = 'if request["type"] == "read": return self.reply(request, **self.apply(request))\n        '
+_LEASE = """    heard, append = {}, on_request
+
+    def on_request(self, request):
+        fresh = sum(self.now < at + 0.1 for at in self.heard.values())
+        is_current = self.role == "leader" and self.term_at(self.last_applied) == self.term
+        if request["type"] == "read" and is_current and fresh >= len(self.nodes) // 2:
+            return self.reply(request, **self.apply(request))
+        self.append(request)
+
+"""
+_RENEW = '        self.heard = self.heard | {message["src"]: self.now}\n'
 
 WRONG = {
     "has a fixed timeout": ("1-election/1-first-leader", "0.15, 0.3", "0.2"),
     "sends too few heartbeats": ("1-election/1-first-leader", '"heartbeat", 0.05', '"heartbeat", 5'),
     "counts a vote twice": ("1-election/3-no-majority", "len(set(self.votes))", "len(self.votes)"),
     "wins with a minority": ("1-election/3-no-majority", "> len(self.nodes) // 2", ">= len(self.nodes) // 2"),
+    "wins with half": ("1-election/3-no-majority", "> len(self.nodes) // 2", ">= len(self.nodes) / 2"),
+    "has no timer after leading": (
+        "1-election/2-new-leader",
+        "def heartbeat(self):\n        self.wait()",
+        'def heartbeat(self):\n        self.cancel_timer("election")',
+    ),
     "counts votes of old terms": (
         "1-election/4-late-votes",
         '"candidate" and message["term"] == self.term',
@@ -24,8 +41,14 @@ WRONG = {
     ),
     "votes twice in a term": ("1-election/5-rivals", "and is_free ", ""),
     "reads without the log": ("2-log/2-deposed-leader", _APPEND, _LOCAL_READ + _APPEND),
+    "reads under a lease": (
+        "2-log/2-deposed-leader",
+        "    def on_progress(self, message):\n",
+        _LEASE + "    def on_progress(self, message):\n" + _RENEW,
+    ),
+    "keeps its store to itself": ("2-log/1-agreement", 'self.commit(min(message["commit"], index))', "pass"),
     "commits with a minority": ("2-log/2-deposed-leader", "[(len(self.nodes) - 1) // 2]", "[-2]"),
-    "ignores the previous term": ("2-log/4-figure-8", "self.term_at(index) != term", "False"),
+    "ignores the previous term": ("2-log/3-stale-candidate", "self.term_at(index) != term", "False"),
     "votes for any log": ("2-log/3-stale-candidate", " and is_up_to_date", ""),
     "votes for the longer log": (
         "2-log/3-stale-candidate",
@@ -45,7 +68,67 @@ WRONG = {
 }
 """By mistake: a test that catches it, and the change."""
 
+_TIMED_LEASE = """    lease, acks, append, time_out = False, frozenset(), on_request, on_timer
+
+    def on_timer(self, name):
+        if name == "lease":
+            self.lease = False
+        else:
+            self.time_out(name)
+
+    def on_request(self, request):
+        is_current = self.role == "leader" and self.term_at(self.last_applied) == self.term
+        if request["type"] == "read" and is_current and self.lease:
+            return self.reply(request, **self.apply(request))
+        self.append(request)
+
+    def on_progress(self, message):
+        self.acks |= {message["src"]}
+        if len(self.acks) >= len(self.nodes) // 2:
+            self.lease, self.acks = True, frozenset()
+            self.set_timer("lease", 0.1)
+"""
+_GIVES_UP = """\
+            for term, request in self.log[self.last_applied - self.base :] if self.role == "leader" else ():
+                if term == self.term:
+                    self.fail(request, ErrorCode.TEMPORARILY_UNAVAILABLE, "deposed")
+"""
+_HIGHER_TERM = '        if message["term"] > self.term:\n'
+_REPLACE = "                self.log[index - self.base - 1 :] = [entry]\n"
+
+SUBTLE = {
+    "reads until a timer ends its lease": ("log", "    def on_progress(self, message):\n", _TIMED_LEASE),
+    "refuses what is open when it is deposed": ("log", _HIGHER_TERM, _HIGHER_TERM + _GIVES_UP),
+    "cuts its log after a late append": (
+        "log",
+        _REPLACE,
+        _REPLACE + "        del self.log[max(index, self.last_applied) - self.base :]\n",
+    ),
+    "counts replies of old terms": ("log", ' or message["term"] != self.term', ""),
+    "takes a reply for its whole log": ("log", 'max(self.match[peer], message["index"])\n', "self.last\n"),
+    "forgets its vote when it follows": (
+        "election",
+        '        self.role = "follower"\n        self.wait()',
+        '        self.role, self.voted_for = "follower", None\n        self.wait()',
+    ),
+    "saves no vote for itself": (
+        "persistence",
+        "self.persist_vote()\n            self.votes",
+        'self.save("vote", [self.term, None])\n            self.votes',
+    ),
+    "saves its log before its snapshot": (
+        "snapshot",
+        'self.save("log", [self.snapshot, self.log])',
+        'self.save("log", [self.load("log", [self.snapshot])[0], self.log])\n'
+        '        self.save("log", [self.snapshot, self.log])',
+    ),
+    "installs an old snapshot": ("snapshot", 'snapshot["index"] > self.last_applied', "True"),
+}
+"""By mistake: the part that must be unsafe, and the change. No test is aimed at these."""
+
 RIGHT = {
+    # On four servers, two copies still meet every three voters.
+    "commits with half": (("[(len(self.nodes) - 1) // 2]", "[len(self.nodes) // 2]"),),
     "slow timers": (("0.15, 0.3", "0.5, 1.0"), ('"heartbeat", 0.05', '"heartbeat", 0.1')),
     "a no-op in every term": (
         ("0)\n                self.heartbeat()", '0)\n                self.on_request({"type": "read", "key": 0})'),

@@ -9,6 +9,7 @@ from pathlib import Path
 import msgspec
 
 from algorithms.machine import counted
+from playground.checks.decision import decide
 from playground.io.errors import BadInput
 from playground.io.escaping import visible, visible_lines
 from playground.io.output_file import Output, outputs
@@ -101,7 +102,7 @@ def _grade_class(
 
 
 def grade_lab(name: str, submission: str | None, part: str | None, json: bool, files: dict[str, str | None]) -> int:
-    """Print the marks, and write the `files`, which are by option. Returns 1 unless every test has passed."""
+    """Print the marks, and write the `files`, which are by option. Returns the exit code."""
     found, options = find(name), OPTIONS.get()
     if options.changes:
         raise BadInput("a lab's tests are graded as they are; leave out --with")
@@ -122,4 +123,4 @@ def grade_lab(name: str, submission: str | None, part: str | None, json: bool, f
         say_json(reports.as_json(found, marks))
     else:
         say(reports.summary(marks))
-    return int(any(each.complaint for each in marks))
+    return decide("fail" if mark.complaint else "unknown" if mark.is_undecided else "pass" for mark in marks).exit_code

@@ -14,5 +14,7 @@ def show_or_start(name: str | None, folder: str | None) -> None:
     elif folder is None:
         say(find(name).handout.rstrip())
     else:
-        handout, skeleton = find(name).hand_out(folder)
-        say(f"Read {handout} and write {skeleton}. Then: playground grade {as_argument(name)} {as_argument(folder)}")
+        lab = find(name)
+        handout, skeleton = lab.hand_out(folder)
+        first = " ".join(map(as_argument, (name, folder, "--part", lab.chosen(None)[0])))
+        say(f"Read {handout} and write {skeleton}. Then: playground grade {first}")

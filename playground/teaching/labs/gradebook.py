@@ -26,6 +26,7 @@ from playground.teaching.labs.submissions import Missing, Submission, copy_code
 
 HANGING = re.compile("EndlessTurn|did not return within|has used up its time")
 """How the sandbox says that a turn did not end."""
+CRASH = re.compile("(?:no-crash|assertions): ")
 NUMBER_OR_DATE = re.compile(r"(?![1-9]\d{0,10}$)\d[\d.,:/eE% -]*")
 """A name that a spreadsheet would change, such as 007 or 1e5."""
 
@@ -115,7 +116,7 @@ def _graded(lab: Lab, part: str | None, path: str) -> list[Mark]:
 def _status(marks: Sequence[Mark]) -> str:
     if any(HANGING.search(each.complaint) for each in marks):
         return "hangs"
-    never_ran = all(each.complaint and (not each.command or "no-crash: " in each.complaint) for each in marks)
+    never_ran = all(each.complaint and (not each.command or CRASH.search(each.complaint)) for each in marks)
     return "broken" if never_ran else "graded"
 
 

@@ -1,7 +1,7 @@
 """Grades a submission: a test earns its points if all checks hold under every seed, visible and hidden.
 
-Each part also runs the search, for a fixed number of steps. It has no points of its own, but a part in which it or a
-test shows the code to be unsafe keeps less than half of what its tests have earned.
+Each part also runs the search, for a fixed number of steps, and for longer if it has passed every test. The search has
+no points of its own, but a part in which it or a test shows the code to be unsafe keeps less than half of its points.
 """
 
 from __future__ import annotations
@@ -16,16 +16,20 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.checks.verdict import CheckResult
+from playground.checks.decision import decide
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
+from playground.io.input_file import read_text
 from playground.io.processes import spread
+from playground.runs.measuring import decided, evidence_of
 from playground.runs.result import LIVENESS
 from playground.runs.run import played
 from playground.runs.scenario import Scenario, load
-from playground.search.own_nodes import can_search, search_node
-from playground.session.own_code import SECRET, hosting
+from playground.runs.titles import LABS
+from playground.search.own_nodes import SIZES, can_search, search_node
+from playground.session.own_code import OPTIONS, SECRET, hosting
 from playground.session.spec import Spec
+from playground.teaching.labs.feedback import Feedback, feedback
 from playground.teaching.labs.lab import Lab, PartSearch
 
 POINTS = 100
@@ -34,12 +38,13 @@ VISIBLE = (1, 2)
 HIDDEN = 2
 """How many hidden seeds each test has."""
 SAFETY = ("one-leader", "same-store", "consistency")
-"""The checks whose failure in a test makes its part unsafe. In the search, every failure does."""
+"""The checks whose failure in a test makes its part unsafe. In the search, all but `liveness` do."""
 UNSAFE_SHARE = 0.4
 """What an unsafe part keeps of its points."""
+STUCK_SHARE = 0.8
+"""What a part keeps that has passed every test, if the search makes its servers stop serving for good."""
 SEARCH = "search"
 """The name of the mark for a failure that the search has found."""
-SMALL_CLUSTERS = (3, 5)
 
 
 class Mark(NamedTuple):
@@ -61,7 +66,7 @@ class Mark(NamedTuple):
     searched: str = ""
     """What the search of this part has come to, if it ran and found no failure."""
     is_undecided: bool = False
-    """Whether some of the search's runs do not count."""
+    """Whether the search has seen too little for a pass."""
 
     @property
     def points(self) -> float:
@@ -75,20 +80,29 @@ def hidden_seeds(secret: str, test: str) -> list[int]:
 
 
 def first_failure(scenario: Scenario, seeds: Sequence[int]) -> tuple[int, str] | None:
-    """The first seed under which a check does not hold, and what the most telling of them says."""
-    seed, checks = _failed_checks(scenario, seeds)
-    return (seed, _complaint(checks[0])) if checks else None
+    """The first seed under which the run does not pass, and what the most telling of its checks says."""
+    failure = _failure(scenario, seeds)
+    return failure and (failure.seed, failure.feedback.complaint)
 
 
-def _failed_checks(scenario: Scenario, seeds: Sequence[int]) -> tuple[int, list[CheckResult]]:
+class _Failure(NamedTuple):
+    seed: int
+    feedback: Feedback
+    is_unsafe: bool
+
+
+def _failure(test: Scenario, seeds: Sequence[int], source: str = "") -> _Failure | None:
+    """A run that has seen too little for a pass earns nothing either. `source` is the text of the test's file."""
     for seed in seeds:
-        if checks := [each for each in played(replace(scenario, seed=seed)).result().checks if each.verdict != "pass"]:
-            return seed, sorted(checks, key=lambda each: (each.verdict != "fail", each.name == LIVENESS))
-    return 0, []
-
-
-def _complaint(check: CheckResult) -> str:
-    return f"{check.name}: {check.printable}"
+        running = played(replace(test, seed=seed))
+        result = running.result()
+        if failed := [
+            check for check in decided(result, evidence_of(running, result)).checks if check.verdict != "pass"
+        ]:
+            safety = (*SAFETY, *hosting().safety_rules(test.spec))
+            is_unsafe = any(check.name in safety and check.verdict == "fail" for check in failed)
+            return _Failure(seed, feedback(running, failed, safety, source), is_unsafe)
+    return None
 
 
 def grade(lab: Lab, submission: str | None, part: str | None = None, jobs: int = 1) -> Iterator[Mark]:
@@ -101,29 +115,40 @@ def grade(lab: Lab, submission: str | None, part: str | None = None, jobs: int =
     if submission is not None and not os.path.exists(submission):
         raise BadInput(f'there is no folder or file "{visible(submission)}"')
     path = os.path.join(submission, lab.skeleton.name) if submission and os.path.isdir(submission) else submission
+    was_unsafe = False
     # A worker would not know of `--node`, and programs that run in real time should not compete for the processor.
     for marks in spread(partial(grade_part, lab, path), parts, min(jobs, len(parts)) if path else 1):
-        yield from marks
+        for mark in marks:
+            # One mistake may make many tests unsafe, and only the first of them is about its rule.
+            yield mark._replace(hint="") if was_unsafe and mark.is_unsafe else mark
+            was_unsafe |= mark.is_unsafe
 
 
 def grade_part(lab: Lab, path: str | None, part: str) -> list[Mark]:
     """A mark for each test, and one more if the search finds a failure. Each part has a sandbox and a time limit."""
-    tests, search = [load(each) for each in lab.parts()[part]], lab.search(part)
+    names, search = lab.parts()[part], lab.search(part)
     with ExitStack() as stack:
         try:
             admit: Callable[[Spec], Spec] = stack.enter_context(hosting().confined(path)) if path else lambda spec: spec
         except BadInput as error:
             return unearned(lab, part, str(error))
         node = f" --node {as_argument(path)}" if path else ""
-        tests = [replace(each, spec=admit(each.spec), typed=each.typed + node) for each in tests]
+        tests = [replace(test, spec=admit(test.spec), typed=test.typed + node) for test in map(load, names)]
         is_searched = search.steps > 0 and can_search(tests[-1])
-        marks = [_graded(_passed(lab, part, each), each, is_searched) for each in tests]
+        marks = [
+            _graded(_passed(lab, part, test), test, _source_of(lab, name), is_searched)
+            for name, test in zip(names, tests, strict=True)
+        ]
         # Code that passes no test has no points to lose, and the tests' hints help it more than a story.
-        if is_searched and any(each.points for each in marks):
-            given = as_argument(path) if path else f"--node {as_argument(hosting().class_file(tests[-1].spec))}"
-            command = f"playground grade {as_argument(lab.name)} {given} --part {as_argument(part)}"
+        if is_searched and any(mark.points for mark in marks):
+            given = f" {as_argument(path)}" if path else OPTIONS.get()
+            command = f"playground grade {as_argument(lab.name)}{given} --part {as_argument(part)}"
             marks = _searched(marks, tests[-1], search, command)
-    return [each._replace(share=UNSAFE_SHARE) for each in marks] if any(each.is_unsafe for each in marks) else marks
+    return [mark._replace(share=UNSAFE_SHARE) for mark in marks] if any(mark.is_unsafe for mark in marks) else marks
+
+
+def _source_of(lab: Lab, test: str) -> str:
+    return read_text(LABS / f"{test}.toml" if lab.folder.parent == LABS else test)
 
 
 def unearned(lab: Lab, part: str, complaint: str) -> list[Mark]:
@@ -136,33 +161,39 @@ def _passed(lab: Lab, part: str, test: Scenario) -> Mark:
     return Mark(part, test.name.rpartition("/")[2].lstrip("0123456789-"), test.title, worth)
 
 
-def _graded(mark: Mark, test: Scenario, is_searched: bool) -> Mark:
+def _graded(mark: Mark, test: Scenario, source: str, is_searched: bool) -> Mark:
     seeds = (*VISIBLE, *hidden_seeds(os.environ.get(SECRET, ""), mark.name))
     # The search finds more in a second than further seeds do.
     is_brief = is_searched or hosting().is_real_time(test.spec)
-    seed, checks = _failed_checks(test, (seeds[0], seeds[-1]) if is_brief else seeds)
-    if not checks:
+    failure = _failure(test, (seeds[0], seeds[-1]) if is_brief else seeds, source)
+    if failure is None:
         return mark
-    is_unsafe = any(each.name in SAFETY and each.verdict == "fail" for each in checks)
-    mark, complaint = mark._replace(hint=" ".join(test.story.split()), is_unsafe=is_unsafe), _complaint(checks[0])
-    if seed in VISIBLE or not os.environ.get(SECRET):
-        return mark._replace(complaint=complaint, command=f"playground run {test.typed} --seed {seed}")
+    mark, complaint = mark._replace(hint=failure.feedback.hint, is_unsafe=failure.is_unsafe), failure.feedback.complaint
+    if failure.seed in VISIBLE or not os.environ.get(SECRET):
+        return mark._replace(complaint=complaint, command=f"playground run {test.typed} --seed {failure.seed}")
     return mark._replace(complaint=f"under a hidden seed, {complaint}", command=f"playground sweep {test.typed}")
 
 
 def _searched(marks: list[Mark], test: Scenario, search: PartSearch, command: str) -> list[Mark]:
     """The search's seed is no secret: its runs change with the code's behaviour, so nothing can be tuned to them."""
-    part = marks[0].part
-    servers = search.servers or (() if len(test.spec.nodes) <= max(SMALL_CLUSTERS) else SMALL_CLUSTERS)
-    found = search_node(test, search.steps, search.faults, servers, seed=part)
-    if failure := found.failure:
+    part, has_passed = marks[0].part, not any(mark.complaint for mark in marks)
+    steps = max(search.steps, search.full_marks_steps) if has_passed else search.steps
+    servers = search.servers or (() if len(test.spec.nodes) <= max(SIZES) else SIZES)
+    searching = partial(search_node, test, steps, search.faults, servers, seed=part)
+    found = searching(checks_progress=has_passed)
+    failure = found.failure
+    if failure and failure.check == LIVENESS:
+        # That has ended the search, and must not hide what costs more.
+        failure = searching(checks_progress=False).failure or failure
+    if failure:
         size = f"{counted(failure.steps, 'step')} on {counted(failure.servers, 'server')}"
         mark = Mark(part, SEARCH, "Short random runs break nothing", 0.0, f"{failure.check} fails in {size}")
-        return [*marks, mark._replace(command=command, story=failure.story, is_unsafe=True)]
-    if found.troubles:
-        outcome = f"? The search is undecided, which costs no points: {found.troubles[0]}"
-    elif found.is_empty:
-        outcome = "- The search saw nothing to check"
+        mark = mark._replace(command=command, story=failure.story, is_unsafe=failure.check != LIVENESS)
+        return [tested._replace(share=STUCK_SHARE) for tested in (*marks, mark)]
+    decision = decide((), found.evidence)
+    is_undecided = decision.outcome == "undecided"
+    if is_undecided:
+        outcome = f"The search is undecided, which costs no points: {decision.reason}"
     else:
-        outcome = f"✓ Short random runs break nothing in {search.steps:,} steps"
-    return [each._replace(searched=outcome, is_undecided=bool(found.troubles)) for each in marks]
+        outcome = f"Short random runs break nothing in {steps:,} steps"
+    return [mark._replace(searched=f"{decision.mark} {outcome}", is_undecided=is_undecided) for mark in marks]

@@ -19,6 +19,7 @@ from playground.io.tables import Table, read_toml
 from playground.runs.titles import HANDOUT, LABS, RULES
 
 SEARCHES = "search.toml"
+SERVERS = Range(1, 9)
 
 
 class PartSearch(NamedTuple):
@@ -27,6 +28,8 @@ class PartSearch(NamedTuple):
     steps: int = 5_000
     faults: str | None = None
     servers: tuple[int, ...] = ()
+    full_marks_steps: int = 0
+    """If more than `steps`: how long a part is searched that has passed every test."""
 
 
 class Lab(NamedTuple):
@@ -93,9 +96,20 @@ def _skeletons(folder: Path) -> list[Path]:
 
 def _search_in(table: Table) -> PartSearch:
     steps, faults = table.whole("steps", PartSearch().steps, Range(0, 10**9)), table.line("faults", "")
-    servers = (table.whole("servers", allowed=Range(1, 9)),) if table.has("servers") else ()
+    servers, longer = _sizes_in(table), table.whole("full_marks_steps", 0, Range(0, 10**9))
     table.finish()
-    return PartSearch(steps, faults or None, servers)
+    return PartSearch(steps, faults or None, servers, longer)
+
+
+def _sizes_in(table: Table) -> tuple[int, ...]:
+    if not table.has("servers"):
+        return ()
+    sizes = table.values["servers"]
+    if not isinstance(sizes, list):
+        return (table.whole("servers", allowed=SERVERS),)
+    if not sizes or not all(type(size) is int and size in SERVERS for size in sizes):
+        raise table.wrong("servers", f'"servers" must be a number from 1 to {SERVERS.most}, or a list of such numbers')
+    return tuple(sizes)
 
 
 def built_in() -> list[Lab]:

@@ -8,7 +8,7 @@ from itertools import groupby
 from textwrap import fill, indent, shorten
 
 from playground.debug.reports.cases import Case, Suite, junit
-from playground.teaching.labs.grading import Mark
+from playground.teaching.labs.grading import STUCK_SHARE, UNSAFE_SHARE, Mark
 from playground.teaching.labs.lab import Lab
 
 WIDTH = 94
@@ -24,9 +24,18 @@ def _by_part(marks: Iterable[Mark]) -> dict[str, list[Mark]]:
     return {part: list(own) for part, own in groupby(marks, key=lambda each: each.part)}
 
 
+def _flaw(mark: Mark) -> str:
+    """Why the tests of its part earn only a share."""
+    return {UNSAFE_SHARE: "unsafe", STUCK_SHARE: "liable to get stuck"}[mark.share]
+
+
 def _explanation(mark: Mark) -> str:
     if not mark.complaint:
-        return f"It passes, but earns {mark.share:.0%} of its points: this part is unsafe." if mark.share < 1 else ""
+        return (
+            f"It passes, but earns {mark.share:.0%} of its points: this part is {_flaw(mark)}."
+            if mark.share < 1
+            else ""
+        )
     first, *calls = mark.complaint.split("\n")
     told = (fill(shorten(first, 3 * WIDTH, placeholder=" ..."), WIDTH), *calls, *mark.story, fill(mark.hint, WIDTH))
     return "\n".join(filter(None, (*told, mark.command and f"see it: {mark.command}")))
@@ -36,7 +45,11 @@ def lines(mark: Mark, earlier: Sequence[Mark]) -> Iterator[str]:
     """What a person reads of one more test. Only a story and the first failure of each part are explained in full."""
     own = [each for each in earlier if each.part == mark.part]
     if not own:
-        yield mark.part + (f" (unsafe, so its tests earn {mark.share:.0%} of their points)" if mark.share < 1 else "")
+        yield (
+            f"{mark.part} ({_flaw(mark)}, so its tests earn {mark.share:.0%} of their points)"
+            if mark.share < 1
+            else mark.part
+        )
         if mark.searched and mark.share == 1:
             yield f"  {mark.searched}"
     yield f"  {'✗' if mark.complaint else '✓'} {mark.title}"
@@ -62,8 +75,16 @@ def as_json(lab: Lab, marks: Sequence[Mark]) -> str:
         details = {**failure, "story": mark.story} if mark.story else failure
         return {"name": mark.name, "title": mark.title, "passed": not mark.complaint, **_score([mark]), **details}
 
+    def flags(own: Sequence[Mark]) -> dict[str, bool]:
+        found = {
+            "unsafe": own[0].share == UNSAFE_SHARE,
+            "stuck": own[0].share == STUCK_SHARE,
+            "undecided": own[0].is_undecided,
+        }
+        return {name: True for name, is_set in found.items() if is_set}
+
     parts = [
-        {"name": part, **_score(own), "tests": list(map(test, own)), **({"unsafe": True} if own[0].share < 1 else {})}
+        {"name": part, **_score(own), "tests": list(map(test, own)), **flags(own)}
         for part, own in _by_part(marks).items()
     ]
     return json.dumps({"lab": lab.name, **_score(marks), "parts": parts})

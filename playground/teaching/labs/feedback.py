@@ -1,0 +1,144 @@
+"""Says why a test of a lab has failed, and gives a hint only if the failure is about the test's own rule.
+
+Comments in a test's steps apply to the steps after them, up to the next empty line. `# fails: TEXT` says what has not
+happened if one of these is the first to fail, and `# hint: TEXT` names the rule. Both may have `{NAME}` for the node of
+a `let`. In a test with such comments, the other steps only prepare the cluster, and their failure gets no hint.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+from collections.abc import Collection, Iterator, Sequence
+from typing import NamedTuple
+
+from algorithms.machine import counted
+from algorithms.units import MS
+from playground.checks.verdict import CheckResult
+from playground.io.escaping import visible
+from playground.io.wording import listed
+from playground.runs.inquiry import Inquiry, tell
+from playground.runs.result import EXERCISED, LIVENESS, STEPS
+from playground.runs.run import Run
+from playground.runs.scenario import Scenario
+from playground.runs.script import Claim, named
+from playground.session.language import write_condition
+from playground.session.language.conditions import asks
+from playground.session.language.steps import WaitUntil
+
+COMMENT = re.compile(r"\s*#(?: (fails|hint):)?(.*)")
+MISCONDUCT = ("no-crash", "protocol", "assertions")
+"""The checks whose own words lead to the mistake, whatever the test is about."""
+GLANCE = 2 * MS
+"""The time between two looks at the servers' roles."""
+
+
+class Feedback(NamedTuple):
+    """`complaint` begins with the name of a check."""
+
+    complaint: str
+    hint: str
+
+
+def feedback(running: Run, failed: Sequence[CheckResult], safety: Collection[str], source: str) -> Feedback:
+    """About the most telling of the checks that have not passed. `source` is the text of the test's file."""
+
+    def rank(check: CheckResult) -> tuple[bool, ...]:
+        kinds = MISCONDUCT, safety, (STEPS,)
+        return check.verdict != "fail", *(check.name not in kind for kind in kinds), check.name in (LIVENESS, EXERCISED)
+
+    check, comments = min(failed, key=rank), _comments(source)
+    story, complaint = " ".join(running.scenario.story.split()), check.printable
+    claim = next((claim for claim in running.script.checked_claims() if not claim.held), None)
+    own = _with_names(comments.get(claim.line, {}), running) if claim else {}
+    if check.name in MISCONDUCT:
+        hint = ""
+    elif check.name == STEPS and claim is not None:
+        complaint = own.get("fails") or _what_was_awaited(running, claim)
+        hint = own.get("hint", "" if comments else story)
+    elif check.name in safety:
+        # A failed step has most likely met the same mistake, and knows better which rule it is.
+        hint = own.get("hint", story)
+    else:
+        hint = story if check.name == "targets" or not comments else ""
+    return Feedback(f"{check.name}: {complaint}", hint)
+
+
+def _comments(source: str) -> dict[int, dict[str, str]]:
+    """By the number of a line: the texts for `fails` and `hint`. A comment without a key continues the one before."""
+    found: dict[int, dict[str, str]] = {}
+    texts, key = dict[str, str](), ""
+    for number, line in enumerate(source.splitlines(), 1):
+        if not line.strip():
+            texts, key = {}, ""
+        elif not (comment := COMMENT.fullmatch(line)):
+            key = ""
+            found |= {number: texts} if texts else {}
+        elif comment[1]:
+            key = comment[1]
+            texts = texts | {key: comment[2].strip()}
+        elif key:
+            texts = texts | {key: f"{texts[key]} {comment[2].strip()}"}
+    return found
+
+
+def _with_names(texts: dict[str, str], running: Run) -> dict[str, str]:
+    for name, nodes in named(dict(running.script.names)).items():
+        texts = {key: text.replace(f"{{{name}}}", listed(nodes)) for key, text in texts.items()}
+    return {key: visible(text) for key, text in texts.items()}
+
+
+def _what_was_awaited(running: Run, claim: Claim) -> str:
+    """A failed wait for a leader or for an answer in words, and any other step as it is written."""
+    test = running.scenario
+    step = next((line.step for line in test.lines if line.number == claim.line), None)
+    if isinstance(step, WaitUntil):
+        span = f"{step.within / 1e6:g} s"
+        if asks(step.condition, ("leader",)) and (why := _why_nobody_leads(test, claim.at - step.within, claim.at)):
+            return f"no leader was elected within {span}. {why}"
+        asked = [request for request in running.script.asked if request.at <= claim.at - step.within]
+        if asks(step.condition, ("answer",)) and asked:
+            request = asked[-1].text.partition(": ")[2].replace('"', "")
+            wanted = write_condition(step.condition)
+            return f"{_answer_to(request, test, claim.at)}; the test waited {span} for {wanted}"
+    return f"{test.where}, line {claim.line}: {claim.text} ({claim.detail})"
+
+
+def _answer_to(request: str, test: Scenario, at: int) -> str:
+    with Run.guarded(test) as again:
+        again.play_to(at - 1)
+        answer, reason = (Inquiry(again.session).answer(question, []) for question in ("answer", "reason"))
+    words = re.fullmatch(r"rpc (\S+) (.*?)(?: on \S+)?", request)
+    server, what = words.groups() if words else ("the server", request)
+    if answer == "failed":
+        return f'{server} refused "{what}" ({tell(reason)})'
+    return f'{server} did not answer "{what}"' if reason else f'{server} answered "{what}" with {tell(answer)}'
+
+
+def _why_nobody_leads(test: Scenario, begin: int, end: int) -> str:
+    """What the servers that could have won did in this time (us). Empty if there are none, or if one of them leads."""
+    campaigns = defaultdict[str, set[object]](set)
+    with Run.guarded(test) as again:
+        for now in range(begin, end, GLANCE):
+            again.play_to(now)
+            inquiry = Inquiry(again.session)
+            for node in test.spec.nodes:
+                if inquiry.answer("role", [node]) == "candidate":
+                    campaigns[node].add(inquiry.answer("term", [node]))
+        able = list(_with_a_majority(inquiry, test.spec.nodes))
+        if any(inquiry.answer("role", [node]) == "leader" for node in able):
+            return ""
+    idle, sentences = [node for node in able if not campaigns[node]], []
+    if idle:
+        reach, have = ("reaches", "has") if len(idle) == 1 else ("reach", "have")
+        sentences.append(f"{listed(idle)} {reach} a majority, but {have} not stood for {(end - begin) / 1e6:g} s.")
+    tried = [f"{node} in {counted(len(campaigns[node]), 'term')}" for node in able if campaigns[node]]
+    return " ".join(sentences + ([f"These stood, and did not win: {listed(tried)}."] if tried else []))
+
+
+def _with_a_majority(inquiry: Inquiry, servers: Sequence[str]) -> Iterator[str]:
+    running = [node for node in servers if inquiry.answer("up", [node]) and not inquiry.answer("paused", [node])]
+    for node in running:
+        links = (([node, peer], [peer, node]) for peer in running if peer != node)
+        if 2 * (1 + sum(all(inquiry.answer("linked", way) for way in both) for both in links)) > len(servers):
+            yield node
