@@ -61,7 +61,7 @@ def test_a_run_in_the_sandbox_has_the_history_that_the_learner_sees() -> None:
 @pytest.mark.slow
 def test_a_submission_that_fits_only_the_visible_seeds_fails_and_does_not_learn_the_others(monkeypatch) -> None:
     monkeypatch.setenv(SECRET, "a secret")
-    source = "import random\n" + subclass("Echo", "def on_start(self): assert (luck := random.random()) in %s, luck")
+    source = "import random\n" + subclass("Echo", "def on_start(self): {luck: 0 for luck in %s}[random.random()]")
     test = load("echo-lab/1-correct/1-echo")
     test = replace(test, spec=with_node(test.spec, "echo.py", source % "[]"))
     lucky = [float(run(test, seed).checks[0].detail.split("Error: ")[1].split()[0]) for seed in (1, 2)]
@@ -104,7 +104,7 @@ def test_a_search_of_a_part_that_does_not_exist_is_refused() -> None:
 @pytest.mark.slow
 def test_without_a_secret_a_comment_does_not_change_the_seeds(monkeypatch) -> None:
     monkeypatch.delenv(SECRET, raising=False)
-    source = "import random\n" + subclass("Echo", "def on_start(self): assert (luck := random.random()) == %s, luck")
+    source = "import random\n" + subclass("Echo", "def on_start(self): {%s: 0}[random.random()]")
     test = load("echo-lab/1-correct/1-echo")
     detail = run(replace(test, spec=with_node(test.spec, "echo.py", source % 2)), 1).checks[0].detail
     found = []
@@ -139,7 +139,7 @@ ATTEMPTS = {
 @pytest.mark.slow
 def test_a_submission_cannot_reach_out(monkeypatch) -> None:
     monkeypatch.setenv(SECRET, "a secret")
-    source = "import os, time, beside\n" + subclass("Node", "def on_start(self): exec(self.init['attempt'])")
+    source = "import os, beside\n" + subclass("Node", "def on_start(self): exec(self.init['attempt'])")
     Path("echo.py").write_text(source, encoding="utf-8")
     Path("beside.py").touch()
 
@@ -152,7 +152,7 @@ def test_a_submission_cannot_reach_out(monkeypatch) -> None:
         assert end_of("import dataclasses, decimal, heapq, json, logging, statistics, uuid") == ""
         assert {each: end for each, words in ATTEMPTS.items() if words not in (end := end_of(each))} == {}
         sandbox.patience = 0.1
-        assert "did not return" in end_of("time.sleep(999)")
+        assert "did not return" in end_of("import select; select.select([], [], [], 999)")
 
 
 def test_the_kernel_refuses_a_socket_without_the_audit_hook() -> None:

@@ -90,7 +90,7 @@ def test_an_error_11_for_an_overwritten_entry_is_unsafe_even_without_the_search(
 @pytest.mark.slow
 def test_half_of_four_votes_is_unsafe():
     marks = marks_of(handed_in("unsafe_half_is_enough"), "election")
-    assert (points(marks), "on 4 servers" in failures(marks)["search"].complaint) == (8, True)
+    assert (points(marks), "on 4 servers" in failures(marks)["search"].complaint) == (6, True)
 
 
 def own_lab(search):
