@@ -56,7 +56,7 @@ STABLE = {
 
 PROVISIONAL = {
     "load_scenario": "playground.runs.scenario:load",
-    "run_scenario": "playground.runs.run:run",
+    "run_scenario": "playground.runs.measuring:run_scenario",
     "Scenario": "playground.runs.scenario:Scenario",
     "RunResult": "playground.runs.result:RunResult",
     "CheckResult": "playground.checks.verdict:CheckResult",
@@ -111,8 +111,8 @@ if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
     from playground.checks.models import check as check_history
     from playground.checks.verdict import CheckResult
     from playground.io.errors import BadInput
+    from playground.runs.measuring import run_scenario
     from playground.runs.result import RunResult
-    from playground.runs.run import run as run_scenario
     from playground.runs.scenario import Scenario
     from playground.runs.scenario import load as load_scenario
     from playground.serving.background import Served

@@ -59,8 +59,9 @@ Its first group names the record, the lock or the term.
 @click.option("--known", multiple=True, metavar="TEXT", help=KNOWN)
 @click.option(
     "--profile",
-    type=click.Choice(("blackouts", "programs")),
-    help="programs hits one server at most. blackouts, the default, also hits several, and varies their settings.",
+    type=click.Choice(("deployments", "peers", "blackouts", "programs")),
+    help="The faults for plain programs: peers for a cluster of them, and else deployments. "
+    "blackouts sends no SIGTERM, and programs hits one server at most.",
 )
 @click.option(
     "--to",

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import Any
 
 from msgspec.structs import replace
 
-from algorithms.machine import Note
 from nodes.observation import Observation, Turn, Watch
 from playground.checks.decision import decide
 from playground.checks.evidence import Evidence, Remark
+from playground.checks.search import never
 from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible
@@ -18,23 +18,20 @@ from playground.runs.chaos.subject import program_services
 from playground.runs.chaos.tally import countable, injected
 from playground.runs.result import EXERCISED, RunResult
 from playground.runs.run import Run
+from playground.runs.scenario import Scenario
 from playground.session.load import busy_clients
 from playground.session.own_code import node_of, programs_of
 from playground.session.spec import Spec
 
-FAILED = "the program has failed: "
-"""Begins the note with which a program ends by an exception."""
 FAIR_TIME = 1_000_000
 """Some request of a workload should have succeeded by then (us)."""
 
 
 class ProgramWatcher:
-    """Watches the programs of a run for their first crash and for their gateways. A node gets new ones at each boot."""
+    """Watches the programs of a run for their gateways. A node gets new ones at each boot."""
 
     def __init__(self, run: Run) -> None:
         self._world, self._gateways = run.session.world, list[Any]()
-        self.crash = ""
-        """What has ended the first program that failed."""
         self._services = program_services(run.scenario.spec)
         for service in self._services:
             self._world.add_observer(Watch(self._observe, service))
@@ -42,9 +39,6 @@ class ProgramWatcher:
     def _observe(self, seen: Observation) -> None:
         if type(seen) is not Turn:
             self._look()  # A fault is told before it has any effect.
-        elif not self.crash:
-            told = (each.text for each in seen.effects if type(each) is Note and not each.rule)
-            self.crash = next((each.removeprefix(FAILED) for each in told if each.startswith(FAILED)), "")
 
     def _look(self) -> None:
         machines = (machine for node in self._world.nodes.values() for machine in node.machines.values())
@@ -151,3 +145,20 @@ def must_show_work(run: Run) -> bool:
     scenario, spec = run.scenario, run.scenario.spec
     is_scripted = not scenario.chaos and not busy_clients(spec) and bool(run.recording_before_settling.interventions)
     return bool(node_of(spec) or programs_of(spec)) and not is_scripted
+
+
+def earned(run: Run, result: RunResult) -> RunResult:
+    """The result of a single run, in which a user's code passes only if it was seen to work."""
+    return decided(result, evidence_of(run, result)) if must_show_work(run) else result
+
+
+def run_scenario(
+    scenario: Scenario,
+    seed: int | None = None,
+    patience: Callable[[], Callable[[], bool]] = lambda: never,
+    given: str = "",
+) -> RunResult:
+    """Run a scenario and check it. `patience()` is called when the checking begins; it returns a function that tells
+    when to stop."""
+    run = Run(scenario, seed, given).play()
+    return earned(run, run.result(patience()))

@@ -421,8 +421,7 @@ def run(
     patience: Callable[[], Callable[[], bool]] = lambda: never,
     given: str = "",
 ) -> RunResult:
-    """Run a scenario and check it. `patience()` is called when the checking begins; it returns a function that tells
-    when to stop."""
+    """The verdicts of the checks alone. `measuring.run_scenario` also demands evidence of a user's code."""
     return Run(scenario, seed, given).play().result(patience())
 
 

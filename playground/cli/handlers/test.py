@@ -202,7 +202,8 @@ def _hints(found: Found, plan: Plan, knows_restart: bool, again: str) -> Iterato
     if plan.programs is None:
         return
     is_assertion = AssertionError.__name__ in check.detail
-    if check.name == "no-crash" and found.smallest.faults and not knows_restart and not is_assertion:
+    has_crashed = check.name == "no-crash" and found.smallest.faults and found.smallest.background.crashes
+    if has_crashed and not knows_restart and not is_assertion:
         yield Row(f"If a supervisor restarts this program, look for worse than a crash: {again} --restart", "faint")
     elif check.service not in ("", PROGRAM):
         if remedy := remedy_for(check, plan.scenario.spec):

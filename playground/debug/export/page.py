@@ -18,6 +18,7 @@ from playground.debug.travel.sharing import as_line
 from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible, visible_json, visible_lines
 from playground.io.pages import render, source
+from playground.runs.measuring import earned
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
 from playground.session.origin import Origin
@@ -91,7 +92,7 @@ def _player(title: str, branches: list[dict[str, Any]]) -> str:
 def _checked(run: Recording | Scenario) -> tuple[Recording, list[CheckResult], Origin]:
     notes = Notes((run.under(run.seed) if isinstance(run, Scenario) else run).spec, whole=False)
     with Run.guarded(run, observers=notes.observers) as running:
-        result = running.play().result()
+        result = earned(running, running.play().result())
         if isinstance(run, Scenario):
             return running.recording, list(result.checks), notes.origin(running, result)
         checks = of_the_systems(result.checks)

@@ -38,8 +38,6 @@ class Details(NamedTuple):
     evidence: Evidence = Evidence()
     virtual_time: int = 0
     sometimes: tuple[tuple[str, bool], ...] = ()
-    crash: str = ""
-    """What has ended the first program that failed."""
     gap: Remark | None = None
     """A request that is not simulated, and may be why the programs have failed."""
     is_undecided: bool = False
@@ -155,7 +153,6 @@ def _checked(scenario: Scenario, seed: int, observers: Sequence[Observer]) -> Se
             evidence,
             result.virtual_time,
             result.sometimes,
-            programs.crash,
             programs.gap(result),
             result.is_undecided,
         ),

@@ -43,9 +43,6 @@ class Outcomes:
         """By cause: the runs that have failed for known causes only."""
         self.sometimes = Counter[str]()
         """In how many runs each condition has been true."""
-        self.crashes: list[tuple[int, str]] = []
-        """The first seed that passed although a program crashed, with the exception."""
-        self.crashed_runs = 0
 
     def cause(self, result: SeedResult) -> str:
         """The most telling cause of a run that is not known; empty if there is none.
@@ -71,9 +68,6 @@ class Outcomes:
             return result
         if result.verdict != "pass":
             self.known[next(iter(details.causes), result.complaint.partition("\n")[0])] += 1
-        elif details.crash:
-            self.crashes = [min([*self.crashes, (result.seed, details.crash)])]
-            self.crashed_runs += 1
         return result._replace(verdict="pass")
 
     @property

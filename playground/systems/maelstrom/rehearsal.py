@@ -12,7 +12,7 @@ from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from algorithms.machine import Send
-from algorithms.maelstrom.protocol import SHARED_SERVICES, WORKLOADS, ErrorCode, Message
+from algorithms.maelstrom.protocol import INDEPENDENT, SHARED_SERVICES, WORKLOADS, ErrorCode, Message
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn, Watch
 from playground.io.ranges import NODES
@@ -27,7 +27,6 @@ BY_DEMAND = (
 )  # fmt: skip
 """Learners add each exercise to the file of the one before, so the most demanding workload is the one that they mean.
 `lin-kv` stands low, because any client of the shared stores has its words."""
-TRIVIAL = ("unique-ids", "echo")
 NAMES = {
     "txn-list-append": "list.?append|datomic",
     "txn-rw-register": "rw.?register",
@@ -75,9 +74,9 @@ def find_workload(command: str, texts: Sequence[str], cluster: Callable[[str], S
 
 
 def _by_trying(hinted: Sequence[str], main: str, cluster: Callable[[str], Spec]) -> str:
-    meant = [name for name in hinted if name not in TRIVIAL and _is_written_for(main, name)]
+    meant = [name for name in hinted if name not in INDEPENDENT and _is_written_for(main, name)]
     for name in hinted:
-        if name in TRIVIAL and meant:
+        if name in INDEPENDENT and meant:
             break
         trial = Trial(cluster(name))
         trial.play(TRIAL, trial.serves_all)
@@ -110,7 +109,7 @@ def _is_written_for(main: str, workload: str) -> bool:
 def habits(spec: Spec, texts: Sequence[str]) -> Habits:
     """What the servers do in their own workload."""
     trial, settings = Trial(spec), settings_of(spec)
-    is_alone = len(spec.nodes) == 1 or settings.workload in TRIVIAL
+    is_alone = len(spec.nodes) == 1 or settings.workload in INDEPENDENT
     longest = REAL_REHEARSAL if settings.mode == "real-time" else REHEARSAL
     trial.play(longest, lambda: (trial.talks or is_alone) and trial.serves_some())
     whole, sent = "\n".join(texts), trial.requests().made["cas"]
@@ -119,7 +118,7 @@ def habits(spec: Spec, texts: Sequence[str]) -> Habits:
     is_refused = mentions(whole, "cas") and 0 < sent == trial.unsupported
     lacks_cas = settings.workload == "lin-kv" and (is_unknown or is_refused) and not trial.requests().succeeded["cas"]
     return Habits(
-        shares_data=settings.workload not in TRIVIAL,
+        shares_data=settings.workload not in INDEPENDENT,
         talks=trial.talks,
         serves=trial.serves_some(),
         lacks_cas=lacks_cas,

@@ -123,7 +123,8 @@ def _opening(plan: Plan, kind: Kind, declared: str) -> tuple[str, str]:
     workload = hosting().workload_of(spec)
     latest = dict(zip(_keys(declared, plan.changes), _joined(declared, plan.changes).split(","), strict=True))
     changes = _joined(*(change for key, change in latest.items() if key not in ("workload", "vary")))
-    what = f"Testing {visible(plan.name)} as {IN_WORDS[kind]} for {workload}, on {sizes} in {clock} time."
+    purpose = "with its own requests" if workload == "own" else f"for {workload}"
+    what = f"Testing {visible(plan.name)} as {IN_WORDS[kind]} {purpose}, on {sizes} in {clock} time."
     again = f"playground test {as_argument(plan.name)} --workload {workload}"
     again += f" --with {as_argument(changes)}" if changes else ""
     return what, f"To change that, edit: {visible(again)}"
@@ -148,4 +149,10 @@ def plan_for_programs(setup: Setup, profile: str | None) -> Plan:
     protocols = " and ".join(system.load_adapter().protocol for system in systems if system.adapter)
     against = protocols and f" against {protocols} on {counted(len(scenario.spec.nodes), 'server')}"
     opening = (f"Testing {setup.in_words()}{against}, in virtual time.", *found.conclusions)
-    return Plan(setup.in_words(), scenario, tuple(map(visible, opening)), programs=found._replace(scenario=scenario))
+    return Plan(
+        setup.in_words() if len(setup.lines) == 1 else "The code",
+        scenario,
+        tuple(map(visible, opening)),
+        evidence=found.evidence,
+        programs=found._replace(scenario=scenario),
+    )

@@ -53,7 +53,7 @@ def seed_rows(examination: Examination, found: Found, path: str) -> Iterator[Row
     """A failure of the sweep, which is saved at `path` unless that is empty."""
     plan, smallest = examination.plan, found.smallest
     if plan.programs is not None:
-        yield from failure_rows(found.first, smallest, path)
+        yield from failure_rows(found.first, smallest, path, plan.programs.guesses)
         return
     headline, *faults = failure_rows(found.first, smallest, "")
     yield from (headline, *_question_rows(examination), *faults, Row(""))
@@ -80,7 +80,8 @@ def verdict_rows(examination: Examination, verbose: bool = False, printed: int =
     """The end of an examination that has no story to tell. `printed` counts the lines that have come before it."""
     decision, evidence, name = examination.decision, examination.evidence, visible(examination.plan.name)
     if decision.outcome == "fail":
-        return [*_unrepeated_rows(examination), *_remark_rows(evidence)]
+        held = (Row(f"  {line}") for line in _hoped_lines(examination))
+        return [*_unrepeated_rows(examination), *held, *_remark_rows(evidence)]
     if examination.searched is None and not examination.sweep.tried:
         return [Row(f"? {name} is undecided: no run has come to its end.", "fault")]
     tried = _tried(examination)
@@ -109,13 +110,17 @@ def _tried(examination: Examination) -> str:
 
 def _count_lines(examination: Examination, verbose: bool) -> Iterator[str]:
     evidence = examination.evidence
-    hoped = examination.sweep.outcomes.sometimes.items()
-    yield from (f"{condition} was true in {counted(runs, 'run')}" for condition, runs in hoped)
+    yield from _hoped_lines(examination)
     yield from evidence.seen_lines() or evidence.work_lines()
     counts = [f"{kind} {times:,}" for kind, times in evidence.injected.items()]
     yield _fitted("faults injected", counts or ["none"], verbose)
     if evidence.never:
         yield _fitted("never injected", evidence.never, verbose)
+
+
+def _hoped_lines(examination: Examination) -> list[str]:
+    hoped = examination.sweep.outcomes.sometimes.items()
+    return [f"{visible(condition)} was true in {counted(runs, 'run')}." for condition, runs in hoped if runs]
 
 
 def _fitted(label: str, parts: Sequence[str], verbose: bool) -> str:
