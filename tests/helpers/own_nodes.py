@@ -6,7 +6,8 @@ from textwrap import dedent, indent
 
 from msgspec.structs import replace
 
-from playground.runs.run import RunResult
+from playground.runs.measuring import decided, evidence_of
+from playground.runs.run import Run, RunResult
 from playground.runs.scenario import Expectations, Scenario, load
 from playground.runs.script import Line
 from playground.session.language import parse_step
@@ -28,6 +29,13 @@ def scenario(
     lines = tuple(Line(1, parse_step(each)) for each in steps.split(";") if each) or found.lines
     spec = hosting().with_node(found.spec, command or "mine.py", source, True) if source or command else found.spec
     return replace(found, spec=spec, lines=lines, expect=Expectations(settle=3_000_000))
+
+
+def verdict(test: Scenario) -> RunResult:
+    """The result of a run, decided on its evidence as the commands do."""
+    running = Run(test).play()
+    result = running.result()
+    return decided(result, evidence_of(running, result))
 
 
 def failures(result: RunResult) -> dict[str, str]:

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from msgspec.structs import replace
 
-from algorithms.machine import Asked, counted
+from algorithms.machine import Asked
 from algorithms.maelstrom.protocol import encode
 from nodes.observation import Observation, Turn
 from nodes.world import World
@@ -18,7 +18,7 @@ from playground.checks.histories.history import Operation
 from playground.checks.verdict import CheckResult, Finding, Lead, with_guarantees
 from playground.io.escaping import brief
 from playground.systems.maelstrom.client import WindDown
-from playground.systems.maelstrom.consistency import CONSISTENCY, FAIR_TRIAL, consistency
+from playground.systems.maelstrom.consistency import CONSISTENCY, consistency
 from playground.systems.maelstrom.evidence import has_succeeded, of_peers, of_requests, of_servers
 from playground.systems.maelstrom.local_services import Status
 from playground.systems.maelstrom.report import Ledger, lives, overload, repeated_requests, rounded
@@ -26,7 +26,6 @@ from playground.systems.maelstrom.rules.results import results_of
 from playground.systems.maelstrom.server import FLOODED, NO_CRASH, PROTOCOL, Server
 from playground.systems.program.failures import which_exception
 
-BAD_LUCK = 1e-12
 ONE_LEADER, SAME_STORE, AVAILABILITY, TARGETS = "one-leader", "same-store", "availability", "targets"
 
 GUARANTEES = {
@@ -35,7 +34,7 @@ GUARANTEES = {
     ONE_LEADER: "no two servers report the `role` leader in one `term`",
     SAME_STORE: "servers that report the same `last_applied` report the same `store`",
     CONSISTENCY: "the answers are possible in the model of the workload",
-    AVAILABILITY: "requests of every type succeed, and as many as the setting `availability` demands",
+    AVAILABILITY: "as many requests succeed as the setting `availability` demands",
     TARGETS: "messages, latency and disk stay within the targets of the settings",
 }
 """What each check guarantees, in the order of a report."""
@@ -114,6 +113,8 @@ class Conduct:
         for check, culprit, text in own.offences[self._noticed[node] :] if own is not None else ():
             self._noticed[node] += 1
             sentence, *more = text.split("\n")
+            if check in self._referee.broken:  # Its sentence names other servers too, so reports add no subject.
+                sentence = f"{culprit} {sentence}"
             self._findings.add(check, sentence, (culprit,), which=which_exception(text) if check == NO_CRASH else "")
             self._last_words.setdefault(check, more)
 
@@ -174,32 +175,23 @@ class Answers:
         availability, targets = (
             _excused(check, overload(world, service)) for check in (self._availability(), self._targets())
         )
+        answered = Evidence(seen=of_requests(self._settings.workload, self._ledger.history.operations))
         found = (
             _with_duplicates(answers, repeated_requests(world, service)),
-            replace(
-                availability, seen=Evidence(seen=of_requests(self._settings.workload, self._ledger.history.operations))
-            ),
+            replace(availability, seen=answered),
             targets,
         )
         return with_guarantees(found, GUARANTEES)
 
     def _availability(self) -> CheckResult:
         operations, least = self._ledger.operations, self._settings.availability
-        missed = [each for each in operations if not has_succeeded(each)]
-        kinds = ([each for each in operations if each.f == kind] for kind in dict.fromkeys(each.f for each in missed))
-        failing = (each for each in kinds if not any(map(has_succeeded, each)))
-        in_vain = max((each for each in failing if not _is_bad_luck(each, operations)), key=len, default=[])
-        if len(in_vain) >= FAIR_TRIAL:
-            return _unavailable(f'none of {len(in_vain)} requests "{_type(in_vain[0])}" succeeded', in_vain[0])
+        missed = [operation for operation in operations if not has_succeeded(operation)]
         good = len(operations) - len(missed)
         sentence = f"{good} of {len(operations)} requests succeeded"
-        if 100 * good < least * len(operations):
-            return _unavailable(f"{sentence}, and {least:g}% must", missed[0])
-        everything = self._ledger.history.operations
-        if in_vain and not any(has_succeeded(each) for each in everything if each.f == in_vain[0].f):
-            few = f"{counted(len(in_vain), 'attempt')} cannot tell why; make the run longer"
-            return CheckResult(AVAILABILITY, "unknown", f'no request "{_type(in_vain[0])}" succeeded, and {few}')
-        return CheckResult(AVAILABILITY, "pass", sentence, saw_nothing=not operations)
+        if 100 * good >= least * len(operations):
+            return CheckResult(AVAILABILITY, "pass", sentence, saw_nothing=not good)
+        sentence += f", and {least:g}% must; the first: {dict(missed[0].details).get('error', 'no reply')}"
+        return CheckResult(AVAILABILITY, "fail", sentence, (Finding(sentence, missed[0].invoked_at, lasting=True),))
 
     def _targets(self) -> CheckResult:
         figures, met, missed = self._ledger.figures(), list[str](), list[str]()
@@ -214,21 +206,6 @@ class Answers:
                 TARGETS, "pass", "there are none; set one, as in --with max_latency=1s", saw_nothing=True
             )
         return CheckResult(TARGETS, "fail" if missed else "pass", "; ".join(missed or met))
-
-
-def _is_bad_luck(in_vain: Sequence[Operation], operations: Sequence[Operation]) -> bool:
-    """Whether the faults explain that no request of one type has succeeded, since those of others often failed too.
-
-    Failures come in streaks, so the limit is far below what a sweep would meet if they were independent.
-    """
-    others = [each for each in operations if each.f != in_vain[0].f]
-    missed = sum(not has_succeeded(each) for each in others)
-    is_unsupported = any("supported" in str(dict(each.details).get("error", "")) for each in in_vain)
-    return 0 < missed < len(others) and not is_unsupported and (missed / len(others)) ** len(in_vain) > BAD_LUCK
-
-
-def _type(operation: Operation) -> str:
-    return {"get": "read", "put": "write"}.get(operation.f, operation.f)
 
 
 def _excused(check: CheckResult, reason: str) -> CheckResult:
@@ -251,11 +228,3 @@ def _with_duplicates(check: CheckResult, repeated: list[str]) -> CheckResult:
     more = [f"and {len(repeated) - NAMED:,} more"] if len(repeated) > NAMED else []
     lines = ("The history does not show these duplicates, which may be the cause:", *named, *more)
     return replace(check, detail=f"{check.detail}\n" + "\n  ".join(lines))
-
-
-def _unavailable(sentence: str, first: Operation) -> CheckResult:
-    error = str(dict(first.details).get("error", "no reply"))
-    sentence += f"; the first: {error}"
-    if first.f == "cas":
-        sentence += "; for a register without cas, add --with cas=0"
-    return CheckResult(AVAILABILITY, "fail", sentence, (Finding(sentence, first.invoked_at, lasting=True),))

@@ -12,7 +12,8 @@ from msgspec.structs import replace
 
 from algorithms.machine import counted
 from algorithms.maelstrom.protocol import CONVERGENT, OWN
-from playground.checks.drawing import Proof
+from playground.checks.drawing import Proof, these
+from playground.checks.evidence import Evidence, Remark, Seen
 from playground.checks.findings import Findings
 from playground.checks.histories.history import Operation
 from playground.checks.histories.lines import write_lines
@@ -29,7 +30,7 @@ from playground.systems.maelstrom.workloads import json_of
 CONSISTENCY = "consistency"
 
 FAIR_TRIAL = 5
-"""How many requests of a type must have been made before it counts that none succeeded."""
+"""After so many reads of keys that were written, one of them must have found a value."""
 
 Event = dict[str, Any]
 
@@ -40,10 +41,7 @@ def consistency(
     """The verdict. After the workload has ended, the latest read of each server counts as final."""
     workload = settings.workload
     if not any(each.outcome in ("ok", "refused") for each in operations):
-        has_ended = any(each.ended is not None for each in operations)
-        return CheckResult(
-            CONSISTENCY, "unknown" if has_ended else "pass", "no request has succeeded", saw_nothing=True
-        )
+        return CheckResult(CONSISTENCY, "pass", "no request has succeeded", saw_nothing=True)
     if workload == OWN:
         return _by_own_model(settings, operations, expired)
     if workload == "lin-kv":
@@ -67,10 +65,8 @@ def consistency(
     result = min(results, key=lambda each: WORST_FIRST.index(each.holds))
     if result.holds is False:
         return CheckResult(CONSISTENCY, "fail", result.text(), tuple(map(_finding, result.proofs[:MOST])))
-    if workload.startswith("txn") and (missed := _reads_in_vain(operations)) >= FAIR_TRIAL:
-        sentence = f"no read ever returned a written value, although {missed:,} reads followed a write of their key"
-        return CheckResult(CONSISTENCY, "unknown", f"{sentence}; the servers may store nothing")
-    return CheckResult(CONSISTENCY, as_verdict(result.holds), result.headline)
+    seen = Evidence(seen=(_values_read(operations),)) if workload.startswith("txn") else None
+    return CheckResult(CONSISTENCY, as_verdict(result.holds), result.headline, seen=seen)
 
 
 def _by_own_model(
@@ -84,9 +80,13 @@ def _by_own_model(
         return CheckResult(CONSISTENCY, "fail", str(error), (Finding(str(error)),))
     if result is None:
         return CheckResult(CONSISTENCY, "unknown", "a recording never starts the model's code; add --node")
-    if result.holds is False:
-        return CheckResult(CONSISTENCY, "fail", result.text(), tuple(map(_finding, result.proofs[:MOST])))
-    return CheckResult(CONSISTENCY, as_verdict(result.holds), result.headline)
+    if result.holds is not False:
+        return CheckResult(CONSISTENCY, as_verdict(result.holds), result.headline)
+    findings = (
+        replace(_finding(proof), sentence=f"the model allows no order of {these(len(proof.operations))}")
+        for proof in result.proofs[:MOST]
+    )
+    return CheckResult(CONSISTENCY, "fail", result.text(), tuple(findings))
 
 
 def violation(settings: MaelstromSettings, operations: Sequence[Operation]) -> Finding | None:
@@ -94,16 +94,17 @@ def violation(settings: MaelstromSettings, operations: Sequence[Operation]) -> F
     return next(iter(consistency(settings, operations).violations), None)
 
 
-def _reads_in_vain(operations: Sequence[Operation]) -> int:
-    """How many reads of transactions came after a write of their key; 0 if any read has found a value."""
+def _values_read(operations: Sequence[Operation]) -> Seen:
+    """The reads of transactions that found a value. Weak isolation levels allow a server that stores nothing."""
     done = [(each, json_of(each.result)) for each in operations if each.outcome == "ok"]
-    if any(f == "r" and value not in (None, []) for _, steps in done for f, _, value in steps):
-        return 0
+    found = sum(f == "r" and value not in (None, []) for _, steps in done for f, _, value in steps)
     first_write: dict[Any, float] = {}
     for each, steps in done:
         for key in (key for f, key, _ in steps if f != "r"):
             first_write[key] = min(each.ended or 0, first_write.get(key, inf))
-    return sum(f == "r" and first_write.get(key, inf) < each.began for each, steps in done for f, key, _ in steps)
+    tried = sum(f == "r" and first_write.get(key, inf) < each.began for each, steps in done for f, key, _ in steps)
+    never = Remark("no-value", "no read ever returned a written value", "see that the servers store what is written")
+    return Seen("value", "values read", found, if_never=never if tried >= FAIR_TRIAL else None)
 
 
 def _finding(proof: Proof) -> Finding:

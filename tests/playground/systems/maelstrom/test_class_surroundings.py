@@ -10,11 +10,10 @@ from enum import Enum
 from typing import NamedTuple
 
 import pytest
-from helpers.own_nodes import failures, scenario, subclass
+from helpers.own_nodes import failures, scenario, subclass, verdict
 
 from algorithms.machine import Note
 from nodes.observation import Turn
-from playground.runs.measuring import evidence_of
 from playground.runs.run import Run, run
 from playground.systems.maelstrom.guests.attributes import LEFT_OUT, Copier, Fields, copy_of, value_of
 
@@ -25,8 +24,7 @@ def echo(body: str, imports: str = "", more: str = "") -> str:
 
 
 def evidence(source: str, workload: str = "echo"):
-    running = Run(scenario(workload, source)).play()
-    return evidence_of(running, running.result())
+    return verdict(scenario(workload, source)).effort
 
 
 @pytest.mark.parametrize(

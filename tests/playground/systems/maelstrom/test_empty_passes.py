@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 
 import pytest
-from helpers.own_nodes import failures, scenario, subclass
+from helpers.own_nodes import failures, scenario, subclass, verdict
 
 from playground.checks.verdict import CheckResult
 from playground.runs.run import Run, run
@@ -39,10 +39,9 @@ def test_a_key_is_retired_by_the_writes_of_all_clients_however_slow_they_are(wor
 
 
 def test_a_server_that_stores_nothing_gets_no_verdict() -> None:
-    result = run(scenario("txn-rw-register", subclass("Node", FORGETFUL), "consistency=read-committed,rate=200"))
-    check = next(each for each in result.checks if each.name == "consistency")
-    assert check.verdict == "unknown"
-    assert "no read ever returned a written value" in check.detail
+    result = verdict(scenario("txn-rw-register", subclass("Node", FORGETFUL), "consistency=read-committed,rate=200"))
+    assert result.is_undecided
+    assert result.gaps[0].fact == "no read ever returned a written value"
 
 
 def test_liveness_does_not_wait_for_a_server_that_ignores_the_probe() -> None:
@@ -79,9 +78,15 @@ def on_message(self, m):
 """
 
 
-@pytest.mark.parametrize(("every", "is_blamed"), [(2, False), (1000, True)])
-def test_a_type_of_request_that_never_succeeds_is_excused_only_if_the_others_often_fail_too(every, is_blamed) -> None:
+@pytest.mark.parametrize("every", [2, 1000])
+def test_a_type_of_request_that_never_succeeds_forbids_a_pass_however_the_others_fare(every) -> None:
     steps = ";".join(f"maelstrom: rpc n1 {each};wait 10ms" for each in (*["read 1"] * 8, *["write 1 2"] * 5))
-    source = subclass("Node", RARELY_WRITES.format(every=every))
-    found = failures(run(scenario("lin-kv", source, "rate=0", f"{steps};wait 6s")))
-    assert ('none of 5 requests "write" succeeded' in found.get("availability", "")) == is_blamed
+    result = verdict(
+        scenario("lin-kv", subclass("Node", RARELY_WRITES.format(every=every)), "rate=0", f"{steps};wait 6s")
+    )
+    assert result.gaps[0].fact.startswith("no write ever succeeded")
+
+
+def test_servers_that_share_data_and_never_talk_get_no_pass() -> None:
+    source = subclass("Transactions", "def on_message(self, m): self.name == 'n0' and super().on_message(m)")
+    assert [gap.kind for gap in verdict(scenario("txn-list-append", source)).gaps] == ["apart"]

@@ -7,7 +7,7 @@ from itertools import combinations, pairwise
 from pathlib import Path
 
 import pytest
-from helpers.own_nodes import failures, scenario, subclass
+from helpers.own_nodes import failures, scenario, subclass, verdict
 from msgspec.structs import replace
 
 from nodes.faults import Constant, Uniform
@@ -91,13 +91,13 @@ def test_a_recording_without_the_settings_keeps_its_clients_also_as_a_scenario()
 
 
 def test_a_register_without_cas_is_told_how_to_leave_it_out() -> None:
-    assert "--with cas=0" in failures(run(scenario("lin-kv", REGISTER, "rate=100")))["availability"]
-    assert failures(run(scenario("lin-kv", REGISTER, "rate=100,cas=0"))) == {}
+    assert "--with cas=0" in verdict(scenario("lin-kv", REGISTER, "rate=100")).gaps[0].advice
+    assert failures(verdict(scenario("lin-kv", REGISTER, "rate=100,cas=0"))) == {}
 
 
 def test_a_request_that_never_succeeds_in_a_few_attempts_is_no_pass() -> None:
-    result = run(scenario("g-counter", subclass("Counter", "def on_add(self, m): pass")))
-    assert [each.verdict for each in result.checks if each.name == "availability"] == ["unknown"]
+    result = verdict(scenario("g-counter", subclass("Counter", "def on_add(self, m): pass")))
+    assert result.gaps[0].fact.startswith("no add ever succeeded")
 
 
 def test_commits_that_are_dropped_fail() -> None:
@@ -115,7 +115,7 @@ def test_after_the_time_for_recovery_a_wrong_read_gets_no_second_chance() -> Non
 @pytest.mark.parametrize(
     ("body", "verdicts"),
     [
-        ("self.fail(m, 11)", {"availability": "unknown", "consistency": "unknown", "liveness": "fail"}),
+        ("self.fail(m, 11)", {"availability": "unknown", "liveness": "fail"}),
         (
             "[self.cancel_timer('t') for _ in range(10_001)]",
             dict.fromkeys(("protocol", "availability", "liveness"), "unknown"),

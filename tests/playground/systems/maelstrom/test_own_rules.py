@@ -6,11 +6,10 @@ import shutil
 from pathlib import Path
 
 import pytest
-from helpers.own_nodes import failures, scenario, subclass
+from helpers.own_nodes import failures, scenario, subclass, verdict
 
 from playground.cli.main import _main
 from playground.io.errors import BadInput
-from playground.runs.measuring import decided, evidence_of
 from playground.runs.run import Run, played, run
 from playground.runs.scenario import load
 from playground.search.own_nodes import search_node
@@ -34,12 +33,6 @@ def on_echo(self, m):
 def ruled(rule: str, steps: str = ""):
     """Echo servers that count their requests."""
     return scenario("echo", MARKS + subclass("Echo", COUNTING + rule), "nodes=2,rate=50", steps)
-
-
-def verdict(test):
-    running = Run(test).play()
-    result = running.result()
-    return decided(result, evidence_of(running, result))
 
 
 def test_a_broken_rule_is_a_check_of_its_name_with_the_values_that_it_read() -> None:
