@@ -152,7 +152,6 @@ class Conduct:
         is_election = servers[0].setup.settings.workload == "election"
         return {
             NO_CRASH: of_servers(servers),
-            PROTOCOL: Evidence(seen=(of_peers(servers),)),
             ONE_LEADER: Evidence(seen=(leaders(len(self._agreement.leaders), is_needed=is_election),)),
         }
 
@@ -175,7 +174,8 @@ class Answers:
         availability, targets = (
             _excused(check, overload(world, service)) for check in (self._availability(), self._targets())
         )
-        answered = Evidence(seen=of_requests(self._settings.workload, self._ledger.history.operations))
+        requests = of_requests(self._settings.workload, self._ledger.history.operations)
+        answered = Evidence(seen=(*requests, of_peers(lives(world, service))))
         found = (
             _with_duplicates(answers, repeated_requests(world, service)),
             replace(availability, seen=answered),
