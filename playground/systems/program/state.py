@@ -14,11 +14,18 @@ from playground.status.state import ServiceState
 from playground.status.story import Narrator
 from playground.status.values import SENTENCE, Health, Status
 from playground.status.words import they
-from playground.systems.program.calls import STDERR, STDOUT
+from playground.systems.program.calls import STDERR, STDOUT, script_of
 
 
 class ProgramState(ServiceState):
     """Programs on clients count too, and servers without a program do not."""
+
+    @classmethod
+    def title_with(cls, settings: Any) -> str:
+        """The name of the servers' script, if they all run the same."""
+        nodes = ("", *(line.partition(":")[0] for line in settings.on))
+        scripts = {script_of(tuple(words)) for node in nodes if (words := settings.words(node))}
+        return brief(scripts.pop(), 24) if len(scripts) == 1 else ""
 
     @cached_property
     def programs(self) -> dict[str, str]:

@@ -107,6 +107,8 @@ def draw_group(canvas: Canvas, scene: Scene, group: Group) -> None:
     rows = len(rows_of(scene, canvas.height)) + 1
 
     def draw_panel(panel: Canvas) -> None:
+        # Code that has crashed has nothing to show, although its machine is up.
+        panel.machines = {name: own._replace(up=name in group.servers) for name, own in panel.machines.items()}
         top = _draw_logs(panel, scene, _logs(group), rows) if has_logs else 0
         if panel.height - top >= min(rows, panel.height):
             draw_attributes(panel.part(0, top, panel.width, panel.height), scene, _attributes(scene, group))

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from playground.systems.program.packets import Ack, Data, Datagram, Fin, Probe, Reset, Syn
 from tui.drawing.glyphs import Kind
 from tui.drawing.paper import clip
@@ -10,10 +12,13 @@ from tui.systems.program.tile import tile
 
 LONGEST = 16
 """Characters of a packet's first line."""
+TYPE = re.compile(rb"""["'](?:type|kind|op|cmd|method|action|msg_type|message_type)["']: ?["']([\w.-]+)["']""")
 
 
 def beginning(packet: Data | Datagram) -> str:
-    """The first line if it is text, as in `GET /k1 HTTP/1.1`; otherwise the size."""
+    """The type of a message in JSON, or the first line of a text, as in `GET /k1 HTTP/1.1`; otherwise the size."""
+    if not packet.data[:1].isalpha() and (found := TYPE.search(packet.data, 0, 400)):
+        return clip(found[1].decode(), LONGEST)
     line = packet.data[: 2 * LONGEST].partition(b"\n")[0].strip().decode("latin-1")
     return clip(line, LONGEST) if line and line.isascii() and line.isprintable() else f"{len(packet.data)} B"
 
