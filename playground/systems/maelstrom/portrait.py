@@ -108,19 +108,19 @@ def _votes(value: Any) -> tuple[str, ...] | int | None:
 
 
 def _log(log: Any, others: Mapping[str, Any], writer: Writer) -> LogTail | None:
-    """None unless it is a list, or an object around one."""
+    """None unless it is a list, or an object with one called `entries`."""
     inside = log if isinstance(log, dict) else getattr(log, "__dict__", {})
-    lists = [value for value in (log, *inside.values()) if isinstance(value, list | tuple | deque)]
-    if len(lists) != 1:
-        return None
-    entries = [writer.plain(entry) for entry in list(lists[0])[-TAIL:]]
     fields = {**others, **{str(name): value for name, value in inside.items()}}
+    whole = _named(fields, ("entries",)) if inside else log
+    if not isinstance(whole, list | tuple | deque):
+        return None
+    entries = [writer.plain(entry) for entry in list(whole)[-TAIL:]]
     base = _named(fields, BASE, int)
     if base is None:
         base = _named(_named(fields, ("snapshot",), dict) or {}, (*INDEX, *BASE), int)
     place = _place_of_term([entry for entry in entries if isinstance(entry, list)], _named(fields, TERM, int))
     tail = tuple(_entry(entry, place, writer) for entry in entries)
-    return LogTail(tail, len(lists[0]), base or 0, _named(fields, COMMIT, int))
+    return LogTail(tail, len(whole), base or 0, _named(fields, COMMIT, int))
 
 
 def _place_of_term(entries: Sequence[list[Any]], newest: int | None) -> int | None:

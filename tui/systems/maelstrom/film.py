@@ -23,7 +23,7 @@ from tui.frame.scene import Flight, Memory, Scene
 from tui.frame.screen_time import ScreenTime
 from tui.frame.topology import arrange
 from tui.systems.maelstrom.messages import kind_of
-from tui.systems.maelstrom.tile import Group, Sitter, draw_group
+from tui.systems.maelstrom.tile import ShownCluster, ShownServer, draw_cluster
 from tui.tiles.member import Member
 from tui.tiles.traffic import UNSPOKEN
 
@@ -33,7 +33,7 @@ REMARKS = {"fire": "times out", "restart": "RESTARTS", "stall": "disk stalls"}
 """What stands below a server, by the kind of its step."""
 
 
-class Letter(NamedTuple):
+class ShownMessage(NamedTuple):
     """A message in one picture. Its `mark` is `late`, `copy`, `lost`, `delayed` or empty."""
 
     source: str
@@ -64,64 +64,64 @@ class Stage:
     def draw(self, canvas: Canvas, number: int) -> None:
         """The servers after this step, above a list of its messages."""
         spec, rows = self._session.spec, 1 if canvas.height < 16 else 2
-        letters = self._letters(number)
-        flights = [self._flight(letter) for letter in letters if letter.source != letter.target]
+        messages = self._messages(number)
+        flights = [self._flight(message) for message in messages if message.source != message.target]
         moment = Moment(self._session.world, Aim(self._service.name, "", spec.clients), {}, {})
         topology = arrange(spec.nodes, self._clients, frozenset())
         scene = Scene(self._session, moment, self._service, topology, ScreenTime(), Memory(), lambda: flights)
-        draw_group(canvas.part(0, 0, canvas.width, canvas.height - rows), scene, self._group(number))
+        draw_cluster(canvas.part(0, 0, canvas.width, canvas.height - rows), scene, self._cluster(number))
         below = canvas.part(0, canvas.height - rows, canvas.width, rows)
-        _list_messages(below, letters)
+        _list_messages(below, messages)
         if number and self._told.steps[number - 1].kind == "calm":
             below.fitted(0, 0, "These are the servers as they were when the faults ended.")
 
-    def _group(self, number: int) -> Group:
+    def _cluster(self, number: int) -> ShownCluster:
         told, steps = self._told, self._told.steps[:number]
-        servers = {name: self._sitter(name, steps) for name in told.servers}
+        servers = {name: self._server(name, steps) for name in told.servers}
         logs = (self._portrait(attributes).log for attributes in told.start.values())
         authors = {step.term: step.node for step in steps if step.role == "leader" and step.term is not None}
         now, clients = steps[-1].at if steps else 0, [Member(name) for name in self._clients]
-        return Group(servers, now, next(filter(None, logs), LogTail()), authors, clients)
+        return ShownCluster(servers, now, next(filter(None, logs), LogTail()), authors, clients)
 
-    def _sitter(self, name: str, steps: Sequence[ToldStep]) -> Sitter:
+    def _server(self, name: str, steps: Sequence[ToldStep]) -> ShownServer:
         """The server after these steps. What the last one has changed stands out."""
         own = [step for step in steps if step.node == name]
         states = [self._told.start.get(name, {}), *(step.attributes for step in own)]
         portrait = self._portrait(states[-1])
         if not own:
-            return Sitter(portrait.phase, None, portrait, _own(self._told.start_timers.get(name, {})), {})
+            return ShownServer(portrait.phase, None, portrait, _own(self._told.start_timers.get(name, {})), {})
         last = own[-1]
-        sitter = Sitter(visible(last.role), last.term, portrait, _own(last.timers), {})
+        shown = ShownServer(visible(last.role), last.term, portrait, _own(last.timers), {})
         if last is not steps[-1]:
-            return sitter
+            return shown
         before = self._portrait(states[-2]).values
         replaced = {title: before.get(title, "") for title, now in portrait.values.items() if now != before.get(title)}
-        return sitter._replace(replaced=replaced, remark=REMARKS.get(last.kind, ""))
+        return shown._replace(replaced=replaced, remark=REMARKS.get(last.kind, ""))
 
     def _portrait(self, attributes: Attributes) -> Portrait:
         return portrait_of(attributes, self._workload, are_told=True)
 
-    def _letters(self, number: int) -> list[Letter]:
+    def _messages(self, number: int) -> list[ShownMessage]:
         """What the step gets and sends, and what a later step will get late."""
         if not number:
             return []
         steps, found = self._told.steps, []
         step = steps[number - 1]
         if step.source:
-            found.append(Letter(step.source, step.node, step.message_type, ARRIVING, step.mark))
+            found.append(ShownMessage(step.source, step.node, step.message_type, ARRIVING, step.mark))
         for target, type_name, fate in step.sent:
-            found.append(Letter(step.node, target, type_name, 1.0 if fate else LEAVING, fate))
+            found.append(ShownMessage(step.node, target, type_name, 1.0 if fate else LEAVING, fate))
         for later in steps[number:]:
             if later.mark == "late" and later.sent_in < step.number:
-                found.append(Letter(later.source, later.node, later.message_type, WAITING, "delayed"))
+                found.append(ShownMessage(later.source, later.node, later.message_type, WAITING, "delayed"))
         return found
 
-    def _flight(self, letter: Letter) -> Flight:
+    def _flight(self, message: ShownMessage) -> Flight:
         """Every message has words here, whatever its kind."""
-        kind, words = kind_of(letter.type_name, {}), visible(f"{letter.mark.upper()} {letter.type_name}".strip())
-        source, target = self._place_of(letter.source), self._place_of(letter.target)
+        kind, words = kind_of(message.type_name, {}), visible(f"{message.mark.upper()} {message.type_name}".strip())
+        source, target = self._place_of(message.source), self._place_of(message.target)
         kind = Kind.OTHER if kind in UNSPOKEN else kind
-        return Flight(source, target, kind, letter.progress, lost=letter.mark == "lost", words=words)
+        return Flight(source, target, kind, message.progress, lost=message.mark == "lost", words=words)
 
 
 def _own(timers: Timers) -> Timers:
@@ -129,13 +129,13 @@ def _own(timers: Timers) -> Timers:
     return {name: timer for name, timer in timers.items() if not name.startswith("(")}
 
 
-def _list_messages(canvas: Canvas, letters: list[Letter]) -> None:
+def _list_messages(canvas: Canvas, messages: list[ShownMessage]) -> None:
     """The graph may have no room for their words. Those with a mark come first, so that they are never cut off."""
     colors, x, y = canvas.colors, 0, 0
     grounds = {"lost": colors.vermilion, "late": colors.gold, "copy": colors.pink}
     targets: dict[tuple[str, str, str], list[str]] = {}
-    for letter in sorted(letters, key=lambda letter: letter.mark not in grounds):
-        targets.setdefault((letter.source, letter.type_name, letter.mark), []).append(letter.target)
+    for message in sorted(messages, key=lambda message: message.mark not in grounds):
+        targets.setdefault((message.source, message.type_name, message.mark), []).append(message.target)
     for (source, type_name, mark), names in targets.items():
         words, badge = visible(f"{source} → {' '.join(names)} {type_name}"), mark and f" {visible(mark).upper()} "
         if x and x + cell_len(badge + words) + 1 > canvas.width:

@@ -32,7 +32,7 @@ WITH_VALUES, FEW_ENTRIES = 40, 3
 FACTS = {"in": "messages in", "out": "messages out", "said": "printed last"}
 
 
-class Sitter(NamedTuple):
+class ShownServer(NamedTuple):
     """A server that runs, as it is drawn."""
 
     role: str
@@ -45,10 +45,10 @@ class Sitter(NamedTuple):
     remark: str = ""
 
 
-class Group(NamedTuple):
+class ShownCluster(NamedTuple):
     """The servers at the instant `now`. `new_log` is that of a server which has just been born."""
 
-    servers: Mapping[str, Sitter]
+    servers: Mapping[str, ShownServer]
     now: int
     new_log: LogTail
     authors: Mapping[int, str]
@@ -77,12 +77,12 @@ class Changes:
 def draw_tile(canvas: Canvas, scene: Scene) -> None:
     """The servers of a live run. Only their timers are read in every frame."""
     world, service = scene.world, scene.spec.name
-    group = scene.lately(canvas, lambda: _take(scene))
-    timed = {name: own._replace(timers=own_timers(world.node(name), service)) for name, own in group.servers.items()}
-    draw_group(canvas, scene, group._replace(servers=timed, now=world.now))
+    cluster = scene.lately(canvas, lambda: _take(scene))
+    timed = {name: own._replace(timers=own_timers(world.node(name), service)) for name, own in cluster.servers.items()}
+    draw_cluster(canvas, scene, cluster._replace(servers=timed, now=world.now))
 
 
-def _take(scene: Scene) -> Group:
+def _take(scene: Scene) -> ShownCluster:
     changes, servers = scene.cached("changes", None, Changes), {}
     for name in scene.moment.servers:
         machine = scene.world.machine(name, scene.spec.name)
@@ -91,33 +91,35 @@ def _take(scene: Scene) -> Group:
             if not portrait.values:  # A program shows only what it reports and prints.
                 portrait = Portrait({FACTS.get(title, title): fact for title, fact in machine.view().facts.items()})
             role, term = visible(machine.status.role), machine.status.term
-            servers[name] = Sitter(role, term, portrait, {}, changes.recent(scene, name, portrait))
+            servers[name] = ShownServer(role, term, portrait, {}, changes.recent(scene, name, portrait))
     authors = {leadership.term: leadership.node for leadership in scene.timeline.leaderships if leadership.node}
     links = scene.world.network.links_from.get(SERVICES_NODE, {})  # One exists once a shared service has answered.
     clients = [*clients_of(scene), *([Member(SERVICES_NODE)] if any(name in links for name in servers) else [])]
-    return Group(servers, scene.world.now, scene.timeline.memory or LogTail(), authors, clients)
+    return ShownCluster(servers, scene.world.now, scene.timeline.memory or LogTail(), authors, clients)
 
 
-def draw_group(canvas: Canvas, scene: Scene, group: Group) -> None:
+def draw_cluster(canvas: Canvas, scene: Scene, cluster: ShownCluster) -> None:
     """Draw as much as fits. A film calls this too, so the scene's world is not asked about the servers."""
-    members = [_member(canvas, group, name, len(scene.moment.servers)) for name in scene.moment.servers]
-    spokes = _spokes(group, members)
-    graph = Graph(members, spokes, _words, group.clients, has_mesh=not any(own.role for own in group.servers.values()))
-    has_logs = any(own.portrait.log is not None for own in group.servers.values())
+    members = [_member(canvas, cluster, name, len(scene.moment.servers)) for name in scene.moment.servers]
+    spokes = _spokes(cluster, members)
+    graph = Graph(
+        members, spokes, _words, cluster.clients, has_mesh=not any(own.role for own in cluster.servers.values())
+    )
+    has_logs = any(own.portrait.log is not None for own in cluster.servers.values())
     rows = len(rows_of(scene, canvas.height)) + 1
 
     def draw_panel(panel: Canvas) -> None:
         # Code that has crashed has nothing to show, although its machine is up.
-        panel.machines = {name: own._replace(up=name in group.servers) for name, own in panel.machines.items()}
-        top = _draw_logs(panel, scene, _logs(group), rows) if has_logs else 0
+        panel.machines = {name: own._replace(up=name in cluster.servers) for name, own in panel.machines.items()}
+        top = _draw_logs(panel, scene, _logs(cluster), rows) if has_logs else 0
         if panel.height - top >= min(rows, panel.height):
-            draw_attributes(panel.part(0, top, panel.width, panel.height), scene, _attributes(scene, group))
+            draw_attributes(panel.part(0, top, panel.width, panel.height), scene, _attributes(scene, cluster))
 
     def draw_row(row: Canvas, name: str) -> None:
         if has_logs:
-            draw_indexes(row, scene, _logs(group), name)
-        elif name in group.servers:
-            Flow(row).facts(group.servers[name].portrait.values.items())
+            draw_indexes(row, scene, _logs(cluster), name)
+        elif name in cluster.servers:
+            Flow(row).facts(cluster.servers[name].portrait.values.items())
 
     wanted = (rows + 1) * (1 + has_logs + (canvas.height > 5 * rows + 4)) - 1
     if not draw_with_graph(canvas, scene, graph, draw_panel, rows, wanted, is_long=has_logs):
@@ -127,19 +129,19 @@ def draw_group(canvas: Canvas, scene: Scene, group: Group) -> None:
 # ---------------------------------------------------------------- the graph
 
 
-def _member(canvas: Canvas, group: Group, name: str, servers: int) -> Member:
-    own = group.servers.get(name)
+def _member(canvas: Canvas, cluster: ShownCluster, name: str, servers: int) -> Member:
+    own = cluster.servers.get(name)
     if own is None:
         return Member(name, "crashed" if canvas.is_up(name) else "down", ill=True)
     if own.role == "leader":
-        is_old = own.term is not None and any(term > own.term for term in group.authors)
+        is_old = own.term is not None and any(term > own.term for term in cluster.authors)
         crown = canvas.look.glyphs.roles[Role.LEADER]
         member = Member(name, "old leader" if is_old else "leader", crown, "a leader", loud=True, ill=is_old)
     elif own.role == "candidate":
         member = _candidate(canvas, name, own.portrait.votes, servers)
     elif own.role == "follower" and own.timers:
-        member = Member(name, timer=_share(own.timers[election_timer(own.timers)], group.now))
-        chosen = group.servers.get(own.portrait.voted_for)
+        member = Member(name, timer=_share(own.timers[election_timer(own.timers)], cluster.now))
+        chosen = cluster.servers.get(own.portrait.voted_for)
         if chosen is not None and (chosen.role, chosen.term) == ("candidate", own.term):
             member = member._replace(remark=f"votes for {own.portrait.voted_for}", tone="good")
     else:
@@ -155,10 +157,10 @@ def _candidate(canvas: Canvas, name: str, votes: tuple[str, ...] | int | None, s
     return candidate(canvas, name, tally.words("votes"), tally)
 
 
-def _spokes(group: Group, members: Sequence[Member]) -> list[Spoke]:
+def _spokes(cluster: ShownCluster, members: Sequence[Member]) -> list[Spoke]:
     """Followers are tied to the leader of their term, and voters to their candidate."""
-    leaders = {own.term: name for name, own in group.servers.items() if own.role == "leader"}
-    followers = ((name, own) for name, own in group.servers.items() if own.role == "follower")
+    leaders = {own.term: name for name, own in cluster.servers.items() if own.role == "leader"}
+    followers = ((name, own) for name, own in cluster.servers.items() if own.role == "follower")
     follows = [Spoke(name, leaders[own.term]) for name, own in followers if own.term in leaders]
     votes = [Spoke(voter, member.name, True) for member in members if member.tally for voter in member.tally.granted]
     return [*follows, *votes]
@@ -176,10 +178,10 @@ def _share(timer: tuple[int, int], now: int) -> float:
 # ---------------------------------------------------------------- the logs
 
 
-def _logs(group: Group) -> Logs:
+def _logs(cluster: ShownCluster) -> Logs:
     """An entry is committed if some server has the same one at or before its own commit index."""
-    logs = ((name, own.portrait.log) for name, own in group.servers.items())
-    tails = {name: log.counted_from(group.new_log) for name, log in logs if log is not None}
+    logs = ((name, own.portrait.log) for name, own in cluster.servers.items())
+    tails = {name: log.counted_from(cluster.new_log) for name, log in logs if log is not None}
     has_commits = any(tail.commit is not None for tail in tails.values())
 
     def copy_of(name: str, own: LogTail) -> Log:
@@ -189,7 +191,7 @@ def _logs(group: Group) -> Logs:
             witnesses = (tail for tail in tails.values() if index <= (tail.commit or 0))
             is_final = any(tail.at(index) in (found, None) for tail in witnesses) if has_commits else None
             return Entry(
-                found.term, name if found.term is None else group.authors.get(found.term, ""), is_final, found.words
+                found.term, name if found.term is None else cluster.authors.get(found.term, ""), is_final, found.words
             )
 
         return Log(entry, own.length, own.base, own.commit or 0, lambda index: True)
@@ -216,14 +218,14 @@ def _draw_logs(panel: Canvas, scene: Scene, logs: Logs, rows: int) -> int:
 # ---------------------------------------------------------------- the table
 
 
-def _attributes(scene: Scene, group: Group) -> list[Attribute]:
+def _attributes(scene: Scene, cluster: ShownCluster) -> list[Attribute]:
     """Timers, then short values, then long ones. A column never gets narrower, or the table would jitter."""
-    servers = group.servers
+    servers = cluster.servers
     usual = Counter(name for own in servers.values() for name in own.timers).most_common(MOST_TIMERS)
     columns = [
         Attribute(
             visible(timer),
-            {name: _share(own.timers[timer], group.now) for name, own in servers.items() if timer in own.timers},
+            {name: _share(own.timers[timer], cluster.now) for name, own in servers.items() if timer in own.timers},
         )
         for timer in sorted(dict(usual))
     ]
