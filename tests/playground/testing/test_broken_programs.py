@@ -1,0 +1,68 @@
+"""No way of being broken gets a tick, however the code is written and tested. Unbroken code passes in every way."""
+
+import shutil
+from pathlib import Path
+
+import pytest
+
+from playground.cli.main import _main
+from playground.session.own_code import hosting
+
+FLAWS = ("mute", "half-mute", "crashes-in-the-background", "stalls-early", "stalls-late", "never-connected")
+FEW = ("--seeds", "3", "--jobs", "1")
+TERMINALS = ("terminal.py 0", "terminal.py 1", "terminal.py 2")
+MAELSTROM = ("maelstrom", "test", "-w", "lin-kv", "--node-count", "3", "--time-limit", "12", "--with", "cas=0")
+WAYS = {
+    "test a class": ("test", "node_class.py", *FEW),
+    "test a machine": ("test", "node_machine.py", *FEW),
+    "test a program with threads": ("test", "node_threads.py", *FEW),
+    "test a program with tasks": ("test", "node_asyncio.py", *FEW),
+    "test three terminals": ("test", *TERMINALS, "--client", "terminal_client.py", *FEW),
+    "test a client of Redis": ("test", "redis_worker.py", "--progress", "read", "--progress", "wrote", *FEW),
+    "explore a class": ("explore", "node_class.py", "--steps", "5000", "--jobs", "1"),
+    "explore a program": ("explore", "node_threads.py", "--steps", "2000", "--jobs", "1"),
+    "sweep a class": ("sweep", "node_class.py", "--no-store", *FEW),
+    "sweep a program": ("sweep", "node_asyncio.py", "--no-store", *FEW),
+    "run a class": ("run", "node_class.py", "--with", "cas=0"),
+    "run a program": ("run", "node_threads.py", "--with", "cas=0"),
+    "maelstrom test": (*MAELSTROM, "--bin", "node_threads.py"),
+}
+QUICK = ("explore a class", "run a class")
+
+
+@pytest.fixture
+def verdict(tmp_path, monkeypatch, capsys):
+    """The exit code and the report of a command, on code with a flaw."""
+    shutil.copytree(Path(__file__).with_name("broken"), tmp_path, dirs_exist_ok=True)
+    monkeypatch.chdir(tmp_path)
+    # The search of `test` ends by its steps and not by the clock.
+    monkeypatch.setattr("playground.cli.handlers.test.STEPS", 2_000)
+
+    def of(way, flaw):
+        flaws = tmp_path / "flaws.py"
+        flaws.write_text(flaws.read_text().replace('FLAW = "none"', f'FLAW = "{flaw}"'))
+        code = _main(list(WAYS[way]))
+        return code, "".join(capsys.readouterr())
+
+    yield of
+    hosting().dismiss()
+
+
+def ways():
+    return [pytest.param(way, marks=() if way in QUICK else pytest.mark.slow) for way in WAYS]
+
+
+@pytest.mark.parametrize("way", ways())
+@pytest.mark.parametrize("flaw", FLAWS)
+def test_broken_code_gets_no_tick(verdict, way, flaw):
+    code, report = verdict(way, flaw)
+    assert code in (1, 3), report
+    assert not any(line.startswith("✓") for line in report.splitlines()), report
+
+
+@pytest.mark.parametrize("way", ways())
+def test_unbroken_code_passes(verdict, way):
+    code, report = verdict(way, "none")
+    assert code == 0, report
+    if way.startswith(("test", "explore")):
+        assert len(report.splitlines()) <= 8, report
