@@ -35,6 +35,9 @@ Its first group names the record, the lock or the term.
     help="Take it for a node that speaks Maelstrom's protocol, or for plain programs, whatever it looks like.",
 )
 @click.option("--workload", metavar="NAME", help="For a node: what clients ask for; by default it is found by trying.")
+@click.option(
+    "--steps", type=click.IntRange(1, 10**15), metavar="N", help="For a node: search this many steps, however long it takes."
+)
 @with_option
 @real_time_option
 @click.option("--verbose", "-v", is_flag=True, help="Tell every step of a story, and all that a pass has tried.")

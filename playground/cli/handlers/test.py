@@ -41,7 +41,7 @@ SEARCH_TIME, SWEEP_TIME, SHORT_SHRINK_TIME = 18.0, 28.0, 10.0
 """Real seconds. Unless the user sets a limit, the fast search ends at the first and the sweep at the second."""
 STYLES = {"heading": "bold", "failure": "bold red", "fault": "yellow", "faint": "dim", "success": "bold green", "": ""}
 
-OF_A_NODE = ("workload", "varied", "real_time")
+OF_A_NODE = ("workload", "steps", "varied", "real_time")
 OF_THE_REPORT = ("to", "force", "json", "junit", "verbose", "pdb")
 FOR_ALL = ("programs", "kind", "seeds", "seed", "time", "jobs", "nodes", *OF_THE_REPORT)
 """The options that are in none of these tuples are for plain programs."""
@@ -109,8 +109,8 @@ def _limits(options: dict[str, Any], kind: Kind) -> Limits:
     return Limits(
         jobs=options["jobs"] or cores(),
         seed=first,
-        steps=int(WHOLE.most) if seconds else STEPS,
-        search_time=seconds / 2 if seconds else SEARCH_TIME,
+        steps=options["steps"] or (int(WHOLE.most) if seconds else STEPS),
+        search_time=seconds / 2 if seconds else math.inf if options["steps"] else SEARCH_TIME,
         seeds=range(first, first + count),
         sweep_time=seconds or (SWEEP_TIME if is_usual else math.inf),
         shrink_time=SHORT_SHRINK_TIME if is_usual else SHRINK_TIME,

@@ -10,13 +10,14 @@ from playground.session.own_code import hosting
 
 FLAWS = ("mute", "half-mute", "crashes-in-the-background", "stalls-early", "stalls-late", "never-connected")
 FEW = ("--seeds", "3", "--jobs", "1")
+STEPS = ("--steps", "2000")
 TERMINALS = ("terminal.py 0", "terminal.py 1", "terminal.py 2")
 MAELSTROM = ("maelstrom", "test", "-w", "lin-kv", "--node-count", "3", "--time-limit", "12", "--with", "cas=0")
 WAYS = {
-    "test a class": ("test", "node_class.py", *FEW),
-    "test a machine": ("test", "node_machine.py", *FEW),
-    "test a program with threads": ("test", "node_threads.py", *FEW),
-    "test a program with tasks": ("test", "node_asyncio.py", *FEW),
+    "test a class": ("test", "node_class.py", *STEPS, *FEW),
+    "test a machine": ("test", "node_machine.py", *STEPS, *FEW),
+    "test a program with threads": ("test", "node_threads.py", *STEPS, *FEW),
+    "test a program with tasks": ("test", "node_asyncio.py", *STEPS, *FEW),
     "test three terminals": ("test", *TERMINALS, "--client", "terminal_client.py", *FEW),
     "test a client of Redis": ("test", "redis_worker.py", "--progress", "read", "--progress", "wrote", *FEW),
     "explore a class": ("explore", "node_class.py", "--steps", "5000", "--jobs", "1"),
@@ -35,8 +36,6 @@ def verdict(tmp_path, monkeypatch, capsys):
     """The exit code and the report of a command, on code with a flaw."""
     shutil.copytree(Path(__file__).with_name("broken"), tmp_path, dirs_exist_ok=True)
     monkeypatch.chdir(tmp_path)
-    # The search of `test` ends by its steps and not by the clock.
-    monkeypatch.setattr("playground.cli.handlers.test.STEPS", 2_000)
 
     def of(way, flaw):
         flaws = tmp_path / "flaws.py"
