@@ -107,13 +107,16 @@ def declared(node: str, changes: str = "") -> tuple[str, str]:
     code = Code(node, read_text(node)) if is_file else None
     kind = code.checked() if code is not None and code.is_class else None
     workload = read_changes(changes).get("workload", "")
+    is_guessed = not workload and not (kind is not None and _states_workload(kind))
     if workload:
         _refuse_unknown(workload, "")
-    elif kind is not None and _states_workload(kind):
+    elif kind is not None and not is_guessed:
         workload = _workload_of(kind, node)
     else:
         workload = _found_by_trying(node, _sources(node), OPTIONS.get().real_time, kind is not None)
     faults = "" if kind is None else f"faults={getattr(kind, 'faults', Node.faults) or 'none'}"
+    if is_guessed and workload == "txn-rw-register":  # The usual exercise is a store that is always available.
+        return f"{NAME}-{workload}", f"consistency=read-committed,{faults}".rstrip(",")
     if workload != OWN:
         return f"{NAME}-{workload}", faults
     if not isinstance(requests := getattr(kind, "workload", None), dict):

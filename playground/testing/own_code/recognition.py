@@ -25,8 +25,8 @@ IN_WORDS: dict[Kind, str] = {
 LARGEST = 64_000_000
 """The bytes of a program in another language that are searched for words."""
 INTERPRETERS = ("node", "deno", "bun", "ruby", "perl", "php", "lua", "java", "go", "cargo", "dotnet", "sh", "bash")
-SERVICES = {b"kafka": "broker", b"zookeeper": "keeper", b"redis": "redis-server"}
-"""By a word in a program: the system that `playground serve` has for it."""
+SERVICES = ("kafka", "zookeeper", "redis")
+"""`playground serve` takes these words."""
 
 
 def recognise(lines: Sequence[str], stated: str | None = None) -> Kind:
@@ -53,8 +53,8 @@ def _kind_of(line: str) -> Kind:
     if files is None:
         return "programs"
     content = b"".join(map(_beginning, files)).lower()
-    for word, system in SERVICES.items():
-        if word in content and b"init_ok" not in content and b"maelstrom" not in content:
+    for system in SERVICES:
+        if system.encode() in content and b"init_ok" not in content and b"maelstrom" not in content:
             serve = f"playground serve {system} --chaos leaders -- {visible(line)}"
             raise BadInput(f"only Python runs in virtual time; to give {brief(line)} real ports, run: {serve}")
     return "other-program"
