@@ -64,12 +64,13 @@ stories: $(VENV)/.installed
 digests: $(VENV)/.installed
 	@$(BIN)/python -P tests/digests.py
 
-# After a change that is meant to change the screen. Two of the snapshots are the manual's pictures.
+# After a change that is meant to change the screen. Four of the snapshots are the manual's pictures.
 pictures: $(VENV)/.installed-test
 	$(BIN)/python -m pytest --quiet -m "" tests/tui/test_screen_snapshots.py --snapshot-update
 	cp tests/tui/__snapshots__/test_screen_snapshots/*dashboard-120x36*.svg docs/screen.svg
 	cp tests/tui/__snapshots__/test_screen_snapshots/*lesson-120x36*.svg docs/lesson.svg
 	cp tests/tui/__snapshots__/test_screen_snapshots/*violation-120x36*.svg docs/guide/violation.svg
+	cp tests/tui/__snapshots__/test_screen_snapshots/*own-120x36*.svg docs/own-raft.svg
 
 # The README's moving picture of the tour.
 animation: $(VENV)/.installed

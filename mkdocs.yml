@@ -25,6 +25,7 @@ plugins:
         guide/check.md: guide/checking-histories.md
         guide/client-tests.md: guide/real-clients.md
         guide/clients.md: guide/real-clients.md
+        guide/finding-bugs-in-a-node.md: guide/test-your-code.md
         guide/judge.md: guide/reports-and-verdicts.md
         guide/kafka.md: guide/real-clients.md
         guide/maelstrom.md: guide/your-own-nodes.md
@@ -43,6 +44,7 @@ plugins:
         guide/time.md: guide/time-travel.md
         guide/trio-programs.md: guide/python-services.md
         guide/watch.md: guide/dashboard.md
+        guide/ways-to-test.md: guide/test-your-code.md
         guide/why.md: guide/finding-the-cause.md
         reference/promises.md: reference/compatibility.md
 
@@ -83,12 +85,12 @@ nav:
       - guide/model-checking.md
       - guide/planted-bugs.md
   - Test your own code:
-      - guide/ways-to-test.md
+      - guide/test-your-code.md
       - guide/python-services.md
       - guide/real-clients.md
       - guide/pytest-plugin.md
       - guide/your-own-nodes.md
-      - guide/finding-bugs-in-a-node.md
+      - guide/your-own-rules.md
       - guide/checking-histories.md
   - Systems:
       - systems/ring.md
