@@ -36,7 +36,10 @@ Its first group names the record, the lock or the term.
 )
 @click.option("--workload", metavar="NAME", help="For a node: what clients ask for; by default it is found by trying.")
 @click.option(
-    "--steps", type=click.IntRange(1, 10**15), metavar="N", help="For a node: search this many steps, however long it takes."
+    "--steps",
+    type=click.IntRange(1, 10**15),
+    metavar="N",
+    help="For a node: search this many steps, however long it takes.",
 )
 @with_option
 @real_time_option
