@@ -7,6 +7,7 @@ object with the key `$`: `{"$": "set", "items": [1, 2]}`. Equal values have equa
 from __future__ import annotations
 
 import json
+import sys
 from collections import Counter, defaultdict, deque, namedtuple
 from collections.abc import Callable, Mapping
 from enum import Enum
@@ -85,10 +86,27 @@ class Copier:
 
 def _fingerprint(value: object) -> bytes | None:
     """Far quicker to make than a copy, and most turns leave a long log as it is. None if the value has none."""
-    try:
-        return msgspec.json.encode(value)
-    except (TypeError, ValueError, RecursionError):
-        return None
+    for encoder in _ENCODERS:
+        try:
+            return encoder.encode(value)
+        except (TypeError, ValueError, OverflowError, RecursionError):
+            continue
+    return None
+
+
+def _parts(value: Any) -> object:
+    """Of what the encoders do not know."""
+    return list(value) if isinstance(value, deque) else dict(value) if isinstance(value, Mapping) else _data_in(value)
+
+
+def _data_in(value: object) -> Mapping[str, Any] | None:
+    """The fields of an object. Those of a logger, a lock or a function lead all through the process."""
+    is_foreign = type(value).__module__.partition(".")[0] in sys.stdlib_module_names
+    return None if callable(value) or (is_foreign and not isinstance(value, SimpleNamespace)) else _fields(value)
+
+
+_ENCODERS = msgspec.json.Encoder(enc_hook=_parts), msgspec.msgpack.Encoder(enc_hook=_parts)
+"""Only JSON has numbers of any size, and only MessagePack has tuples as keys."""
 
 
 def copy_of(value: object) -> str:
@@ -103,7 +121,7 @@ def _tagged(value: Any, outer: tuple[object, ...]) -> Any:
         return value
     if isinstance(value, Enum):
         return {"$": "enum", "class": kind.__name__, "name": value.name}
-    if len(outer) > DEEPEST or callable(value) or any(value is container for container in outer):
+    if len(outer) > DEEPEST or any(value is container for container in outer):
         return LEFT_OUT
     outer = (*outer, value)
     if isinstance(value, Mapping):
@@ -117,7 +135,7 @@ def _tagged(value: Any, outer: tuple[object, ...]) -> Any:
         return {"$": "bytes", "hex": value.hex()}
     if isinstance(value, str | int | float):
         return value
-    if (fields := _fields(value)) is None:
+    if (fields := _data_in(value)) is None:
         return LEFT_OUT
     return {"$": "object", "class": kind.__name__, "fields": _tagged(dict(fields), outer)}
 

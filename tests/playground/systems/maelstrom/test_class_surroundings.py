@@ -135,6 +135,18 @@ def test_a_damaged_copy_is_left_out(text: str) -> None:
     assert value_of(text) == LEFT_OUT
 
 
+def test_a_copy_does_not_follow_an_object_of_the_library() -> None:
+    assert value_of(copy_of([logging.getLogger("mine"), print, Fields(a=1)])) == [LEFT_OUT, LEFT_OUT, Fields(a=1)]
+
+
+def test_a_change_deep_within_an_object_is_noticed() -> None:
+    subject, copier = Fields(ring=Fields(points={(1, 2): deque()})), Copier()
+    copier.changes(subject)
+    assert copier.changes(subject) == []
+    subject.ring.points[1, 2].append(2**200)
+    assert [name for name, _ in copier.changes(subject)] == ["ring"]
+
+
 def test_only_changed_attributes_are_copied_again() -> None:
     subject, copier = Fields(log=[1], term=1, gone=0), Copier()
     subject.circle = [subject.log, subject.log]
