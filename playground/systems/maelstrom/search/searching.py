@@ -36,7 +36,7 @@ from playground.systems.maelstrom.search.unrepeated import unrepeated
 from playground.systems.maelstrom.settings import MaelstromSettings
 from playground.systems.maelstrom.specs import hosted, settings_of
 
-OF_A_CLASS, IN_A_SANDBOX, OF_A_PROGRAM = (5_000, 60_000), (5_000, 30_000), (2_000, 8_000)
+OF_A_CLASS, IN_A_SANDBOX, OF_A_PROGRAM = (5_000, 60_000), (5_000, 30_000), (2_000, 12_000)
 """The steps of a batch, and the turns that it may spend on shrinking. A sandbox would end a much longer one."""
 LONG_RUNS = 8
 """One batch in so many has a long run, beginning with the first."""

@@ -5,12 +5,16 @@ Removing a step changes the later messages, so a step names its message by the s
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import count
+from operator import attrgetter
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from playground.checks.histories.history import Operation
+from playground.checks.verdict import Finding
 from playground.systems.maelstrom.search.clients import CAS, FIRST_VALUE, READ, WRITE
 from playground.systems.maelstrom.search.cluster import (
     ASK,
@@ -20,6 +24,7 @@ from playground.systems.maelstrom.search.cluster import (
     MEMBERS,
     RESTART,
     STALL,
+    STEP,
     WAIT,
     Broken,
     Cluster,
@@ -50,27 +55,36 @@ def chosen(steps: Sequence[Step]) -> list[Step]:
 
 
 def repeat(cluster: Cluster, steps: Sequence[Step]) -> None:
-    """Carry out those of the steps that are still possible."""
+    """Carry out those of the steps that are still possible.
+
+    A program's timeouts are hidden in its readings of the clock. So its steps keep their times, where they may be late.
+    """
+    allows = cluster.plan.tolerance
+    keeps_times = cluster.plan.settings.mode != "class" and allows.pauses and allows.delays
     for step in steps:
         cluster.next_id = step.id
-        if step.kind == WAIT:
-            cluster.wait(step.amount)
-        elif step.packet is not None:
-            if packet := _counterpart(cluster, step.packet):
-                cluster.deliver(packet)
-        elif step.node not in cluster.hosts:
-            continue
-        elif step.kind == FIRE:
-            cluster.fire(step.node, step.timer, step.amount)
-        elif step.request is not None:
-            cluster.ask(step.node, step.request)
-        elif step.kind == RESTART:
-            cluster.restart(step.node, step.amount)
-        elif step.kind == MEMBERS:
-            cluster.change_members(step.node)
-        elif step.kind == STALL:
-            cluster.stall(step.node)
+        if keeps_times and step.kind not in (STALL, WAIT):
+            cluster.now = max(cluster.now, step.at - STEP)
+        _take(cluster, step, 0 if keeps_times and step.kind == FIRE else step.amount)
     cluster.next_id = max((each.id for each in steps), default=0) + 1
+
+
+def _take(cluster: Cluster, step: Step, delay: int) -> None:
+    if step.kind == WAIT:
+        cluster.wait(delay)
+    elif step.packet is not None:
+        if packet := _counterpart(cluster, step.packet):
+            cluster.deliver(packet)
+    elif step.kind == FIRE:
+        cluster.fire(step.node, step.timer, delay)
+    elif step.request is not None:
+        cluster.ask(step.node, step.request)
+    elif step.kind == RESTART:
+        cluster.restart(step.node, step.amount)
+    elif step.kind == MEMBERS:
+        cluster.change_members(step.node)
+    elif step.kind == STALL:
+        cluster.stall(step.node)
 
 
 def _counterpart(cluster: Cluster, old: Packet) -> Packet | None:
@@ -94,6 +108,7 @@ class Shrinker:
 
     def shrink(self) -> Failing:
         """The shortest run that was found with the same failure."""
+        self._try(_causes(self.best.steps, self.best.broken.finding))
         self._skip_idle_wakes()
         self._remove_stretches(_halves(len(self.best.steps)))
         before = len(self.best.steps) + 1
@@ -133,17 +148,11 @@ class Shrinker:
                 self._try(rest)
 
     def _skip_idle_wakes(self) -> None:
-        """Let programs sleep until they do something. That fails only with those that count their wake-ups."""
-        steps, first_idle = [], dict[str, int]()
-        for step in self.best.steps:
-            if step.is_idle:
-                first_idle.setdefault(step.node, step.at - step.amount)
-            elif (earliest := first_idle.pop(step.node, None)) is not None and step.kind == FIRE:
-                steps.append(replace(step, amount=step.at - earliest))
-            else:
-                steps.append(step)
-        if len(steps) < len(self.best.steps):
-            self._try(steps)
+        """Let programs sleep until they do something: all at once, or else one by one."""
+        for nodes in (self.best.setting.nodes, *((node,) for node in self.best.setting.nodes)):
+            steps = [step for step in self.best.steps if not (step.is_idle and step.node in nodes)]
+            if len(steps) < len(self.best.steps):
+                self._try(steps)
 
     def _remove_stretches(self, widths: Iterable[int]) -> None:
         for width in widths:
@@ -169,6 +178,24 @@ class Shrinker:
             place = next((place for place, each in enumerate(steps) if each.id == number), None)
             if place is not None and (target := _natural_place(steps, place)) < place:
                 self._try([*steps[:target], steps[place], *steps[target:place], *steps[place + 1 :]], slack=1)
+
+
+def _causes(steps: list[Step], finding: Finding) -> list[Step]:
+    """The steps that can have led to the facts of the finding, through a message or the state of a server."""
+    operations = [part for part in finding.evidence if isinstance(part, Operation)]
+    times = [
+        finding.at,
+        *(lead.at for lead in finding.leads),
+        *(part.ended_at or part.invoked_at for part in operations),
+    ]
+    places = (bisect_right(steps, at, key=attrgetter("at")) for at in times if at is not None)
+    needed, nodes, kept = {steps[place - 1].id for place in places if place}, {""}, []
+    for step in reversed(steps):
+        if step.id in needed or step.node in nodes or step.kind == MEMBERS:
+            kept.append(step)
+            nodes.add(step.node)
+            needed.add(step.packet.cause if step.packet else step.id)
+    return kept[::-1]
 
 
 def _halves(length: int) -> Iterator[int]:

@@ -50,6 +50,8 @@ MARGIN = " " * 8
 MOST_FACTS = 8
 MOST_PRINTED = 4
 """Lines under one entry of a folded story."""
+CONTINUATION = re.compile(r"""(\w+: )?[\s{}\[\]()'"]""")
+"""The beginning of a line that is a piece of a value, perhaps after the name of its server."""
 BEGINNING, END = 8, 40
 """A folded story has at most so many entries before and after the middle that it leaves out."""
 
@@ -88,7 +90,8 @@ def quoted(printed: Sequence[str], folds: bool) -> Iterator[str]:
     opening = f"{MARGIN}  | "
     room = WIDTH - len(opening)
     if folds and len(printed) > MOST_PRINTED:
-        printed = [f"({len(printed) - MOST_PRINTED + 1} more lines)", *printed[1 - MOST_PRINTED :]]
+        shown = ([line for line in printed if not CONTINUATION.match(line)] or printed)[1 - MOST_PRINTED :]
+        printed = [f"({len(printed) - len(shown)} more lines)", *shown]
     for line in printed:
         if folds:
             yield opening + (line if len(line) <= room else f"{line[: room - 1]}…")
