@@ -178,6 +178,8 @@ def _reasons(witness: Witness) -> list[str]:
     possible = f"must have held {either(witness.possible)}" if witness.possible else "had no possible value"
     alone = "this operation" if len(witness.operations) == 1 else "these operations"
     lines = [f"According to {alone} alone, {key} {possible} during the {brief(last.f)} of line {last.began}."]
+    if witness.spoils_others:
+        lines = [f"Whenever the cas of line {last.began} took effect, another of these operations is impossible."]
     if witness.since:
         lines.append(f"The put of line {witness.since} overwrote all that had ended before it.")
     shortest = (

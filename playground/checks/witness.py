@@ -59,6 +59,13 @@ class Witness(Record, frozen=True):
     since: int = 0
     """The position of the put before which the history was cut; 0 if it was not."""
 
+    @property
+    def spoils_others(self) -> bool:
+        """Whether `last` is a cas that may have found its old value, so that `possible` explains nothing."""
+        last = self.last
+        is_swap = last.f == "cas" and last.outcome == "ok"
+        return is_swap and isinstance(last.argument, tuple) and value_text(last.argument[0]) in self.possible
+
 
 def shortest(
     operations: list[Operation], ends: int, visited: int, expired: Callable[[], bool], initial: Atom

@@ -39,18 +39,13 @@ class Failure(NamedTuple):
 
 
 class Searched(NamedTuple):
-    """What a search has come to. `coverage` says in a few lines what it has tried, and what each check has seen."""
+    """What a search has come to. `counts` has the runs, and their steps and messages by kind."""
 
     steps: int
     failure: Failure | None
-    coverage: tuple[str, ...]
     counts: Mapping[str, int]
-    is_empty: bool
-    """Whether no check of safety saw anything, so that a pass means nothing."""
-    troubles: tuple[str, ...] = ()
-    """Why some runs do not count: the simulator did not repeat their failure, or a sandbox ended them."""
-    cpu_seconds: float = 0.0
-    evidence: Evidence = Evidence()
+    cpu_seconds: float
+    evidence: Evidence
 
 
 def can_search(scenario: Scenario) -> bool:

@@ -87,9 +87,10 @@ def main() -> int:
         found, took = hunt(nodes[name], chosen.seed, chosen.seconds)
         failure = found.failure
         caught += failure is not None and (chosen.correct or took <= chosen.seconds)
-        troubles += len(found.troubles)
+        troubles += len(found.evidence.doubts)
+        remarks = [remark.fact for remark in (*found.evidence.doubts, *found.evidence.remarks)]
         told = f"{failure.check}, {failure.steps} steps, {len(failure.story)} lines" if failure else "no failure"
-        print(f"  {name:40}{took:5.1f} s {found.steps:9,} steps  {told}", *found.troubles, flush=True)
+        print(f"  {name:40}{took:5.1f} s {found.steps:9,} steps  {told}", *remarks, flush=True)
     Figure("failures that the simulator did not repeat", troubles, "failures").report()
     Figure(f"{'false alarms in' if chosen.correct else 'caught of'} {len(names)}", caught, "nodes").report()
     return 0

@@ -6,7 +6,7 @@ expected to bear a crash. Nothing tells whether it relies on clocks, or handles 
 
 from __future__ import annotations
 
-from algorithms.machine import Append, Save
+from algorithms.machine import Append, Effect, Save
 from algorithms.maelstrom.node import Node
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn, Watch
@@ -16,6 +16,7 @@ from playground.runs.run import Run
 from playground.runs.scenario import Scenario, built_in
 from playground.session.plugin.registry import system_of
 from playground.systems.maelstrom.guests.python_class import Code
+from playground.systems.maelstrom.guests.python_program import FILES
 from playground.systems.maelstrom.options import read_changes
 from playground.systems.maelstrom.settings import NAME
 from playground.systems.maelstrom.specs import settings_of
@@ -77,7 +78,7 @@ def _saves_state(scenario: Scenario) -> bool:
     writers: list[str] = []
 
     def observe(seen: Observation) -> None:
-        if type(seen) is Turn and any(type(each) is Save or type(each) is Append for each in seen.effects):
+        if type(seen) is Turn and any(map(_is_state, seen.effects)):
             writers.append(seen.node)
 
     # A seed that no sweep has: what the servers write under a seed is remembered for its replays.
@@ -85,3 +86,8 @@ def _saves_state(scenario: Scenario) -> bool:
         while not writers and run.session.world.now < REHEARSAL:
             run.play_to(run.session.world.now + STEP)
     return bool(writers)
+
+
+def _is_state(effect: Effect) -> bool:
+    """A file that a program never syncs is probably its log."""
+    return type(effect) is Save or (type(effect) is Append and (effect.sync or effect.journal != FILES))

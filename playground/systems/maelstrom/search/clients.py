@@ -168,7 +168,9 @@ class Clients:
             case "own":
                 return self._of_own_workload(request)
             case "kafka":
-                return _of_logs(caller, request)
+                return _of_logs(
+                    caller, request, max(other.positions.get(str(key), 0) for other in self.callers.values())
+                )
             case "lock":
                 return ("release" if kind == READ else "acquire",)
             case "unique-ids":
@@ -195,12 +197,13 @@ class Clients:
         return own_words(settings, kind, request.value, keys[request.key % len(keys)] if type(keys) is list else None)
 
 
-def _of_logs(caller: Caller, request: Request) -> tuple[Any, ...]:
+def _of_logs(caller: Caller, request: Request, polled: int) -> tuple[Any, ...]:
+    """`polled` is how far any client has got in the log."""
     key, position = str(request.key), caller.positions.get(str(request.key), 0)
     if request.kind == WRITE:
         return "send", key, request.value
     if request.kind == READ:
         return "poll", encode({key: position if request.value % 2 else 0})
-    if position and request.value % 3:
-        return "commit_offsets", encode({key: position - 1})
+    if polled and request.value % 3:
+        return "commit_offsets", encode({key: (position or polled) - 1})
     return "list_committed_offsets", encode([key])

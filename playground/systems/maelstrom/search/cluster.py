@@ -52,10 +52,11 @@ MOST_TO_ITSELF = 200
 """The most messages of a server to itself in one step. Beyond that it is probably waiting for another message."""
 MOST_WAKES = 200
 """How often a program that polls is woken in one step, until it has read its input."""
-LONGEST_NAP = 500 * MS
+USUAL_NAP, LONGEST_NAP = 500 * MS, 10 * SECOND
+"""A program that polls sleeps longer than the first only when it has been idle for seconds."""
 MOST_STEPS = 5_000
 """Of a run, with those that it takes to converge."""
-CLIENT = MaelstromClientSettings(timeout=3_600 * SECOND, server="own")
+CLIENT = MaelstromClientSettings(timeout=1_000_000 * SECOND, server="own")
 
 Write = Save | Append | Trim | Erase
 WRITES = frozenset(get_args(Write))
@@ -280,7 +281,8 @@ class Cluster:
         timer = host.timers.get(WAKE)
         if timer is None or host.idle_since is None or not self._allows.pauses:
             return 0
-        nap = min(round(share * (timer.set_at - host.idle_since)), LONGEST_NAP)
+        idle = timer.set_at - host.idle_since
+        nap = min(round(share * idle), max(USUAL_NAP, idle // 4), LONGEST_NAP)
         return max(0, timer.set_at + nap - timer.earliest)
 
     def ask(self, node: str, request: Request) -> Caller | None:

@@ -1,27 +1,21 @@
-"""Counts what the runs of a search contained, so that a pass can say what it has tried and what each check has seen."""
+"""Counts what the runs of a search contained, as the evidence of a pass."""
 
 from __future__ import annotations
 
-import textwrap
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Sequence
 
 from msgspec import Struct, field
 
-from algorithms.machine import counted
 from algorithms.maelstrom.protocol import OWN
 from playground.checks.evidence import Evidence, Remark, Seen, heard, leaders
-from playground.io.wording import listed
 from playground.runs.result import LIVENESS
-from playground.systems.maelstrom.checks import NOTHING_SEEN, ONE_LEADER, SAME_STORE
-from playground.systems.maelstrom.consistency import CONSISTENCY
+from playground.systems.maelstrom.checks import SAME_STORE
 from playground.systems.maelstrom.evidence import of_servers, of_type
 from playground.systems.maelstrom.rules.declared import requests_of
 from playground.systems.maelstrom.search.clients import CAS
-from playground.systems.maelstrom.search.cluster import ASK, FIRE, RESTART, STALL, Cluster
+from playground.systems.maelstrom.search.cluster import ASK, RESTART, STALL, Cluster
 from playground.systems.maelstrom.search.plan import Plan, Tolerance
-from playground.systems.maelstrom.search.story import WIDTH
-from playground.systems.maelstrom.server import NO_CRASH, PROTOCOL
 from playground.systems.maelstrom.settings import SERVICES_NODE
 
 BOOT = 1
@@ -84,7 +78,7 @@ def evidence_of(plan: Plan, tally: Tally, doubts: Sequence[Remark]) -> Evidence:
     if counts["sent"]:
         seen.append(heard(counts["sent"] - counts["lost"], counts["sent"]))
     return Evidence(
-        faults=tuple((noun, counts[key]) for is_allowed, noun, key in _faults(plan.tolerance) if is_allowed),
+        faults=_faults(plan.tolerance, counts),
         requests=counts[ASK],
         succeeded=counts["succeeded"],
         wants_work=bool(types),
@@ -96,46 +90,12 @@ def evidence_of(plan: Plan, tally: Tally, doubts: Sequence[Remark]) -> Evidence:
     ).plus(tally.evidence)
 
 
-def _faults(allows: Tolerance) -> tuple[tuple[bool, str, str], ...]:
-    """For each kind: whether it is allowed, its name, and its key in the counts."""
-    return (
+def _faults(allows: Tolerance, counts: Counter[str]) -> tuple[tuple[str, int], ...]:
+    kinds = (
         (allows.loses, "lost message", "lost"),
         (allows.reorders, "reordered message", "overtaken"),
         (allows.copies, "copied message", "copied"),
         (allows.restarts, "restart", RESTART),
         (allows.loses_power, "stalled disk", STALL),
     )
-
-
-def is_empty(plan: Plan, counts: Mapping[str, int]) -> bool:
-    """Whether the check that the workload exists for saw nothing."""
-    return not counts.get("leaders" if plan.settings.workload == "election" else "succeeded")
-
-
-def coverage(plan: Plan, counts: Mapping[str, int]) -> Iterator[str]:
-    """Lines of 100 columns at most."""
-    for line in _sentences(plan, Counter(counts)):
-        yield from textwrap.wrap(line, WIDTH, initial_indent="  ", subsequent_indent="    ")
-
-
-def _sentences(plan: Plan, counts: Counter[str]) -> Iterator[str]:
-    allows, sizes = plan.tolerance, " or ".join(dict.fromkeys(str(len(each)) for each in plan.clusters))
-    logs = ", some with max_log from 1 to 3" if len(plan.inits) > 1 else ""
-    yield f"{counted(counts['runs'], 'run')} on {sizes} servers{logs}"
-    faults = _faults(allows)
-    tried = [counted(counts[key], noun) for is_allowed, noun, key in faults if is_allowed]
-    yield f"tried: {listed([counted(counts[FIRE], 'timeout'), *tried])}"
-    left_out = [f"{noun}s" for is_allowed, noun, _ in faults if not is_allowed]
-    yield f"not tried: {listed([*left_out, *['late timers'] * (not allows.pauses), 'wrong clocks'])}"
-    if counts["abandoned"]:
-        yield f"{counted(counts['abandoned'], 'run')} had to be broken off, because the servers never came to rest"
-    if counts["steps"]:
-        yield f"✓ {NO_CRASH}, {PROTOCOL}: {counted(counts['steps'], 'step')}"
-    answered = f"{counts['succeeded']:,} of {counted(counts[ASK], 'request')} succeeded"
-    for check, count, seen, unseen in (
-        (ONE_LEADER, counts["leaders"], f"{counted(counts['leaders'], 'term')} had a leader", NOTHING_SEEN[ONE_LEADER]),
-        (SAME_STORE, counts["stores"], f"{counted(counts['stores'], 'comparison')}", NOTHING_SEEN[SAME_STORE]),
-        (CONSISTENCY, counts["succeeded"], answered, f"saw nothing: {answered}"),
-    ):
-        if check != CONSISTENCY or plan.settings.workload != "election":
-            yield f"✓ {check}: {seen}" if count else f"- {check}: {unseen}"
+    return tuple((name, counts[key]) for is_allowed, name, key in kinds if is_allowed)

@@ -38,8 +38,10 @@ QUIET = 12
 """Hops after which an exchange is broken off."""
 ELECTIONS = (2, 2, 2, 3, 4, QUIET)
 """How many hops an election may take."""
-WAKES = 24
+WAKES = 20
 """How often a program is woken in a row until it does something. As its naps grow, that is about ten seconds."""
+RARE_WAKING, FORGIVEN = 0.005, 8
+"""The least chance that this is tried, and how often it may be in vain once it has paid."""
 
 
 @dataclass
@@ -54,7 +56,7 @@ class Experience:
     slowest_recovery: int = 0
     """Microseconds."""
     wakes_in_vain: int = 0
-    """How often in a row a program had `WAKES` wake-ups, and did nothing."""
+    """How often in a row a program had `WAKES` wake-ups and did nothing, beyond what is forgiven."""
 
     def learn(self, cluster: Cluster) -> None:
         self.worked.update(kind for kind, _ in cluster.clients.worked)
@@ -162,14 +164,15 @@ class Driver:
         cluster, experience = self.cluster, self._experience
         if name != WAKE:
             return cluster.fire(node, name)
-        is_patient = self.chance(2 / (1 + experience.wakes_in_vain))
-        for _ in range(WAKES if is_patient else 1):
+        if not self.chance(max(RARE_WAKING, 2.0 ** (1 - experience.wakes_in_vain))):
+            return False
+        for _ in range(WAKES):
             if not cluster.fire(node, WAKE, cluster.lateness(node, 1)):
                 return False
             if not cluster.steps[-1].is_idle:
-                experience.wakes_in_vain = 0
+                experience.wakes_in_vain = -FORGIVEN
                 return True
-        experience.wakes_in_vain += is_patient
+        experience.wakes_in_vain += 1
         return False
 
     def _provoke(self, node: str) -> bool:

@@ -6,7 +6,7 @@ minority, and those that the followers do not honour or forget in a restart.
 
 from __future__ import annotations
 
-from playground.systems.maelstrom.search.clients import WRITE
+from playground.systems.maelstrom.search.clients import READ, WRITE
 from playground.systems.maelstrom.search.driver import QUIET, Driver
 
 
@@ -23,7 +23,14 @@ class Leases:
             return
         others = [name for name in driver.names if name not in (leader, rival)]
         supporters, voters = (driver.around(first, driver.majority, others) for first in (leader, rival))
-        self._renew(supporters, driver.rng.choice((1, 2, 4, 7)))
+        if driver.chance(0.25):  # All get a write, and their replies stay under way.
+            driver.ask(leader, WRITE, key)
+            driver.talk(driver.names, 1)
+            self._cluster.fresh.clear()
+        else:
+            self._renew(supporters, driver.rng.choice((1, 2, 4, 7)))
+        if driver.chance(0.3):  # A lease may begin only with a read.
+            driver.is_served(leader, supporters, READ, key)
         if driver.chance(0.3):
             for name in voters[1:]:
                 driver.restart(name)

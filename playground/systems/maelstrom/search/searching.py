@@ -29,7 +29,7 @@ from playground.systems.maelstrom.options import kinds_named
 from playground.systems.maelstrom.rules.rulebook import Sources
 from playground.systems.maelstrom.search.batch import Lead, Result, Searcher, Task, run_batch
 from playground.systems.maelstrom.search.cluster import CALM
-from playground.systems.maelstrom.search.coverage import Tally, coverage, evidence_of, is_empty
+from playground.systems.maelstrom.search.coverage import Tally, evidence_of
 from playground.systems.maelstrom.search.plan import Plan, Tolerance
 from playground.systems.maelstrom.search.realization import is_stuck, realized
 from playground.systems.maelstrom.search.unrepeated import unrepeated
@@ -162,13 +162,8 @@ class Findings:
         return self._turns >= self._found_at + excess * shrinking
 
     def so_far(self) -> Searched:
-        plan, tally = self._plan, self._tally
-        lines, saw_nothing = tuple(coverage(plan, tally.counts)), is_empty(plan, tally.counts)
-        troubles = tuple(doubt.fact for doubt in self._doubts)
-        evidence = evidence_of(plan, tally, self._doubts[:1])
-        return Searched(
-            tally.effort, self._failure, lines, tally.counts, saw_nothing, troubles, tally.cpu_seconds, evidence
-        )
+        tally, evidence = self._tally, evidence_of(self._plan, self._tally, self._doubts[:1])
+        return Searched(tally.effort, self._failure, tally.counts, tally.cpu_seconds, evidence)
 
 
 def plan_for(scenario: Scenario, sources: Iterable[str], faults: str | None, sizes: tuple[int, ...]) -> Plan:

@@ -14,6 +14,7 @@ from helpers.own_bugs import BUGS, CORRECT, source_of
 from helpers.own_nodes import subclass
 from msgspec.structs import replace
 
+from playground.checks.decision import decide
 from playground.cli.main import _main
 from playground.runs.run import played
 from playground.runs.scenario import load
@@ -47,8 +48,15 @@ class Store(Node):
             self.reply(request)
 """
 """It is right unless a message arrives twice."""
-STALE = RELAY.replace("self.name != self.nodes[0]", "False")
-"""Each server has its own data."""
+STALE = (
+    RELAY.replace("self.name != self.nodes[0]", "False")
+    + """
+    def on_start(self):
+        self.store = {}
+        self.send(self.nodes[0], "hello")
+"""
+)
+"""Each server has its own data. They talk, so that nobody takes this for the code of a single server."""
 TICKING = subclass(
     "Node",
     """
@@ -171,8 +179,8 @@ def test_a_failure_is_short_is_told_with_its_copy_and_fails_in_a_replay() -> Non
 @pytest.mark.parametrize("faults", ["none", "partition", "partition+reorder+pause"])
 def test_a_node_gets_only_the_faults_that_it_lists(faults: str) -> None:
     found = searched(f"{RELAY}\n    faults = {faults!r}", 600)
-    assert (found.failure, found.troubles, found.counts["copied"]) == (None, (), 0)
-    assert "copied messages" in next(each for each in found.coverage if "not tried" in each)
+    assert (found.failure, found.evidence.doubts, found.counts["copied"]) == (None, (), 0)
+    assert "copied message" not in dict(found.evidence.faults)
 
 
 def test_the_result_does_not_depend_on_comments() -> None:
@@ -182,8 +190,7 @@ def test_the_result_does_not_depend_on_comments() -> None:
 
 def test_a_pass_gives_no_tick_to_a_check_that_saw_nothing() -> None:
     found = searched(source_of("register"), 500)
-    marks = [each.strip().partition(":")[0] for each in found.coverage[-3:]]
-    assert marks == ["- one-leader", "- same-store", "✓ consistency"]
+    assert {seen.kind for seen in found.evidence.seen} == {"request", "peer-message", "liveness"}
 
 
 def test_a_node_that_refuses_everything_does_not_pass() -> None:
@@ -193,7 +200,7 @@ def test_a_node_that_refuses_everything_does_not_pass() -> None:
 def test_lives_share_no_global_variable() -> None:
     source = "SEEN = []\n" + subclass("Node", "def on_start(self):\n    assert not SEEN\n    SEEN.append(1)")
     found = searched(source, 300)
-    assert (found.failure, found.troubles) == (None, ())
+    assert (found.failure, found.evidence.doubts) == (None, ())
 
 
 def test_an_exception_is_told_with_its_line() -> None:
@@ -205,7 +212,7 @@ def test_a_failure_that_the_simulator_does_not_repeat_is_not_the_users(monkeypat
     monkeypatch.setattr(searching, "realized", lambda spec, plan, setting, moves: realized(spec, plan, setting, ()))
     found = searched(STALE, 1_000)
     assert found.failure is None
-    assert "the simulator did not repeat a failure of consistency" in found.troubles[0]
+    assert "the simulator did not repeat a failure of consistency" in found.evidence.doubts[0].fact
 
 
 def test_a_node_that_reads_max_log_gets_small_ones() -> None:
@@ -221,7 +228,7 @@ def test_a_node_may_inherit_from_a_neighbouring_file() -> None:
 def test_a_machine_may_take_its_records_from_a_neighbouring_file() -> None:
     written(source_of("single_decree"), "base.py")
     found = searched("from base import Server\nclass Mine(Server):\n    pass", 300)
-    assert (found.failure, found.is_empty) == (None, False)
+    assert (found.failure, found.evidence.succeeded > 0) == (None, True)
 
 
 @pytest.mark.slow
@@ -261,7 +268,7 @@ QUICK = (
 )
 def test_the_bugs_of_many_algorithms_are_found_and_told_in_100_columns(name: str) -> None:
     found = searched(source_of(name), 1_000_000)
-    assert found.troubles == ()
+    assert found.evidence.doubts == ()
     assert max(map(len, (*found.failure.story, *found.failure.unfolded))) <= 100
 
 
@@ -271,7 +278,8 @@ def test_the_bugs_of_many_algorithms_are_found_and_told_in_100_columns(name: str
 @pytest.mark.parametrize("name", CORRECT)
 def test_a_correct_node_passes_and_serves(name: str, steps: int) -> None:
     found = searched(source_of(name), steps)
-    assert (found.failure, found.troubles, found.is_empty) == (None, (), False)
+    gaps = [gap.fact for gap in decide((), found.evidence).gaps]
+    assert (found.failure, gaps) == (None, ["no cas ever succeeded"] * (name == "register"))
 
 
 # ---------------------------------------------------------------- commands
