@@ -34,7 +34,9 @@ class Leases:
         if driver.chance(0.3):
             for name in voters[1:]:
                 driver.restart(name)
-        if driver.take_over(rival, voters) and driver.is_served(rival, voters, WRITE, key):
+        # The read shows that a write which is still open has taken effect, so that it cannot be the newest later.
+        served = (driver.is_served(rival, voters, kind, key) for kind in (READ, WRITE))
+        if driver.take_over(rival, voters) and all(served):
             self._ask_the_deposed([name for name in driver.names if name not in voters], key)
 
     def _renew(self, group: list[str], times: int) -> None:
