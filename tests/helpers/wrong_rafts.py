@@ -162,6 +162,41 @@ RIGHT = {
         ),
         ("    def wait(self):\n", "    def wait(self):\n        self.willing = set()\n"),
     ),
+    "deadlines, a sticky leader and a check of the quorum": (
+        (
+            'self.set_timer("election", 0.15, 0.3)\n',
+            """self.deadline = self.now + __import__("random").uniform(0.3, 0.6)
+        if not hasattr(self, "heard"):
+            self.heard, self.led_at = {}, self.now
+            self.set_timer("tick", 0.02)
+""",
+        ),
+        (
+            "    def on_timer(self, name):\n",
+            """    def on_timer(self, name):
+        if name == "tick":
+            self.set_timer("tick", 0.02)
+            if self.role == "leader" or self.now < self.deadline:
+                return
+            name = "election"
+        if self.role == "leader" and sum(self.now < at + 0.6 for at in self.heard.values()) < len(self.nodes) // 2:
+            self.role = "follower"
+            return
+""",
+        ),
+        (
+            '        if message["term"] > self.term:\n',
+            """        if message["type"] == "vote" and self.role == "follower" and self.now < self.led_at + 0.3:
+            return None
+        self.heard[message["src"]] = self.now
+        if message["term"] > self.term:
+""",
+        ),
+        (
+            'self.role = "follower"\n        self.wait()',
+            'self.role, self.led_at = "follower", self.now\n        self.wait()',
+        ),
+    ),
     "fast backtracking": (
         (
             'self.send(message["src"], "progress", term=self.term, ok=False, index=self.last_applied)',

@@ -139,6 +139,6 @@ def _why_nobody_leads(test: Scenario, begin: int, end: int) -> str:
 def _with_a_majority(inquiry: Inquiry, servers: Sequence[str]) -> Iterator[str]:
     running = [node for node in servers if inquiry.answer("up", [node]) and not inquiry.answer("paused", [node])]
     for node in running:
-        links = (([node, peer], [peer, node]) for peer in running if peer != node)
-        if 2 * (1 + sum(all(inquiry.answer("linked", way) for way in both) for both in links)) > len(servers):
+        peers = (peer for peer in running if peer != node and inquiry.answer("linked", [node, peer]))
+        if 2 * (1 + sum(bool(inquiry.answer("linked", [peer, node])) for peer in peers)) > len(servers):
             yield node

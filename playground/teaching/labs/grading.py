@@ -38,11 +38,13 @@ VISIBLE = (1, 2)
 HIDDEN = 2
 """How many hidden seeds each test has."""
 SAFETY = ("one-leader", "same-store", "consistency")
-"""The checks whose failure in a test makes its part unsafe. In the search, all but `liveness` do."""
+"""The checks whose failure in a test makes its part unsafe. In the search, all do but that of progress."""
 UNSAFE_SHARE = 0.4
 """What an unsafe part keeps of its points."""
 STUCK_SHARE = 0.8
 """What a part keeps that has passed every test, if the search makes its servers stop serving for good."""
+PROGRAM_SLOWDOWN = 10
+"""A step of a program takes about this many times as long as one of a class, so it gets fewer."""
 SEARCH = "search"
 """The name of the mark for a failure that the search has found."""
 
@@ -96,9 +98,8 @@ def _failure(test: Scenario, seeds: Sequence[int], source: str = "") -> _Failure
     for seed in seeds:
         running = played(replace(test, seed=seed))
         result = running.result()
-        if failed := [
-            check for check in decided(result, evidence_of(running, result)).checks if check.verdict != "pass"
-        ]:
+        checks = decided(result, evidence_of(running, result)).checks
+        if failed := [check for check in checks if check.verdict != "pass"]:
             safety = (*SAFETY, *hosting().safety_rules(test.spec))
             is_unsafe = any(check.name in safety and check.verdict == "fail" for check in failed)
             return _Failure(seed, feedback(running, failed, safety, source), is_unsafe)
@@ -178,17 +179,19 @@ def _searched(marks: list[Mark], test: Scenario, search: PartSearch, command: st
     """The search's seed is no secret: its runs change with the code's behaviour, so nothing can be tuned to them."""
     part, has_passed = marks[0].part, not any(mark.complaint for mark in marks)
     steps = max(search.steps, search.full_marks_steps) if has_passed else search.steps
+    if not hosting().class_file(test.spec):
+        steps //= PROGRAM_SLOWDOWN
     servers = search.servers or (() if len(test.spec.nodes) <= max(SIZES) else SIZES)
     searching = partial(search_node, test, steps, search.faults, servers, seed=part)
     found = searching(checks_progress=has_passed)
-    failure = found.failure
-    if failure and failure.check == LIVENESS:
-        # That has ended the search, and must not hide what costs more.
-        failure = searching(checks_progress=False).failure or failure
-    if failure:
+    unsafe = found.failure
+    if has_passed and unsafe and unsafe.check == LIVENESS:
+        # Getting stuck has ended the search, and must not hide what costs more.
+        unsafe = searching(checks_progress=False).failure
+    if failure := unsafe or found.failure:
         size = f"{counted(failure.steps, 'step')} on {counted(failure.servers, 'server')}"
         mark = Mark(part, SEARCH, "Short random runs break nothing", 0.0, f"{failure.check} fails in {size}")
-        mark = mark._replace(command=command, story=failure.story, is_unsafe=failure.check != LIVENESS)
+        mark = mark._replace(command=command, story=failure.story, is_unsafe=bool(unsafe))
         return [tested._replace(share=STUCK_SHARE) for tested in (*marks, mark)]
     decision = decide((), found.evidence)
     is_undecided = decision.outcome == "undecided"

@@ -24,18 +24,14 @@ def _by_part(marks: Iterable[Mark]) -> dict[str, list[Mark]]:
     return {part: list(own) for part, own in groupby(marks, key=lambda each: each.part)}
 
 
-def _flaw(mark: Mark) -> str:
-    """Why the tests of its part earn only a share."""
-    return {UNSAFE_SHARE: "unsafe", STUCK_SHARE: "liable to get stuck"}[mark.share]
+def _reduction(mark: Mark) -> str:
+    flaw = "unsafe" if mark.share == UNSAFE_SHARE else "liable to get stuck"
+    return f"{flaw}, so its tests earn {mark.share:.0%} of their points"
 
 
 def _explanation(mark: Mark) -> str:
     if not mark.complaint:
-        return (
-            f"It passes, but earns {mark.share:.0%} of its points: this part is {_flaw(mark)}."
-            if mark.share < 1
-            else ""
-        )
+        return f"It passes, but this part is {_reduction(mark)}." if mark.share < 1 else ""
     first, *calls = mark.complaint.split("\n")
     told = (fill(shorten(first, 3 * WIDTH, placeholder=" ..."), WIDTH), *calls, *mark.story, fill(mark.hint, WIDTH))
     return "\n".join(filter(None, (*told, mark.command and f"see it: {mark.command}")))
@@ -45,11 +41,7 @@ def lines(mark: Mark, earlier: Sequence[Mark]) -> Iterator[str]:
     """What a person reads of one more test. Only a story and the first failure of each part are explained in full."""
     own = [each for each in earlier if each.part == mark.part]
     if not own:
-        yield (
-            f"{mark.part} ({_flaw(mark)}, so its tests earn {mark.share:.0%} of their points)"
-            if mark.share < 1
-            else mark.part
-        )
+        yield f"{mark.part} ({_reduction(mark)})" if mark.share < 1 else mark.part
         if mark.searched and mark.share == 1:
             yield f"  {mark.searched}"
     yield f"  {'✗' if mark.complaint else '✓'} {mark.title}"
