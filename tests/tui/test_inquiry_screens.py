@@ -157,6 +157,8 @@ async def test_jumps_go_by_faults_events_and_marks() -> None:
     async with PlaygroundApp(main).run_test() as pilot:
         typed(main, *CRASH, "mark late")
         await pilot.press("less_than_sign")
+        assert main.run.now == SECOND - 1
+        await pilot.press("greater_than_sign")
         assert main.run.now == SECOND
         typed(main, "go next event")
         assert "timer ran out" in main.run.log.lines[-1].text

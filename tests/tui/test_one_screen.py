@@ -61,7 +61,9 @@ async def test_each_zoom_keeps_the_header_the_story_and_the_timeline_and_escape_
             assert words in "".join(shown(app).splitlines()[2:])
             assert " machines " not in shown(app)
             assert [view.parts[name].plain for name in (layout.STORY, layout.LANES)] == around
-            assert (shown(app).splitlines()[0] == before.splitlines()[0]) or key == "o", "The charts show all services."
+            header = shown(app).splitlines()[0]
+            assert (header[:21], header[-20:]) == (before[:21], before.splitlines()[0][-20:])
+            assert "unavailable" in header, "It speaks for the tiles that are out of sight."
             await press(pilot, "escape")
             assert shown(app) == before
 

@@ -83,7 +83,8 @@ class Touring:
 
     def _light(self, spotlight: Spotlight) -> None:
         if spotlight.service != self._spotlight.service:
-            self._subjects.append((self._playback.run.now, spotlight.service))
+            # The lines of this instant are on the screen already, unless this is the first picture.
+            self._subjects.append((self._playback.run.now - (not self._subjects), spotlight.service))
         self._spotlight = spotlight
 
     def action_tutor(self) -> None:

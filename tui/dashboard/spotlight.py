@@ -17,7 +17,7 @@ DIMMED = 0.3
 DOUBLE = str.maketrans("╭╮╯╰─│┏┓┛┗━┃", "╔╗╝╚═║" * 2)
 HASHES = str.maketrans("+-|@", "####")
 
-REACH, LENGTH = 3, 3
+REACH, LENGTH = 2, 3
 """An arrow stands at most so many columns from its thing, and is at most so long."""
 
 
@@ -51,16 +51,16 @@ def _frame(canvas: Canvas) -> None:
 
 
 def _point(canvas: Canvas, thing: tuple[str, str]) -> None:
-    """The arrow covers no word: it takes the nearest empty cell beside the first place where the thing is drawn."""
+    """The arrow covers no word: it takes the most empty cells beside the first place where the thing is drawn."""
     for target in (target for target in canvas.marks.targets if (target.kind, target.value) == thing):
-        for gap in range(REACH):
-            for x, way, head in ((target.x - 1 - gap, -1, "►"), (target.x + target.width + gap, 1, "◄")):
-                cells = list(takewhile(partial(_is_empty, canvas, y=target.y), range(x, x + way * LENGTH, way)))
-                for column in cells:
-                    canvas.text(column, target.y, head if column == x else "═", canvas.colors.gold, bold=True)
-                if cells:
-                    canvas.explain(head, canvas.colors.gold, "what the tour or the lesson speaks of")
-                    return
+        ends = ((target.x - 1, -1), (target.x + target.width, 1))
+        ways = (range(x + way * gap, x + way * (gap + LENGTH), way) for gap in range(REACH) for x, way in ends)
+        if cells := max((list(takewhile(partial(_is_empty, canvas, y=target.y), way)) for way in ways), key=len):
+            for x in cells[1:]:
+                canvas.text(x, target.y, "═", canvas.colors.gold, bold=True)
+            head = "►" if cells[0] < target.x else "◄"
+            canvas.sign(cells[0], target.y, head, canvas.colors.gold, "what the tour or the lesson speaks of")
+            return
 
 
 def _is_empty(canvas: Canvas, x: int, y: int) -> bool:

@@ -44,6 +44,7 @@ def draw_story(canvas: Canvas, picture: Picture) -> None:
     if is_boxed and view.line is None and (election := _last_election(latest)) and election not in lines:
         words = f" ↑ {election.at / 1e6:.2f} s {picture.called(election.service)}: {election.text} "
         canvas.part(17, 0, canvas.width - 19, 1).fitted(0, 0, words, canvas.colors.text)
+        canvas.explain("↑", canvas.colors.text, "the latest election, which has scrolled out of the story")
     y = 0
     for line in lines:
         texts = wrapped(line.text, room, min(MOST_ROWS, inner.height - y))

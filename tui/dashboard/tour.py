@@ -43,8 +43,8 @@ TERMS = {
     r"\bhint": "A hint is a write that one machine keeps for another that is away.",
     "broker|topic": "The broker works like Kafka: producers write records to a topic, which is split into partitions.",
     "consumer": "Each partition is read by one consumer.",
-    "[Rr]eplica": "A partition has copies, its replicas, on several machines.",
-    "controller": "One machine, the controller, picks the replica that leads.",
+    "replica": "A partition has replicas, copies on several machines.",
+    "controller": "One machine, the controller, picks which replica leads.",
     "rebalanc": "To rebalance is to share the data out anew.",
     "network partition": "In a network partition, some machines cannot reach the others.",
 }
@@ -89,6 +89,11 @@ class Situation(NamedTuple):
         session = self.run.session
         running = [consumer.name for consumer in consumers(session) if session.world.node(consumer.name).up]
         return running[0] if running[1:] else ""
+
+    @property
+    def is_lagging(self) -> bool:
+        """Whether a group of consumers is behind."""
+        return any(self.run.session.state(consumer.service).behind for consumer in consumers(self.run.session))
 
     @property
     def is_stuck(self) -> bool:
@@ -211,7 +216,7 @@ def _after_grow(now: Situation) -> Words:
 
 
 def _before_consumer_kill(now: Situation) -> Words:
-    text = f"Replicas and the controller make up for a dead machine. Press {{key}} to kill the consumer {now.consumer}."
+    text = f"The controller makes up for dead machines. Press {{key}} to see what happens if the consumer {now.consumer} dies."
     return Words(text, BROKER, ("node", now.consumer))
 
 
@@ -232,8 +237,11 @@ WALK = (
     "A key walks clockwise round the ring, and is stored on the first machines that it meets. Each machine has "
     "several places, which evens out the load. Press {key} to add a machine."
 )
-PILE = "While the consumers rebalance, none of them reads. Watch the unread records pile up, and then drain."
-HEIRS = "Watch the dead consumer's records pile up. Once it has been silent for too long, the others rebalance."
+PILE = "Watch the consumers let go of their partitions and rebalance. Unread records pile up meanwhile, and then drain."
+HEIRS = (
+    "Watch the dead consumer's records pile up. Once the coordinator, the machine that keeps track of the consumers, "
+    "has missed it for too long, the others rebalance."
+)
 
 STEPS = (
     Step("kill", _before_kill, _after_kill),
@@ -355,6 +363,8 @@ class Tour:
         if not 0 <= run.now - since < AT_MOST:
             return True
         now = self._situation(run)
+        if STEPS[self._place].action.endswith("consumer") and now.is_lagging:
+            return False
         return run.now - since >= AT_LEAST and (now.is_calm or (now.is_stuck and run.now - since >= 3 * AT_LEAST))
 
     def _situation(self, run: LiveRun) -> Situation:

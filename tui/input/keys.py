@@ -51,7 +51,7 @@ TWELVE: tuple[Key, ...] = (
     Key("grow", "n", "n", "Add node", "Add a machine to the cluster."),
     Key("add_consumer", "m", "m", "Add consumer", "Add a reader to the broker's group."),
     Key("pause", "space", "space", "Pause", "Pause time, or resume."),
-    Key("jump_back", "less_than_sign", "<", "Back", "Go back in time to just before the last fault or repair."),
+    Key("jump_back", "less_than_sign", "<", "Back", "Go back to before the last fault or repair."),
     Key("zoom", "F,enter", "enter", "Zoom", "Look closer at what you selected."),
     Key("library", "L", "L", "Library", "Open a lesson or a scenario.", True),
     Key("follow_write", "f", "f", "Follow write", "Watch one write, step by step."),

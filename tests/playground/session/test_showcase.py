@@ -23,7 +23,7 @@ from tui.input import actions
 from tui.input.key_commands import CannotNow
 
 MS = 1_000
-REVOKING = 800 * MS
+REVOKING = 600 * MS
 """The consumers take so long to let go of their partitions."""
 
 
@@ -137,14 +137,14 @@ def test_the_group_rebalances_soon_after_a_join_or_a_leave():
 def test_the_group_notices_a_dead_consumer_at_its_session_timeout_and_a_restart_brings_it_back():
     session = started()
     session.do("add consumer")
-    wait(session, 600 * MS)
+    wait(session, REVOKING + 600 * MS)
     session.do("kill c3")
     wait(session, 900 * MS)
     assert shares(session) == [2, 2, 2]
     assert names(session) == [("c1", True), ("c2", True), ("c3", False)]
     with pytest.raises(CannotNow, match="c3 is down"):
         actions.remove_consumer(session, "c3")
-    assert within(session, 1_000 * MS, lambda: shares(session) == [3, 3])
+    assert within(session, REVOKING + 1_000 * MS, lambda: shares(session) == [3, 3])
     session.do("restart c3")
     assert within(session, REVOKING + 600 * MS, lambda: shares(session) == [2, 2, 2])
 
@@ -167,7 +167,8 @@ def test_lag_builds_under_load_and_drains(relief):
     wait(session, 3_000 * MS)
     assert lag(session) > 30
     session.do(relief)
-    assert within(session, 5_000 * MS, lambda: (lag(session) or 0) in range(1, 21))
+    piled = 4 * REVOKING * (relief == "add consumer")  # Three consumers read only a quarter more than arrives.
+    assert within(session, 5_000 * MS + piled, lambda: (lag(session) or 0) in range(1, 21))
 
 
 @pytest.mark.slow

@@ -76,9 +76,7 @@ def test_a_paused_client_does_not_wait_for_the_service():
 def test_servers_that_have_missed_a_change_of_members_are_not_counted_as_the_new_members():
     run = Run(load("paxos-reconfiguration"), 1)
     monitor = Monitor(run.session.world, run.session.spec)
-    while not any(line.text == "The quorum is lost." for line in list(monitor.story)[-1:]):
-        run.play_to(run.session.world.now + MS)
-        assert run.session.world.now < 5_000 * MS
+    run.play_to(400 * MS)
     assert " reaches too few of the acceptors it knows (n1, n2, n3)." in monitor.status("paxos").sentence
 
 

@@ -63,7 +63,7 @@ async def test_the_tour_takes_one_key_a_step_and_waits_for_each_outcome():
         line = app.main.controls.touring.line
         commands = []
         steps = (("x", "x to kill"), ("x", "x to restart"), ("p", "Press p"), ("enter", "Press Enter"),
-                 ("H", "Press H"), ("n", "Press n"), ("m", "Press m"), ("x", "kill the consumer"),
+                 ("H", "Press H"), ("n", "Press n"), ("m", "Press m"), ("x", "the consumer c1 dies"),
                  ("f", "Press f"), ("escape", "Esc stops"),
                  ("<", "Press <"), ("enter", "Press enter"))  # fmt: skip
         for key, asked in steps:
@@ -77,7 +77,7 @@ async def test_the_tour_takes_one_key_a_step_and_waits_for_each_outcome():
                 "After a fault there is something to watch."
             )
         assert [each.split(": ")[-1].split()[0] for each in commands if "reassign" not in each] == [
-            "kill", "restart", "partition", "heal", "add", "consume", "put",
+            "kill", "restart", "partition", "heal", "add", "consume", "kill", "put",
         ]  # fmt: skip
         assert app.main.run.is_past
         await press(pilot, "L")

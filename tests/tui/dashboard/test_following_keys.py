@@ -70,7 +70,7 @@ async def test_the_story_goes_on_after_the_leader_is_killed_and_after_a_step_bac
         steps = app.main.run.following.followed.steps
         assert any("wins the election" in each.text for each in steps)
         await press(pilot, "less_than_sign")
-        assert app.main.run.following.followed.steps == steps[:4]
+        assert app.main.run.following.followed.steps == tuple(step for step in steps if step.at < steps[3].at)
         assert steps[3].text == f"Killed {leader}."
 
 

@@ -55,7 +55,7 @@ async def test_a_presenter_stops_at_each_outcome_and_steps_between_them(pace):
         await press(pilot, "less_than_sign", "space")
         assert await to_the_next_stop(app, pilot) == second, "The mode lasts after going back."
         await press(pilot, "P", "less_than_sign")
-        assert app.main.run.now == app.main.run.branches.current.interventions[-1].at, "Now it jumps by faults."
+        assert app.main.run.now == app.main.run.branches.current.interventions[-1].at - 1, "Now it jumps by faults."
 
 
 @pytest.mark.slow

@@ -42,7 +42,7 @@ def row(text, start):
 
 @pytest.mark.slow
 def test_a_join_shows_the_copies_that_have_really_arrived_and_what_modulo_would_move(board):
-    assert "240 keys" in board.text("ring")
+    assert "240 keys" in board.text("ring", (100, 30))
     board.do(*add_machine(board.run.session).commands, then=400 * MS)
     assert 0 < held(board, "n6") < 161
     assert f"{held(board, 'n6')} of 161" in board.text("ring")
@@ -51,7 +51,7 @@ def test_a_join_shows_the_copies_that_have_really_arrived_and_what_modulo_would_
     assert re.search("n6 [━╸─]+ 161 ", after)
     position = board.run.session.world.machine("n1", "ring").state.storage.position
     homes = [[{(position(f"k{key}") + step) % n for step in range(3)} for n in (5, 6)] for key in range(1, 241)]
-    assert f"hash mod 6), {sum(len(new - old) for old, new in homes)} would have" in board.text("story", (130, 8))
+    assert f"hash mod 6 would need {sum(len(new - old) for old, new in homes)})" in board.text("story", (160, 20))
     assert "161 of 720 copies moved" in board.text("ring", (27, 14)), "A figure is never cut short."
 
 
@@ -87,16 +87,17 @@ def test_an_election_shows_the_tally_and_then_the_new_term_in_the_logs(board):
     text = board.text("raft")
     assert f"♛{board.run.session.leader('raft')}" in text
     commit = board.run.session.world.view("n1", "raft").commit_index
-    before, after = re.search(r"t1 .*?(\d+) t2 (\d+)", row(text, "n1 t1")).groups()
-    assert (int(after), f"{commit}┃" in row(text, "n1 t1")) == (int(before) + 1, True)
-    assert "t2" not in row(text, f"{old} t1")
+    logs = text.partition("logs")[2]
+    before, after = re.search(r"(\d+) t2 (\d+)", row(logs, "n1 ")).groups()
+    assert (int(after), f"{commit}┃" in row(logs, "n1 ")) == (int(before) + 1, True)
+    assert "t2" not in row(logs, f"{old} ")
 
 
 @pytest.mark.slow
 def test_entries_of_a_leader_in_the_minority_are_called_uncommitted_until_they_are_dropped(board):
     board.do(f"partition {board.run.session.leader('raft')} app1 app2 | rest", then=900 * MS)
     assert "committed ┃ uncommitted" in board.text("raft")
-    assert re.search(r"┃ +\d+( \d+){2}", row(board.text("raft"), "n3 t1"))
+    assert re.search(r"┃ +\d+( \d+){2}", row(board.text("raft").partition("logs")[2], "n3 "))
     board.do("heal", then=1_500 * MS)
     assert "uncommitted" not in board.text("raft")
 
@@ -104,13 +105,13 @@ def test_entries_of_a_leader_in_the_minority_are_called_uncommitted_until_they_a
 @pytest.mark.slow
 def test_a_rebalance_takes_wires_away_and_gives_each_partition_one_reader(board):
     def readers():
-        return re.findall(r"^.p\d.*?(c\d|\?)\s*.$", board.text("broker", (27, 14)), re.MULTILINE)
+        return re.findall(r" p\d n.*?(c\d|\?)\s*.$", board.text("broker", (27, 14)), re.MULTILINE)
 
     assert readers() == ["c1"] * 3 + ["c2"] * 3
     board.do("add consumer")
     seen = []
     for _ in range(400):
-        board.do(then=2 * MS)
+        board.do(then=3 * MS)
         seen.append(readers())
     assert any("?" in each for each in seen)
     assert seen[-1] == ["c1", "c1", "c2", "c2", "c3", "c3"]
@@ -122,7 +123,7 @@ def test_a_dead_consumer_keeps_its_wires_while_its_lag_grows(board):
     board.do("kill c2", then=900 * MS)
     text = board.text("broker")
     assert "✕c2" in text
-    assert int(re.search(r"(\d+) ─", row(text, "p5"))[1]) >= 2
+    assert int(re.search(r"p5 .* (\d+) [─▮]", text)[1]) >= 2
     board.do(then=1_500 * MS)
     assert "c2" not in "".join(board.text("broker").splitlines()[:13])
 

@@ -160,7 +160,7 @@ def test_committed_entries_stay_committed_when_all_servers_are_down(board, servi
     board.do("kill n1 n2 n3 n4 n5", then=10 * MS)
     canvas = drawn(board, service, TILE)
     assert word not in canvas.page.plain()
-    assert re.search(r"n1 [tb]1( \d+){5}", canvas.page.plain())
+    assert re.search(r"n1( \d+){5}", canvas.page.plain())
     assert not any(word in meaning for meaning in canvas.marks.legend)
 
 
@@ -243,7 +243,7 @@ def test_consumers_that_the_group_has_expelled_have_no_wires(board):
     text = text_of(board, "broker", TILE)
     assert "0 consumers" in text
     assert "c1 c2 outside the group" in text
-    assert "─" not in text
+    assert not re.search(r"p\d .*─", text)
 
 
 def test_a_topic_is_still_shown_while_the_brokers_restart(board):

@@ -60,17 +60,12 @@ def draw_change(canvas: Canvas, spread: Spread, move: Move) -> int:
     return rows
 
 
-def has_old_copies(spread: Spread) -> bool:
-    """Whether a key that has moved is still on more nodes than own it."""
-    return any(sum(key in own for own in spread.stored.values()) > spread.settings.n for key in spread.moves)
-
-
 def moved_words(spread: Spread, width: int) -> str:
     """The copies that the latest change moves in all. They are made first, and the old ones are erased later."""
     assert spread.beats is not None, "There is a change."
-    movement = spread.beats.movement
-    if spread.is_moving:
-        wordings = f"{movement.words()} must move", f"{copies_of(movement.moved)} must move"
-    else:
+    movement, verb = spread.beats.movement, "must move" if spread.is_moving else "moved"
+    wordings = f"{movement.words()} {verb}", f"{copies_of(movement.moved)} {verb}"
+    holders = (sum(key in own for own in spread.stored.values()) for key in spread.moves)
+    if not spread.is_moving and any(count > spread.settings.n for count in holders):
         wordings = f"{movement.moved:,} copied; old copies go later", f"{movement.moved:,} copied"
     return wordings[len(wordings[0]) > width]

@@ -13,7 +13,7 @@ from tui.drawing.glyphs import Kind
 from tui.frame.scene import Flight, Scene
 from tui.systems.ring.band import Oval
 from tui.systems.ring.buckets import draw_buckets
-from tui.systems.ring.change import draw_change, has_old_copies, move_of, moved_words
+from tui.systems.ring.change import draw_change, move_of, moved_words
 from tui.systems.ring.chunks import File, draw_file, file_of, rows_of_file
 from tui.systems.ring.replicas import draw_key, draw_key_row, key_in_full, rows_of_key
 from tui.systems.ring.shares import draw_shares, members_of, rows_of_shares
@@ -78,7 +78,7 @@ class _Tile:
         if not is_wanted and any(count for name, count in spread.hints.items() if name not in spread.idle):
             end = note.fitted(0, 0, f"{note.look.glyphs.kinds[Kind.HINT]} keeps hints", note.colors.gold)
             note.target(0, 0, end, "thing", "hints")
-        elif not is_wanted and spread.moves and (spread.is_moving or has_old_copies(spread)):
+        elif not is_wanted and spread.moves:
             note.fitted(0, 0, moved_words(spread, width), note.colors.text)
         elif self._key is not None:
             draw_key_row(note, self._key, has_walk=spread.settings.placement == "ring")

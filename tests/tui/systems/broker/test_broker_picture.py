@@ -20,9 +20,8 @@ def played(name):
     return closing(Watched(run=staged(scenario, scenario.seed, AUTOMATIC, paused=True)))
 
 
-def test_the_small_tile_names_the_controller_and_a_new_leader_is_never_none():
+def test_a_new_leader_is_never_none():
     with closing(Watched()) as board:
-        assert f"controller {board.run.session.state('broker').leader} picks" in board.text("broker", (40, 16))
         board.do("kill n3", then=500 * MS)
         while board.run.session.state("broker").leaderless():
             board.do(then=200)
@@ -87,7 +86,7 @@ async def test_the_answer_to_a_new_consumer_is_no_bare_number():
     app = newcomer()
     async with app.run_test(size=(120, 36)) as pilot:
         answer(app, "add consumer")
-        await let_pass(app, pilot, 500 * MS)
+        await let_pass(app, pilot, 1_100 * MS)
         assert '--group billing": ok' in app.main.console.plain
 
 

@@ -24,7 +24,7 @@ def test_a_partition_that_changes_hands_shows_both_owners_and_counts_as_unread_m
         step_until(board, lambda: is_revoking() and len(lookup.groups(session.world, "broker")["g"].members) == 2)
         for size in (TILE, SMALL_ZOOM, ZOOM):
             text = text_of(board, "broker", size)
-            assert re.search(r"p3 .* c1 → c2", text), text
+            assert re.search(r"p3 .*c1 → c2", text), text
             assert "joins" not in text, text  # It would cover the wire from p3 to c1.
             assert re.search(r"c2 .*has none +target p2 p3", text), text
         assert re.search(r"c1 +epoch 1 +has p0 p1 p2 p3 +target p0 p1 +gives up p2 p3", text_of(board, "broker"))

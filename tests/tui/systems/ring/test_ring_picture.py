@@ -55,7 +55,7 @@ def labels(canvas, kind):
 def on_ring(canvas):
     """The labels of the tokens and the signs of the walk. They are the first nodes that are drawn."""
     found = labels(canvas, "node")
-    signs = {text: each.value for each, text in found if len(text) == 1}
+    signs = {text[0]: each.value for each, text in found if text in ("1st", "2nd", "3rd") or len(text) == 1}
     return [text for each, text in found if canvas.page.styles[each.y][each.x].bgcolor.name != canvas.ground], signs
 
 
