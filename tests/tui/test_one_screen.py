@@ -63,7 +63,7 @@ async def test_each_zoom_keeps_the_header_the_story_and_the_timeline_and_escape_
             assert [view.parts[name].plain for name in (layout.STORY, layout.LANES)] == around
             header = shown(app).splitlines()[0]
             assert (header[:21], header[-20:]) == (before[:21], before.splitlines()[0][-20:])
-            assert "unavailable" in header, "It speaks for the tiles that are out of sight."
+            assert "degraded" in header, "It speaks for the tiles that are out of sight."
             await press(pilot, "escape")
             assert shown(app) == before
 

@@ -216,7 +216,7 @@ def _after_grow(now: Situation) -> Words:
 
 
 def _before_consumer_kill(now: Situation) -> Words:
-    text = f"The controller makes up for dead machines. Press {{key}} to see what happens if the consumer {now.consumer} dies."
+    text = f"The controller makes up for dead machines, but not consumers. Press {{key}} to kill {now.consumer}."
     return Words(text, BROKER, ("node", now.consumer))
 
 

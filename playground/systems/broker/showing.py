@@ -40,7 +40,7 @@ SHOWING = Showing(
         "heartbeat_interval": 200_000,
         "rejoin_backoff": 100_000,
         # Without it a rebalance would be over before any record has had to wait.
-        "revoke_time": 600_000,
+        "revoke_time": 750_000,
         "auto_commit_interval": 250_000,
         # A consumer handles 25 records a second: two keep up with the usual load, and three with three times as much.
         "process_time": 40_000,

@@ -23,7 +23,7 @@ from tui.input import actions
 from tui.input.key_commands import CannotNow
 
 MS = 1_000
-REVOKING = 600 * MS
+REVOKING = 750 * MS
 """The consumers take so long to let go of their partitions."""
 
 

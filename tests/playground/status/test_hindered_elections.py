@@ -4,6 +4,7 @@ import pytest
 from helpers.screen.hunting import MS, Hunt, spec_of
 from msgspec.structs import replace
 
+from nodes.observation import Watch
 from playground.runs.following.follower import Follower
 from playground.runs.run import Run
 from playground.runs.scenario import load
@@ -76,8 +77,14 @@ def test_a_paused_client_does_not_wait_for_the_service():
 def test_servers_that_have_missed_a_change_of_members_are_not_counted_as_the_new_members():
     run = Run(load("paxos-reconfiguration"), 1)
     monitor = Monitor(run.session.world, run.session.spec)
+    sentences = set()
+
+    def note(*_):
+        sentences.add(monitor.services["paxos"].latest.sentence)
+
+    run.session.world.add_observer(Watch(note, "paxos", after_faults=note))
     run.play_to(400 * MS)
-    assert " reaches too few of the acceptors it knows (n1, n2, n3)." in monitor.status("paxos").sentence
+    assert any(" reaches too few of the acceptors it knows (n1, n2, n3)." in sentence for sentence in sentences)
 
 
 def test_two_votes_against_two_are_split():

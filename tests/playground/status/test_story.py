@@ -101,12 +101,12 @@ def test_a_join_says_how_many_copies_move_and_what_the_machine_is_to_the_others(
 @pytest.mark.slow
 def test_a_group_tells_who_comes_and_goes_and_who_reads_what():
     session, monitor = watched(showcase())
-    assert after(session, monitor, "consume orders --group billing on c3", 1_100 * MS)["broker"] == [
+    assert after(session, monitor, "consume orders --group billing on c3", 1_250 * MS)["broker"] == [
         "c3 joins the group billing, which rebalances.",
         "c1 and c2 have given up all partitions, as an eager rebalance demands.",
         "The group billing is stable: c1 reads p0 and p1; c2 reads p2 and p3; c3 reads p4 and p5.",
     ]
-    assert after(session, monitor, "kill c2")["broker"][:2] == [
+    assert after(session, monitor, "kill c2", 3 * SECOND)["broker"][:2] == [
         "c2 is down, but still in the group billing, with p2 and p3.",
         "The coordinator has not heard c2 for too long, so the group billing rebalances.",
     ]

@@ -92,8 +92,8 @@ def test_records_flow_and_pile_up_in_a_rebalance_and_then_drain():
         assert any("▮" in row[28:] for row in rows)
         board.do("add consumer")
         piles = []
-        for _ in range(8):
-            board.do(then=250 * MS)
+        for _ in range(16):
+            board.do(then=100 * MS)
             piles.append(sum(row[10:28].count("▮") for row in text_of(board, "broker", TILE).splitlines()[:13]))
         assert (max(piles) >= 12, piles[-1] <= 3) == (True, True), piles
 

@@ -111,7 +111,7 @@ def test_a_rebalance_takes_wires_away_and_gives_each_partition_one_reader(board)
     board.do("add consumer")
     seen = []
     for _ in range(400):
-        board.do(then=3 * MS)
+        board.do(then=4 * MS)
         seen.append(readers())
     assert any("?" in each for each in seen)
     assert seen[-1] == ["c1", "c1", "c2", "c2", "c3", "c3"]

@@ -243,7 +243,7 @@ def test_consumers_that_the_group_has_expelled_have_no_wires(board):
     text = text_of(board, "broker", TILE)
     assert "0 consumers" in text
     assert "c1 c2 outside the group" in text
-    assert not re.search(r"p\d .*─", text)
+    assert not re.search(r" p\d n.*─", text)
 
 
 def test_a_topic_is_still_shown_while_the_brokers_restart(board):

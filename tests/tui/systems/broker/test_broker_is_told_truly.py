@@ -205,7 +205,7 @@ def test_machines_that_are_added_at_once_get_different_partitions_and_each_move_
 def test_a_consumer_is_said_to_give_up_its_partitions_while_the_group_still_waits_for_a_dead_one():
     with closing(Watched()) as watched:
         watched.do("kill c1", then=100 * MS)
-        watched.do("consume orders --group billing on c3", then=900 * MS)
+        watched.do("consume orders --group billing on c3", then=1_000 * MS)
         assert watched.run.monitor.story[-1].text.startswith("c2 has given up all partitions")
         watched.do(then=1_000 * MS)
         assert sum("given up all" in each.text for each in watched.run.monitor.story) == 1

@@ -86,7 +86,7 @@ async def test_the_answer_to_a_new_consumer_is_no_bare_number():
     app = newcomer()
     async with app.run_test(size=(120, 36)) as pilot:
         answer(app, "add consumer")
-        await let_pass(app, pilot, 1_100 * MS)
+        await let_pass(app, pilot, 1_250 * MS)
         assert '--group billing": ok' in app.main.console.plain
 
 
