@@ -14,6 +14,7 @@ from algorithms.machine import Send
 from algorithms.units import MS, SECOND
 from nodes.observation import Observation, Turn, Watch
 from nodes.random_streams import RandomStream
+from nodes.world import World
 from playground.runs.chaos.choices import Choices
 from playground.runs.chaos.fault_kinds import KINDS, named
 from playground.runs.chaos.injector import NETWORK, Injector, Lines
@@ -67,11 +68,17 @@ class PeerSchedule:
         self._random = Choices(RandomStream(injector.seed, "chaos", "peers"))
         self._service = program_services(injector.spec)[0]
         self._pace = max(10 * MS, injector.chaos.gap)
+        self._end = injector.chaos.start + injector.chaos.duration
+        """Faults begin until then at least."""
         self._traffic = Traffic(self._servers, 2 * self._pace)
         self._may_forget = self._random.sometimes(FORGETFUL_RUNS)
         self._savers: set[str] = set()
         self._timeouts: set[int] = set()
         self._patience = ClientTimeouts()
+
+    @property
+    def _world(self) -> World:
+        return self._injector.session.world
 
     def lines(self) -> Lines:
         injector, chaos, random = self._injector, self._chaos, self._random
@@ -82,9 +89,9 @@ class PeerSchedule:
         permitted = [aim for aim in injector.profile.targets if aim.kind in chaos.kinds]
         drawn = [aim for aim in permitted if random.sometimes(0.6)] or permitted
         rounds = random.any(injector.profile.counts)
-        while rounds > 0 or injector.now < chaos.start + chaos.duration:
+        while (rounds > 0 and not self._is_spent()) or injector.now < self._end:
             rounds -= 1
-            yield from injector.wait(self._time(1 / 50, 2))
+            yield from self._linger(self._time(1 / 50, 2))
             self._look_at_programs()
             victims = {aim: self._victims(aim) for aim in drawn}
             possible = [aim for aim in drawn if victims[aim] for _ in range(aim.weight)]
@@ -111,7 +118,7 @@ class PeerSchedule:
             yield from injector.end()
             yield from self._begin(aim, victims)
             yield from self._wait_until(has_new_leader, self._time_to_recover() + 2 * SECOND)
-            yield from injector.wait(self._time(1 / 50, 2))
+            yield from self._linger(self._time(1 / 50, 2))
             return
         yield from self._begin(aim, victims)
         choice = random.between(0, 7)
@@ -119,13 +126,13 @@ class PeerSchedule:
             yield from injector.wait(self._time(1 / 8, 1))
         elif choice <= 2 and (timeout := self._a_timeout()):
             yield from injector.wait(timeout + timeout * random.between(0, 49) // 100 + self._time(1 / 8, 1))
-        elif aim.hits == "servers" and aim.kind in ("lose", "duplicate", "slow-link"):
-            yield from injector.wait(self._time(1, 8))
+        elif aim.hits == "servers" and aim.kind in ("lose", "slow-link"):
+            yield from self._linger(self._time(1, 8))
         else:
             limit = max(3 * self._pace, min(self._cheap_time(), LONGEST) if choice == 3 else 0)
             awaits_leader = bool(leaders) and random.sometimes(0.7)
             yield from self._wait_until(has_new_leader if awaits_leader else lambda: self._traffic.fresh > fresh, limit)
-            yield from injector.wait(random.any((self._time(1 / 50, 1), self._time(1, 8))))
+            yield from self._linger(random.any((self._time(1 / 50, 1), self._time(1, 8))))
 
     def _restart_between_rivals(self, voter: Names) -> Lines:
         """The others time out apart. The voter hears one half, restarts and hears the other: it must know its vote."""
@@ -152,7 +159,7 @@ class PeerSchedule:
 
     def _leaders(self) -> dict[str, str]:
         """By running program: the last term that it has said it leads."""
-        views = ((node, self._injector.session.world.view(node, self._service)) for node in self._servers)
+        views = ((node, self._world.view(node, self._service)) for node in self._servers)
         return {node: term for node, view in views if (term := getattr(view, "leads", ""))}
 
     def _sees_new_leader(self) -> Callable[[], bool]:
@@ -171,7 +178,7 @@ class PeerSchedule:
 
     def _victims(self, aim: Aim) -> Names:
         """Empty if the fault is not possible now."""
-        ranked, world = self._ranked(), self._injector.session.world
+        ranked, world = self._ranked(), self._world
         victims = {
             "leader": ranked[:1],
             "program": (self._random.any(ranked),),
@@ -196,6 +203,7 @@ class PeerSchedule:
     def _begin(self, aim: Aim, victims: Names) -> Lines:
         injector, random, servers = self._injector, self._random, self._servers
         key = f"{NETWORK} at {injector.now}"
+        victims = tuple(node for node in servers if node in victims)
         others = tuple(node for node in servers if node not in victims) or injector.spec.clients
         match aim.kind:
             case "kill" if len(victims) == 1 and random.sometimes(injector.profile.graceful_runs):
@@ -212,14 +220,14 @@ class PeerSchedule:
             case "reorder":  # All servers time out, and then hear of each other's elections at once.
                 yield from injector.hold(key, servers if len(victims) > 1 else others, victims)
             case _:
-                amounts = {"slow-link": self._time(1 / 16, 1), "lose": random.between(10, 60) / 100, "duplicate": 1.0}
+                amount = self._time(1 / 16, 1) if aim.kind == "slow-link" else random.between(10, 60) / 100
                 links = named(servers), named(servers), False
-                yield from injector.start(key, OnLinks(KINDS[aim.kind].begin, *links, (amounts[aim.kind],)))
+                yield from injector.start(key, OnLinks(KINDS[aim.kind].begin, *links, (amount,)))
 
     # ------------------------------------------------------------ how long
 
     def _look_at_programs(self) -> None:
-        found = dict(Lives[Life](self._injector.session.world, self._service).look())
+        found = dict(Lives[Life](self._world, self._service).look())
         self._patience.add_own(found.values())
         self._savers |= {node for node, activity in found.items() if activity.has_saved}
         waits = (wait.duration for activity in found.values() for wait in activity.timeouts)
@@ -230,8 +238,7 @@ class PeerSchedule:
         return max(MS, self._random.scaled(int(least * self._pace), int(most * self._pace)) // MS * MS)
 
     def _cheap_time(self) -> int:
-        world = self._injector.session.world
-        return CHEAP * world.now // max(1, world.turns)
+        return CHEAP * self._world.now // max(1, self._world.turns)
 
     def _a_timeout(self) -> int:
         """One on which a program has waited; 0 if there is none."""
@@ -243,6 +250,13 @@ class PeerSchedule:
         """The patience of the programs' checks."""
         settings = next(service.settings for service in self._injector.spec.services if service.name == self._service)
         return getattr(settings, "patience", 0) or max(self._patience.patience, getattr(settings, "lasting", 0))
+
+    def _is_spent(self) -> bool:
+        return self._world.turns > 3 * CHEAP
+
+    def _linger(self, time: int) -> Lines:
+        """Let time pass that no fault depends on."""
+        return self._wait_until(lambda: self._is_spent() and self._injector.now >= self._end, time)
 
     def _wait_until(self, holds: Callable[[], bool], limit: int) -> Lines:
         yield from self._injector.wait_until(holds, limit, max(MS, self._pace // 50))

@@ -306,7 +306,6 @@ PROFILES: dict[str, Profile] = {
             Aim("reorder", "program", 2),
             Aim("slow-link", "servers", 2),
             Aim("lose", "servers", 1),
-            Aim("duplicate", "servers", 1),
         ),
     ),
 }  # fmt: skip

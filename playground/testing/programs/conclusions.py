@@ -2,7 +2,16 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from playground.checks.evidence import Evidence, Remark
+
+
+class Guess(NamedTuple):
+    """If it is wrong, one of these `checks` may fail without any fault; none stands for all."""
+
+    sentence: str
+    checks: tuple[str, ...]
 
 
 class Conclusions:
@@ -10,15 +19,15 @@ class Conclusions:
 
     def __init__(self) -> None:
         self.sentences: list[str] = []
-        self.guesses: list[str] = []
+        self.guesses: list[Guess] = []
         self.evidence = Evidence()
 
     def tell(self, sentence: str) -> None:
         self.sentences.append(sentence)
 
-    def guess(self, clause: str, option: str) -> None:
-        """`clause` follows "We have guessed", and `option` overrides it."""
-        self.guesses.append(f"We have guessed {clause}. Otherwise, give {option}.")
+    def guess(self, clause: str, remedy: str, *checks: str) -> None:
+        """`clause` follows "We have guessed"."""
+        self.guesses.append(Guess(f"We have guessed {clause}. Otherwise, {remedy}.", checks))
 
     def notice(self, remark: Remark, forbids_a_pass: bool = False) -> None:
         self.evidence = self.evidence.plus(

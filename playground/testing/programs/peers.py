@@ -58,7 +58,7 @@ def with_leader(setup: Setup, run: Rehearsal, said: Conclusions) -> Setup:
         return setup
     option, example = f"--leader {as_argument(run.leader.pattern)}", brief(run.leader.example.text, 70)
     said.tell(f'A line like "{example}" names a leader: {option}')
-    said.guess("that a program leads a term when it prints such a line", "--leader")
+    said.guess("that a program leads a term when it prints such a line", "give --leader", "one-leader")
     return replace(setup, promises={**setup.promises, "leader": run.leader.pattern})
 
 
@@ -78,7 +78,7 @@ def with_lasting_progress(setup: Setup, run: Rehearsal, said: Conclusions, has_p
         return replace(setup, promises=promises)
     if talkers and not setup.scenario and {*run.ended} == {*run.programs} - {*endless}:
         promises["talking"] = "all" if talkers == endless else "some"
-        said.guess("that the programs never stop talking", "--allow progress")
+        said.guess("that the programs never stop talking", "add --allow progress", "progress")
     elif not has_promises and not run.ended and run.first_talk is not None and not talkers:
         last = max(times[-1] for times in run.talk.values())
         fact = f"without faults the programs fall silent at {last / SECOND:.1f} s, and nothing else is checked"

@@ -8,6 +8,7 @@ which the programs cannot work is refused.
 from __future__ import annotations
 
 import re
+import sys
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterator
 from typing import NamedTuple
@@ -26,7 +27,7 @@ from playground.session.language import write_duration
 from playground.session.plugin.catalogue import names
 from playground.session.plugin.registry import system_of
 from playground.session.timings import timings_in_words
-from playground.testing.programs.conclusions import Conclusions
+from playground.testing.programs.conclusions import Conclusions, Guess
 from playground.testing.programs.peers import as_cluster, notice_few_checks, with_lasting_progress, with_leader
 from playground.testing.programs.setup import OPERATOR, RECORDS, Setup, scenario_of, topic_of_record
 from playground.testing.programs.transcript import Printed
@@ -35,6 +36,7 @@ from playground.testing.programs.trial_run import Rehearsal
 NAME = r"record-\d+"
 INTERNAL = re.compile(r"(^|-)__|-(changelog|repartition)$")
 """The names that frameworks give to their own topics."""
+OF_RECORDS = ("at-least-once", "at-most-once", "in-order")
 NO_PROMISES = ("ends", "patience")
 PROBE = 5 * SECOND
 """For how long the programs run beside all services, to see which they connect to."""
@@ -53,8 +55,7 @@ class Plan(NamedTuple):
     conclusions: tuple[str, ...]
     evidence: Evidence = Evidence()
     """What forbids a pass, or qualifies it."""
-    guesses: tuple[str, ...] = ()
-    """Sentences for a failure that needs no fault."""
+    guesses: tuple[Guess, ...] = ()
 
 
 def plan_of(setup: Setup) -> Plan:
@@ -85,13 +86,16 @@ def plan_of(setup: Setup) -> Plan:
     if not first.has_crashed:
         _refuse_silent_patterns(first, setup)
         said.sentences += _unchecked_records(first, promises)
+    if promises.get("released") and not any(re.search(setup.promises["released"], line.text) for line in first.lines):
+        said.tell("Without faults, no line matches the pattern of released.")
     is_stated = any(value for key, value in promises.items() if key not in NO_PROMISES)
     has_promises = first.has_called() or is_stated or bool(setup.client)
     setup = replace(setup, promises=promises)
     if setup.client:
         said.guess(
             "that get returns exactly what put has stored, or None, and that both raise an error if they fail",
-            "--client another file",
+            "adapt the client",
+            "linearizable",
         )
     if is_queue and has_promises:
         setup = _supervised(setup, said)
@@ -122,7 +126,7 @@ def _with_input(setup: Setup, idle: Rehearsal, said: Conclusions) -> tuple[Setup
         topics = tuple(topic for topic in topics if topic in named)
         run = Rehearsal(replace(setup, input=topics))
     refuse_failed_start(run, Conclusions())
-    said.guess(f"that the programs want such records in {listed(topics)}", "--input and --record")
+    said.guess(f"that the programs want such records in {listed(topics)}", "give --input and --record")
     return replace(setup, input=topics), run
 
 
@@ -189,7 +193,11 @@ def _promise_jobs(run: Rehearsal, promises: dict[str, object], said: Conclusions
     promises["acknowledged"], promises["processed"] = sent.pattern, done.pattern
     said.tell(f"A job counts as accepted at a line like: {brief(sent.example, 100)}")
     said.tell(f"It must then be done, as in: {brief(done.example, 100)}")
-    said.guess(f'that a job is accepted at "{sent.word}" and done at "{done.word}"', "--acknowledged and --processed")
+    said.guess(
+        f'that a job is accepted at "{sent.word}" and done at "{done.word}"',
+        "give --acknowledged and --processed",
+        *OF_RECORDS,
+    )
 
 
 def _promise_input(run: Rehearsal, promises: dict[str, object], setup: Setup, said: Conclusions) -> None:
@@ -203,7 +211,7 @@ def _promise_input(run: Rehearsal, promises: dict[str, object], setup: Setup, sa
             return
         promises["processed"] = found[0]
         said.tell(f"A record counts as processed at a line like: {brief(found[1], 100)}")
-        said.guess(f'that every record gets a line like "{brief(found[1], 60)}"', "--processed")
+        said.guess(f'that every record gets a line like "{brief(found[1], 60)}"', "give --processed", *OF_RECORDS)
     promises["input"] = setup.input
 
 
@@ -262,20 +270,24 @@ def _refuse_silent_patterns(run: Rehearsal, setup: Setup) -> None:
 def rehearsed(setup: Setup, said: Conclusions) -> tuple[Setup, Rehearsal]:
     """The setup with its services, and its run without faults. Raises BadInput."""
     may_move = not setup.services and not setup.scenario
+    # Several programs without a service mostly meet at localhost, so that is tried first.
+    is_crowd = (len(setup.lines) > 1 or bool(setup.servers)) and not setup.scenario and not setup.systems()
+    if is_crowd and (run := Rehearsal(shared := replace(setup, one_host=True))).is_self_contained():
+        return _if_usable(shared, run, said)
     if may_move and setup.hides_imports():
         setup = replace(setup, services=_used(setup, said))
     if may_move and setup.lossy:
         setup = replace(setup, services=tuple(_larger(each) or each for each in setup.systems()))
-    # Several programs without a service mostly meet at localhost, so that is tried first.
-    is_crowd = len(setup.lines) > 1 or bool(setup.servers)
-    setup = replace(setup, one_host=is_crowd and not setup.scenario and not setup.systems())
     run = Rehearsal(setup, stops_for=_movable(setup) if may_move else ())
     if may_move and (moved := _moved(setup, run, said)) is not None:
         setup, run = moved, Rehearsal(moved)
-    is_of_no_account = setup.one_host and not run.talk and len(run.listeners) > 1  # They will not meet either way.
-    if run.meets_at_localhost() != setup.one_host and not is_of_no_account:
-        setup = replace(setup, one_host=not setup.one_host)
+    if run.meets_at_localhost():
+        setup = replace(setup, one_host=True)
         run = Rehearsal(setup)
+    return _if_usable(setup, run, said)
+
+
+def _if_usable(setup: Setup, run: Rehearsal, said: Conclusions) -> tuple[Setup, Rehearsal]:
     if setup.client and not run.has_crashed and not {"get", "put"} <= {*run.functions()}:
         raise BadInput(f"{brief(setup.client)} must define get(key) and put(key, value), and then come to its end")
     refuse_failed_start(run, said)
@@ -342,6 +354,10 @@ def refuse_failed_start(run: Rehearsal, said: Conclusions) -> None:
                 remedy = run.instead(service.name, request) or _remedy(service.kind)
                 raise BadInput(f"without faults, {how} {what}; {remedy}")
             said.tell(f"A program sends {what}, and goes on without it.")
+    for crash in run.crashes:
+        if crash.text.startswith(ModuleNotFoundError.__name__):
+            remedy = f"install its libraries beside the playground, for {sys.executable}"
+            raise BadInput(f"{crash.node} cannot start: {brief(crash.text, 200)}; {remedy}")
     for node, count in Counter(each.node for each in run.crashes).items():
         last = [each for each in run.crashes if each.node == node][-1]
         if count >= REPEATED and node not in run.ended and run.is_recent(last.at):

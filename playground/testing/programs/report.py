@@ -21,9 +21,9 @@ from playground.io.amounts import duration
 from playground.io.escaping import as_argument, brief, visible
 from playground.io.release import PACKAGES
 from playground.io.wording import listed
-from playground.search.causes import is_minor
 from playground.session.plugin.catalogue import PROGRAM
 from playground.session.recording import Intervention
+from playground.testing.programs.conclusions import Guess
 from playground.testing.programs.failure import Failure, Fault
 from playground.testing.programs.search import DEADLINES, Search
 from playground.testing.programs.setup import LOSSES
@@ -55,7 +55,7 @@ class Moment(NamedTuple):
     style: str = ""
 
 
-def failure_rows(first: Failure, smallest: Failure, path: str, guesses: Sequence[str] = ()) -> Iterator[Row]:
+def failure_rows(first: Failure, smallest: Failure, path: str, guesses: Sequence[Guess] = ()) -> Iterator[Row]:
     """`path` is where `as_toml` of the smallest failure was saved; empty if it was not. `guesses` are the plan's."""
     check, faults = smallest.check, smallest.faults
     finding = check.violations[0] if check.violations else None
@@ -74,9 +74,9 @@ def failure_rows(first: Failure, smallest: Failure, path: str, guesses: Sequence
             yield Row(f"{smallest.stopped_by} has stopped the shrinking, so fewer faults may do.", "faint")
         yield from _forgetting_rows(smallest)
     else:
-        is_ours = guesses and not is_minor(check)
-        yield Row(f"It fails without any fault.{' So have we guessed wrong?' if is_ours else ''}", "heading")
-        yield from (Row(f"  {visible(guess)}", "fault") for guess in guesses if is_ours)
+        ours = [guess.sentence for guess in guesses if check.name in (guess.checks or [check.name])]
+        yield Row(f"It fails without any fault.{' So have we guessed wrong?' if ours else ''}", "heading")
+        yield from (Row(f"  {visible(sentence)}", "fault") for sentence in ours)
     if smallest.settings:
         yield Row(f"The seed has varied these settings: {' '.join(smallest.settings)}")
     yield from _loss_rows(smallest)

@@ -31,8 +31,11 @@ MOST_IDLE = 40_000
 """Turns, for programs that have said nothing to each other yet. They may be polling their clocks."""
 STEADY = 4
 """A program that was heard so often, and until the end, is expected to go on."""
+SERVICE_PORTS = {9092, 2181, 6379}
+"""Those of Kafka, ZooKeeper and Redis. Loading their adapters to ask would take longer than the rehearsal."""
 ANY, LOOPBACK = "0.0.0.0", "127.0.0.1"
-PATTERNS = ("acknowledged", "processed", "acquired", "released")
+PATTERNS = ("acknowledged", "processed", "acquired")
+"""They must match without faults. A leader may release its lock only after one."""
 CALL = "promise: "
 """Begins the line that a call of `cluster_playground.promises` prints."""
 
@@ -180,6 +183,13 @@ class Rehearsal:
             if not tried.is_bound and owners and node not in owners:
                 return True
         return False
+
+    def is_self_contained(self) -> bool:
+        """Whether the programs need no service, and meet at localhost or else not at all."""
+        are_strangers = not self.talk and len(self.listeners) > 1 and not self.has_crashed
+        tried = {address.port for _, life in self.lives for address in life.addresses if not address.is_bound}
+        wants_a_service = self.imported() or tried & SERVICE_PORTS
+        return not wants_a_service and (self.meets_at_localhost() or are_strangers)
 
     def silent_patterns(self) -> list[str]:
         """The keys of the patterns for records and locks that no line has matched."""

@@ -114,8 +114,8 @@ class PromiseChecker:
 
     @property
     def lasting(self) -> int:
-        """For how long progress has to go on (us); 0 if none is expected, or it has already stopped."""
-        is_expected = not self._signs.stalled and any(self._signs_owed(self._world.now + 1))
+        """For how long progress has to go on (us); 0 if none is expected, or a check has already failed."""
+        is_expected = not self._findings.sentences() and any(self._signs_owed(self._world.now + 1))
         return self._settings.lasting if is_expected else 0
 
     @property

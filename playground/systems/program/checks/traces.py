@@ -11,6 +11,8 @@ from playground.systems.program.activity import Activity
 
 LONGEST_FAILURE = 150
 MOST_ADDRESSES = 3
+NEARBY = ("127.", "0.0.0.0", "10.0.0.", "10.1.0.", "255.")
+"""How the addresses begin that lead to a node."""
 IDLE = Remark(
     "idle",
     "the programs printed nothing, wrote nothing and talked to nobody",
@@ -44,6 +46,8 @@ def evidence_in(lives: Sequence[tuple[str, Activity]], must_talk: bool, may_talk
 def _about_addresses(activities: list[Activity]) -> str:
     used = [address for life in activities for address in life.addresses]
     bound = {(address.port, address.is_tcp) for address in used if address.is_bound}
+    if foreign := [address for address in used if not address.is_bound and not address.host.startswith(NEARBY)]:
+        return f"{foreign[0].host} is outside the simulated cluster; let the programs use localhost"
     missed = {f"{address.host}:{address.port}" for address in used if (address.port, address.is_tcp) not in bound}
     return f"no program listens at {listed(sorted(missed)[:MOST_ADDRESSES])}" if missed else "compare their addresses"
 
