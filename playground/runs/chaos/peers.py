@@ -129,7 +129,7 @@ class PeerSchedule:
         elif aim.hits == "servers" and aim.kind in ("lose", "slow-link"):
             yield from self._linger(self._time(1, 8))
         else:
-            limit = max(3 * self._pace, min(self._cheap_time(), LONGEST) if choice == 3 else 0)
+            limit = max(3 * self._pace, 2 * self._chaos.start, min(self._cheap_time(), LONGEST) if choice == 3 else 0)
             awaits_leader = bool(leaders) and random.sometimes(0.7)
             yield from self._wait_until(has_new_leader if awaits_leader else lambda: self._traffic.fresh > fresh, limit)
             yield from self._linger(random.any((self._time(1 / 50, 1), self._time(1, 8))))

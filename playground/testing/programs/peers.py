@@ -12,7 +12,7 @@ from playground.checks.evidence import Remark
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief
 from playground.io.wording import listed
-from playground.runs.chaos.timeouts import LEAST_PATIENCE, LONGEST
+from playground.runs.chaos.timeouts import LEAST_PATIENCE, LONGEST, ClientTimeouts
 from playground.session.language import write_duration
 from playground.testing.programs.conclusions import Conclusions
 from playground.testing.programs.setup import Setup
@@ -21,7 +21,9 @@ from playground.testing.programs.trial_run import STEADY, Rehearsal
 FASTEST = 100 * MS
 """The least pace. The rehearsal looks no more often."""
 WATCHED = 2_000
-"""For so many turns a busy cluster is watched after it has recovered, unless its elections need longer."""
+"""For so many turns a busy cluster is watched after it has recovered, but for at least one election timeout."""
+ELECTIONS = 4
+"""A cluster may need so many times as long to recover as it has needed to start."""
 
 
 def as_cluster(setup: Setup, run: Rehearsal, said: Conclusions) -> Setup:
@@ -69,9 +71,15 @@ def with_lasting_progress(setup: Setup, run: Rehearsal, said: Conclusions, has_p
     """
     own = [wait.duration for _, life in run.lives for wait in life.timeouts if wait.is_own and wait.duration <= LONGEST]
     lasting = max([LEAST_PATIENCE, *(2 * duration for duration in own)])
+    promises = dict(setup.promises)
     if setup.is_cluster:
-        lasting = max(5 * setup.pace, min(lasting, WATCHED * run.now // max(1, run.turns)))
-    promises = {**setup.promises, "lasting": write_duration(lasting // MS * MS)}
+        busy_time = run.now - (run.first_talk or 0)
+        lasting = max(setup.pace, min(max(lasting, 2 * setup.warm_up), WATCHED * busy_time // max(1, run.turns)))
+        if ELECTIONS * setup.warm_up > LEAST_PATIENCE:  # A program that polls its clock shows no timeouts.
+            promises.setdefault(
+                "patience", write_duration(max(ELECTIONS * setup.warm_up, ClientTimeouts.MOST_PATIENCE))
+            )
+    promises["lasting"] = write_duration(lasting // MS * MS)
     endless = [node for node in setup.peers or run.servers or run.programs if node not in run.ended]
     talkers = [node for node in endless if _is_steady(run, node)]
     if run.has_crashed or (has_promises and not setup.is_cluster) or (run.ended and not setup.is_cluster):

@@ -84,10 +84,8 @@ def plan_of(setup: Setup) -> Plan:
     if is_queue:
         _promise_jobs(first, promises, said)
     if not first.has_crashed:
-        _refuse_silent_patterns(first, setup)
+        _refuse_silent_patterns(first, setup, said)
         said.sentences += _unchecked_records(first, promises)
-    if promises.get("released") and not any(re.search(setup.promises["released"], line.text) for line in first.lines):
-        said.tell("Without faults, no line matches the pattern of released.")
     is_stated = any(value for key, value in promises.items() if key not in NO_PROMISES)
     has_promises = first.has_called() or is_stated or bool(setup.client)
     setup = replace(setup, promises=promises)
@@ -256,7 +254,7 @@ def _words(text: str) -> list[str]:
     return re.findall(r"\b[A-Za-z]{2,}\b", text)
 
 
-def _refuse_silent_patterns(run: Rehearsal, setup: Setup) -> None:
+def _refuse_silent_patterns(run: Rehearsal, setup: Setup, said: Conclusions) -> None:
     """A pattern with a typing error would make a check pass for ever."""
     for key in run.silent_patterns():
         last = next((line.text for line in reversed(run.lines) if line.by_program), "")
@@ -265,6 +263,8 @@ def _refuse_silent_patterns(run: Rehearsal, setup: Setup) -> None:
         longer = "" if {*run.programs} <= {*run.ended} else "; if it comes later, add --patience 10min"
         sentence = f'{waited}, no line matches the pattern of {key}, "{brief(setup.promises[key])}"'
         raise BadInput(f"{sentence}; {example}{longer}")
+    if (released := setup.promises.get("released")) and not any(re.search(released, line.text) for line in run.lines):
+        said.tell("Without faults, no line matches the pattern of released.")
 
 
 def rehearsed(setup: Setup, said: Conclusions) -> tuple[Setup, Rehearsal]:
