@@ -36,7 +36,7 @@ def tile_id(place: int) -> str:
     return f"tile-{place}"
 
 
-def usual_tiles(width: int, height: int, is_scenario: bool = True) -> int:
+def usual_tiles(width: int, height: int, is_scenario: bool) -> int:
     """How many tiles are shown unless the user chooses them. Only a scenario introduces more than three services."""
     return 6 if is_scenario and height >= TWO_ROWS and width >= 3 * COMFORTABLE else 3
 

@@ -51,8 +51,9 @@ def _frame(canvas: Canvas) -> None:
 
 
 def _point(canvas: Canvas, thing: tuple[str, str]) -> None:
-    """The arrow covers no word: it takes the most empty cells beside the first place where the thing is drawn."""
-    for target in (target for target in canvas.marks.targets if (target.kind, target.value) == thing):
+    """The arrow covers no word: it takes the most empty cells beside the widest place where the thing is drawn."""
+    places = (target for target in canvas.marks.targets if (target.kind, target.value) == thing)
+    for target in sorted(places, key=lambda target: -target.width):
         ends = ((target.x - 1, -1), (target.x + target.width, 1))
         ways = (range(x + way * gap, x + way * (gap + LENGTH), way) for gap in range(REACH) for x, way in ends)
         if cells := max((list(takewhile(partial(_is_empty, canvas, y=target.y), way)) for way in ways), key=len):

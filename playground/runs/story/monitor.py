@@ -290,7 +290,7 @@ class ServiceMonitor:
     def told(self) -> Status:
         """The `status` for people. Beside a lossy or slow link any diagnosis is a guess, so it has a count instead."""
         status, servers, now = self.status(), self.timeline.servers, self._world.now
-        is_certain = status.health is Health.DOWN and servers.missing(servers.names)
+        is_certain = status.health is Health.DOWN and not status.episode and servers.missing(servers.names)
         if is_certain or not (fault := servers.weak_links()):
             return status
         sentence = self.requests.tally(now, max(now - TALLIED, self._last_fault))

@@ -66,8 +66,6 @@ RING = Chapter(
 )
 
 
-OLD_COPIES = "An old copy stays until every owner has confirmed the key."
-
 MAX_WRITES = 300
 MAX_KEYS = 200
 
@@ -210,11 +208,12 @@ class RingNarrator(Narrator):
                 self.timeline.memory, by_modulo = None, 0
             text = f"The store has {counted(len(ring.members), 'node')} now"
             text = text if before.names != ring.names else "The new weights are in force"
-            text += "." if self._is_replanned else f"; {copies_of(moved)} {'was' if moved == 1 else 'were'} made"
+            text += "" if self._is_replanned else f"; {copies_of(moved)} {'was' if moved == 1 else 'were'} made"
             if not self._has_modulo() and by_modulo > moved and before.names != ring.names:
                 text += f" (hash mod {len(ring.names)} would need {by_modulo:,})"
-            text += "" if self._is_replanned else f". {OLD_COPIES}" if moved else "."
-            self.say(side + text, by, is_outcome=True)
+            self.say(f"{side}{text}.", by, is_outcome=True)
+            if moved and not self._is_replanned:
+                self.say("An old copy stays until every owner has confirmed the key.", by)
         self._ring = ring
 
     def _tell_rivals(self, state: RingState) -> None:

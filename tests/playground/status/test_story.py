@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 
 import pytest
+from helpers.screen.hunting import spec_of
 
 from playground.debug.causes.graph import Graph
 from playground.debug.causes.why import of_event
@@ -91,7 +92,7 @@ def test_a_join_says_how_many_copies_move_and_what_the_machine_is_to_the_others(
     assert told[""] == ["Added the machine n6."]
     assert told["ring"] == [
         "n6 joins the ring, so 161 of 720 copies of keys must move.",
-        "The store has 6 nodes now; 161 copies were made (hash mod 6 would need 370). "
+        "The store has 6 nodes now; 161 copies were made (hash mod 6 would need 370).",
         "An old copy stays until every owner has confirmed the key.",
     ]
     assert told["broker"] == ["n6 is a broker now. It gets existing partitions only on request."]
@@ -166,7 +167,8 @@ def test_a_group_that_falls_behind_is_told_with_the_cause(fault, cause):
 
 @pytest.mark.slow
 def test_a_rebalance_that_cannot_end_is_told_with_its_cause():
-    session, monitor = watched(showcase(), 2 * SECOND)
+    """With `strict_min_isr`, the new coordinator would not get as far as a rebalance."""
+    session, monitor = watched(spec_of("broker", (("strict_min_isr", False),)), 2 * SECOND)
     after(session, monitor, "kill n1 n2", 3 * SECOND)
     after(session, monitor, "kill n4")
     told = after(session, monitor, "restart n1", 7 * SECOND)["broker"]
