@@ -29,8 +29,8 @@ def test_the_parts_cover_the_screen_without_overlap(size, about):
 
 
 def test_three_tiles_fit_the_smallest_screen_and_five_a_large_one():
-    assert (usual_tiles(80, 21), usual_tiles(120, 34)) == (3, 3)
-    assert usual_tiles(200, 58) >= 5
+    assert (usual_tiles(80, 21, True), usual_tiles(120, 34, True), usual_tiles(200, 58, False)) == (3, 3, 3)
+    assert usual_tiles(200, 58, is_scenario=True) >= 5
 
 
 def test_a_client_stands_on_the_side_that_it_reaches():
