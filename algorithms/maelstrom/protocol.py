@@ -19,6 +19,9 @@ Body = dict[str, Any]
 MALFORMED = (ValueError, msgspec.DecodeError, RecursionError)
 """What reading a stranger's JSON can raise."""
 
+ADDRESSING = ("type", "src", "msg_id", "in_reply_to")
+"""The fields of a message that say nothing about an algorithm."""
+
 OPERATOR = "c0"
 """The sender of `init`, `topology` and `members`. Its messages do not cross the network."""
 TIMER, DISK, STATUS = LOCAL_SERVICES = ("timer", "disk", "status")

@@ -52,7 +52,7 @@ from playground.systems.maelstrom.guests.guest import ADMITTED, LONGEST_LOG_LINE
 from playground.systems.maelstrom.guests.python_class import ClassGuest
 from playground.systems.maelstrom.guests.transcript import Transcript, known, next_key
 from playground.systems.maelstrom.local_services import Disk, Status, Timers, contents, timer_request
-from playground.systems.maelstrom.rules.declared import ASSERTIONS, Ruling
+from playground.systems.maelstrom.rules.declared import ASSERTIONS, Violation
 from playground.systems.maelstrom.settings import REPEATABLE, Setup
 from playground.systems.maelstrom.shared import MembersChanged, Shared
 
@@ -82,8 +82,8 @@ class Offence(NamedTuple):
     sentence: str
 
     @classmethod
-    def of(cls, ruling: Ruling) -> Offence:
-        return cls(ruling.check, ruling.node, visible_lines(ruling.sentence))
+    def of(cls, violation: Violation) -> Offence:
+        return cls(violation.check, violation.node, visible_lines(violation.sentence))
 
 
 class ServerView(Record, frozen=True):
@@ -280,8 +280,8 @@ class Server:
 
     def _apply_rules(self, now: int) -> None:
         lives, changed, self._changed = self.lives, self._changed, set()
-        rulings = lives.shared.referee.after_turn(lives.name, self._copies, changed, now, lives.boots - 1)
-        lives.offences += map(Offence.of, rulings)
+        violations = lives.shared.referee.after_turn(lives.name, self._copies, changed, now, lives.boots - 1)
+        lives.offences += map(Offence.of, violations)
 
     # ------------------------------------------------------------ the handshake
 

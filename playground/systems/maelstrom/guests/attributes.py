@@ -37,7 +37,7 @@ COLLECTIONS: dict[str, Callable[[Any], Any]] = {
 def attributes_of(subject: object) -> dict[str, Any]:
     """The attributes that the user's code has set, uncopied."""
     given = Node.__annotations__ if isinstance(subject, Node) else ()
-    fields = {**{name: getattr(subject, name) for name in _containers(type(subject))}, **(_fields(subject) or {})}  # type: ignore[arg-type]
+    fields = {**{name: getattr(subject, name) for name in _containers(type(subject))}, **(fields_of(subject) or {})}  # type: ignore[arg-type]
     return {
         name: value for name, value in fields.items() if not (name in given or "_Node__" in name or callable(value))
     }
@@ -50,7 +50,8 @@ def _containers(kind: type) -> tuple[str, ...]:
     return tuple(name for name in names if isinstance(getattr(kind, name, None), list | dict | set | deque))
 
 
-def _fields(value: object) -> Mapping[str, Any] | None:
+def fields_of(value: object) -> Mapping[str, Any] | None:
+    """The attributes of any object; None if it is of a kind that has none."""
     if isinstance(value, msgspec.Struct):
         return msgspec.structs.asdict(value)
     if hasattr(value, "__dict__"):
@@ -102,7 +103,7 @@ def _parts(value: Any) -> object:
 def _data_in(value: object) -> Mapping[str, Any] | None:
     """The fields of an object. Those of a logger, a lock or a function lead all through the process."""
     is_foreign = type(value).__module__.partition(".")[0] in sys.stdlib_module_names
-    return None if callable(value) or (is_foreign and not isinstance(value, SimpleNamespace)) else _fields(value)
+    return None if callable(value) or (is_foreign and not isinstance(value, SimpleNamespace)) else fields_of(value)
 
 
 _ENCODERS = msgspec.json.Encoder(enc_hook=_parts), msgspec.msgpack.Encoder(enc_hook=_parts)

@@ -58,7 +58,8 @@ class Code:
         self.modules: list[ModuleType] = []
         """The file and the files beside it that it has imported, as they were executed last."""
         try:
-            self._compiled = compile(source, path, "exec", dont_inherit=True)
+            # Even under `python -O` the asserts stay, or the rules that consist of them would always hold.
+            self._compiled = compile(source, path, "exec", dont_inherit=True, optimize=0)
         except SyntaxError as error:
             raise BadInput(f"{path}, line {error.lineno or 1}: {error.msg}") from None
         except (ValueError, RecursionError, MemoryError) as error:
@@ -271,7 +272,7 @@ class ClassGuest(Guest):
         return (*lines, *self._report())
 
     def copies(self) -> dict[str, str]:
-        """Those of all attributes as they are now. Use it only if no turn `wants_attributes`."""
+        """The copies of all attributes as they are now. Use it only if no turn `wants_attributes`."""
         self._copier.changes(self.subject())
         return dict(self._copier.copies)
 

@@ -117,7 +117,7 @@ PATCHES = {
 
 
 class Surroundings:
-    """Those of the class that consists of these `sources`."""
+    """The stand-ins that a class needs, by the `sources` of its files."""
 
     def __init__(self, sources: Sequence[str], is_own: Callable[[str], bool]) -> None:
         text, self._is_own = "\n".join(sources), is_own

@@ -37,7 +37,7 @@ class Statement(Struct, frozen=True):
         return f'the rule "{self.check.removesuffix("-rule").replace("-", " ")}"'
 
 
-class Ruling(Struct, frozen=True):
+class Violation(Struct, frozen=True):
     """A rule is broken after the referee's `step`-th look. `sentence` follows the name of the `node`, if it has one."""
 
     check: str
@@ -54,12 +54,12 @@ class Declared(Struct, frozen=True, omit_defaults=True):
     has_model: bool = False
     has_assertions: bool = False
     handles_members: bool = False
-    rulings: tuple[Ruling, ...] = ()
+    violations: tuple[Violation, ...] = ()
     held: dict[str, int] = {}
 
     @property
     def checks(self) -> tuple[str, ...]:
-        """Those that a run has in addition to the usual ones."""
+        """The checks that a run has in addition to the usual ones."""
         return (*[ASSERTIONS] * self.has_assertions, *(rule.check for rule in self.rules))
 
     @property

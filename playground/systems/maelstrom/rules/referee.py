@@ -21,7 +21,7 @@ from algorithms.maelstrom.protocol import Body
 from playground.io.errors import nearest
 from playground.systems.maelstrom.guests.attributes import copy_of, value_of
 from playground.systems.maelstrom.guests.python_class import supervised
-from playground.systems.maelstrom.rules.declared import Declared, Ruling, declared_in
+from playground.systems.maelstrom.rules.declared import Declared, Violation, declared_in
 from playground.systems.maelstrom.rules.rulebook import Home, Rule, rulebook
 from playground.systems.maelstrom.settings import MaelstromSettings
 
@@ -56,7 +56,7 @@ class _Copy:
 
 
 class Referee:
-    """That of one cluster. Without the rules' code, it repeats what a recording says that they found."""
+    """Each cluster has one. Without the rules' code, it repeats what a recording says that they found."""
 
     def __init__(self, settings: MaelstromSettings, epochs: list[tuple[str, ...]]) -> None:
         self._settings, self._epochs = settings, epochs
@@ -64,7 +64,7 @@ class Referee:
         self.has_rules = bool(self.declared.rules)
         self.held = Counter(self.declared.held)
         """By check: how often its rule was true."""
-        self.broken: dict[str, Ruling] = {}
+        self.broken: dict[str, Violation] = {}
         self._step = 0
         self._copies: dict[str, Mapping[str, str]] = {}
         """By server and attribute."""
@@ -94,7 +94,7 @@ class Referee:
 
     def after_turn(
         self, node: str, copies: Mapping[str, str], changed: Iterable[str], now: int, restarts: int
-    ) -> list[Ruling]:
+    ) -> list[Violation]:
         """Take a server's turn at its local time `now` (us). Returns the rules that it has broken."""
         if node not in self._lives or self._lives[node]["restarts"] != restarts:
             self._watched.clear()
@@ -111,7 +111,7 @@ class Referee:
         self._touch(REQUESTS)
         return len(self._requests) - 1
 
-    def after_reply(self, number: int, server: str, reply: Body) -> list[Ruling]:
+    def after_reply(self, number: int, server: str, reply: Body) -> list[Violation]:
         """Take the reply that has ended a request. Returns the rules that it has broken."""
         self._requests[number] |= {"reply": reply}
         self._touch(REQUESTS)
@@ -122,16 +122,18 @@ class Referee:
 
     # ------------------------------------------------------------ what it finds
 
-    def _apply(self, node: str) -> list[Ruling]:
+    def _apply(self, node: str) -> list[Violation]:
         self._step += 1
         book = rulebook(self._settings)
         if book is None:
-            found = [ruling for ruling in self.declared.rulings if ruling.step == self._step and ruling.node]
+            found = [
+                violation for violation in self.declared.violations if violation.step == self._step and violation.node
+            ]
         elif all(name in self._copies for name in self._epochs[0]):  # Otherwise the cluster is still booting.
-            found = [self._ruling(rule, node) for rule in book.rules.values() if self._breaks(rule)]
+            found = [self._violation(rule, node) for rule in book.rules.values() if self._breaks(rule)]
         else:
             found = []
-        self.broken |= {ruling.check: ruling for ruling in found}
+        self.broken |= {violation.check: violation for violation in found}
         return found
 
     def _breaks(self, rule: Rule) -> bool:
@@ -143,19 +145,23 @@ class Referee:
         outcome = self._call(rule)
         return (when == "always" and outcome.holds is False) or (when == "sometimes" and outcome.is_error)
 
-    def unmet(self) -> list[Ruling]:
+    def unmet(self) -> list[Violation]:
         """The rules for the end that do not hold now."""
         book = rulebook(self._settings)
         if book is None:
-            return [ruling for ruling in self.declared.rulings if not ruling.node and ruling.step <= self._step]
+            return [
+                violation
+                for violation in self.declared.violations
+                if not violation.node and violation.step <= self._step
+            ]
         if not all(name in self._copies for name in self._epochs[0]):
             return []  # A server has died in its first turn, and another check says so.
         rules = (rule for rule in book.rules.values() if rule.statement.when == "in_the_end")
-        return [self._ruling(rule, "") for rule in rules if self._latest(rule).holds is False]
+        return [self._violation(rule, "") for rule in rules if self._latest(rule).holds is False]
 
     def recorded(self) -> Declared:
         """With what the rules have found."""
-        return replace(self.declared, rulings=(*self.broken.values(), *self.unmet()), held=dict(self.held))
+        return replace(self.declared, violations=(*self.broken.values(), *self.unmet()), held=dict(self.held))
 
     # ------------------------------------------------------------ calling a rule
 
@@ -220,18 +226,18 @@ class Referee:
 
     # ------------------------------------------------------------ sentences
 
-    def _ruling(self, rule: Rule, node: str) -> Ruling:
+    def _violation(self, rule: Rule, node: str) -> Violation:
         statement = rule.statement
         outcome = self._outcomes[statement.check]
         if outcome.is_error:
             opening = f"reached a state in which {statement.title}" if node else statement.title
-            return Ruling(statement.check, node, f"{opening} {outcome.why}", self._step)
+            return Violation(statement.check, node, f"{opening} {outcome.why}", self._step)
         opening = f"broke {statement.title}" if node else f"{statement.title} does not hold in the end"
         values = self._values(outcome)
         if len(values) > LONGEST_VALUES:
             values = "" if outcome.why else f"{values[:LONGEST_VALUES]}…"
         reasons = "; ".join(filter(None, (outcome.why.removesuffix("."), values)))
-        return Ruling(statement.check, node, f"{opening}{reasons and f': {reasons}'}", self._step)
+        return Violation(statement.check, node, f"{opening}{reasons and f': {reasons}'}", self._step)
 
     def _values(self, outcome: Outcome) -> str:
         """`n0 has a=1, b=2; n1 has a=3`. A rule that explains itself is not followed by the beginnings of values."""

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
+from algorithms.maelstrom.protocol import ADDRESSING
 from playground.checks.histories.history import Operation
 from playground.checks.history_result import HistoryResult, Terms
 from playground.checks.models.catalogue import check_operations
 from playground.systems.maelstrom.rules.declared import declared_in
-from playground.systems.maelstrom.rules.rulebook import ADDRESSING, rulebook
+from playground.systems.maelstrom.rules.rulebook import rulebook
 from playground.systems.maelstrom.settings import MaelstromSettings
 
 

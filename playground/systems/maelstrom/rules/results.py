@@ -22,10 +22,10 @@ UNCHECKED = Remark("unchecked", "nothing says what is right", "give the workload
 
 
 def results_of(referee: Referee, findings: Findings, end: int | None) -> Iterator[CheckResult]:
-    """Those of `Declared.checks`. `findings` has what broke on the way; `end` is the time if the run is over."""
+    """A result for each of `Declared.checks`. `end` is the time, if the run is over."""
     if referee.declared.has_assertions:
         yield findings.result(ASSERTIONS, "every assert in the class holds")
-    unmet = {ruling.check: ruling.sentence for ruling in referee.unmet()} if end is not None else {}
+    unmet = {violation.check: violation.sentence for violation in referee.unmet()} if end is not None else {}
     for rule in referee.declared.rules:
         promise = visible(rule.meaning.removesuffix(".")) or f"{rule.title} {HOLDS[rule.when]}"
         result = findings.result(rule.check, promise)

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple, get_args
 
 import msgspec
 
-from algorithms.maelstrom.protocol import OWN
+from algorithms.maelstrom.protocol import ADDRESSING, OWN
 from algorithms.maelstrom.rules import MARK, When
 from playground.checks.models.own import OwnModel, load_model
 from playground.io.errors import BadInput, nearest
@@ -30,7 +30,6 @@ TAKEN = (
     "exercised", ASSERTIONS,
 )  # fmt: skip
 """The names of the other checks of a run."""
-ADDRESSING = ("type", "src", "msg_id", "in_reply_to")
 MOST_CHOICES = 1_000
 EXAMPLE = '{"push": {"value": int}, "pop": {}}'
 
@@ -163,7 +162,8 @@ def with_declarations(spec: Spec, code: Code | None, is_trusted: bool) -> Spec:
     """The cluster with what its code and its lab declare. `code` is None for a program. Raises BadInput."""
     settings = settings_of(spec)
     parts = [*_parts(code)] if code else []
-    declares = settings.workload == OWN or any(map(_names_a_mark, parts))  # Otherwise nothing is executed again.
+    has_mark = code is not None and any(mark in source for source in code.sources for mark in get_args(When))
+    declares = has_mark or settings.workload == OWN  # Otherwise the file need not be executed again.
     _TRUSTED[settings.node] = code if is_trusted and declares else None
     for key in [key for key in _BOOKS if key[0] == settings.node]:
         del _BOOKS[key]
@@ -179,12 +179,6 @@ def with_declarations(spec: Spec, code: Code | None, is_trusted: bool) -> Spec:
         handles_members=any(getattr(part, "name", "") == "on_members_changed" for part in parts),
     )
     return with_settings(spec, declared=declared.text)
-
-
-def _names_a_mark(part: ast.AST) -> bool:
-    return isinstance(part, ast.alias | ast.Attribute | ast.Name) and any(
-        getattr(part, field, "") in get_args(When) for field in ("name", "attr", "id")
-    )
 
 
 def _is_rule(part: ast.AST) -> bool:

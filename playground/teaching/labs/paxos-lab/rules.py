@@ -69,10 +69,11 @@ def agreement(servers, memory):
     for slot in count_votes(servers, memory):
         proposals = memory["votes"][slot]
         for chosen in chosen_among(proposals, servers):
-            for other, voters in proposals.items():
-                assert not voters or other[0] < chosen[0] or other[1] == chosen[1], (
-                    f"in slot {slot}, {told(chosen, proposals[chosen])}, so it is chosen; but {told(other, voters)}"
-                )
+            for (ballot, value), voters in proposals.items():
+                if voters and ballot >= chosen[0] and value != chosen[1]:
+                    first, second = told(chosen, proposals[chosen]), told((ballot, value), voters)
+                    raise AssertionError(f"in slot {slot}, {first}, so it is chosen; but {second}")
+    return True
 
 
 @always

@@ -25,7 +25,8 @@ def each_key_has_one_home(servers, members, requests):
     for request in requests:
         if request["reply"] and request["reply"]["type"] == "write_ok":
             homes = [name for name, keys in stores.items() if str(request["key"]) in keys]
-            assert len(homes) == 1, f"the key {request['key']} is in the store of {' and '.join(homes) or 'no server'}"
+            where = " and ".join(homes) or "no server"
+            assert len(homes) == 1, f"the key {request['key']} is in the store of {where}"
 
 
 @in_the_end

@@ -111,8 +111,8 @@ def test_a_fork_keeps_what_a_rule_remembers() -> None:
     session.run_until(100_000)
     fork = session.fork()
     fork.run_until(1_000_000)
-    (ruling,) = fork.world.machine("n0", "maelstrom").lives.shared.referee.broken.values()
-    assert ruling.sentence.startswith("broke")
+    (violation,) = fork.world.machine("n0", "maelstrom").lives.shared.referee.broken.values()
+    assert violation.sentence.startswith("broke")
     assert not session.world.machine("n0", "maelstrom").lives.shared.referee.broken
 
 
