@@ -1,8 +1,8 @@
 """How many classic bugs `playground explore` catches in a user's own Raft, and how long that takes.
 
 Each bug is one change to `scripts/mini_raft.py`. A language model wrote both, from the rules of the Raft paper. The
-time includes shrinking the failure and repeating it in the simulator. With `--others`, the nodes and bugs are those of
-`tests/helpers/own_bugs.py`. With `--correct`, each node is searched without a bug, and any failure is a false alarm.
+time includes shrinking the first failure and repeating it in the simulator. With `--others`, the nodes and bugs are
+those of `tests/helpers/own_bugs.py`. With `--correct`, each is searched without a bug, and a failure is a false alarm.
 
 Run alone: python tests/bench/own_raft.py [--others | --correct] [--only NAME...] [--seconds 20] [--from 1]
 """
@@ -69,7 +69,11 @@ def hunt(source: str, seed: int, limit: float) -> tuple[Searched, float]:
         (file := Path(folder, "node.py")).write_text(source, encoding="utf-8")
         began = process_time()
         scenario = plan_of_scenario(str(file)).scenario
-        found = search_node(scenario, 10**12, seed=seed, goes_on=lambda so_far: process_time() - began < limit)
+
+        def goes_on(so_far: Searched) -> bool:
+            return so_far.failure is None and process_time() - began < limit
+
+        found = search_node(scenario, 10**12, seed=seed, goes_on=goes_on)
         return found, process_time() - began
 
 

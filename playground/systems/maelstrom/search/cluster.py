@@ -191,6 +191,7 @@ class Cluster:
         self.steps: list[Step] = []
         self.wakes: list[tuple[int, str]] = []
         """When and where a program was woken within a step, to read its input."""
+        self.most_steps = MOST_STEPS
         self.next_id = 1
         self.cuts_power: Callable[[range], int | None] | None = None
         """It is offered the `gaps` of a turn. If it chooses one, the server loses power there, and restarts."""
@@ -338,7 +339,7 @@ class Cluster:
         return True
 
     def _begin(self, kind: str, node: str) -> Step:
-        if len(self.steps) > MOST_STEPS:
+        if len(self.steps) > self.most_steps:
             raise Abandoned(self._restlessness())
         self.now += STEP
         self.steps.append(step := Step(self.next_id, kind, node, self.now))
@@ -353,7 +354,7 @@ class Cluster:
     def _restlessness(self) -> str:
         sent = Counter(packet.message.type_name for link in self.links.values() for packet in link)
         mostly = "".join(f', and sent {count:,} messages "{kind}"' for kind, count in sent.most_common(1))
-        return f"the servers did not come to rest in {MOST_STEPS:,} steps{mostly}"
+        return f"the servers did not come to rest in {self.most_steps:,} steps{mostly}"
 
     # ------------------------------------------------------------ time
 
@@ -370,7 +371,7 @@ class Cluster:
         """Unless timers may be late, fire those that must run out before the next step, or before `until`."""
         if self._allows.pauses or max(until, self.now) <= self._nothing_due_before:
             return True
-        own_id, self.next_id = self.next_id, -MOST_STEPS + len(self.steps)  # No chosen step has such an id.
+        own_id, self.next_id = self.next_id, -self.most_steps + len(self.steps)  # No chosen step has such an id.
         try:
             while (first := self.next_timer()) and first[0] < max(until, self.now):
                 if not self._fire(*first[1:]):

@@ -52,6 +52,7 @@ class Progress:
     def endure(self, steps: int) -> None:
         """Make a long run of about so many steps: first many requests, and then much time."""
         cluster = self._cluster
+        cluster.most_steps += 3 * steps  # Servers may spread all those requests only when time passes.
         for kind in sorted(self._experience.worked):
             self._serve(kind, 0)
         for _ in range(steps):
