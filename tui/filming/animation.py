@@ -66,7 +66,7 @@ def pictures() -> Iterator[Paper]:
     tour, view, frames, waited = Tour(service, keys), Viewpoint(run.watched, service=service, keys=keys), 0, 0
     yield from _followed_write(run, board, view)
     view.subjects = subjects = list[tuple[int, str]]()
-    while tour.action != "kill_consumer":
+    while tour.action != "follow_write":
         view.node, view.pace = tour.subject(run) or view.node, run.pace_words()
         view.spotlight = tour.spotlight(run)
         subjects.append((run.now, view.spotlight.service))
@@ -117,7 +117,8 @@ def _take_step(run: Replay, tour: Tour, service: str, node: str) -> None:
     elif action == "grow":
         commands = list(add_machine(session).commands)
     else:
-        commands = [{"heal": "heal", "add_consumer": "add consumer"}.get(action, f"{action} {node}")]
+        others = {"heal": "heal", "add_consumer": "add consumer", "kill_consumer": f"kill {node}"}
+        commands = [others.get(action, f"{action} {node}")]
     for command in commands:
         run.do(command)
     tour.acted(action, run, node)

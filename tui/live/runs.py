@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections import deque
 from pathlib import Path
+from time import process_time
 
 from msgspec.structs import replace
 
@@ -33,10 +34,10 @@ LOOK = 10_000
 """Microseconds between two checks whether a cluster is ready."""
 
 NEAR = 10_000
-"""A step back is often followed by more, so it leaves a keyframe this far before its goal (us)."""
+"""A jump is often followed by steps back, so it leaves a keyframe this far before its goal (us)."""
 
-FAR = 3_000
-"""So does a jump that has to repeat more turns than this, since it cannot be instant anyway."""
+INSTANT, SLOW = 0.16, 0.5
+"""Processor seconds. A jump leaves none if it would then no longer be instant, unless it is slow anyway."""
 
 DIRECT = 2_000_000
 """So much virtual time after a keyframe is played without the host, which is faster but takes no keys (us)."""
@@ -162,6 +163,7 @@ def moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRun:
 
     Interventions after `at` are repeated when time continues.
     """
+    began = process_time()
     run.note_branch()
     known = run.branches.keyframes.before(at, run.branches.current.interventions) if at > run.now else None
     if at > run.now and (known is None or known.at < run.now):
@@ -185,12 +187,9 @@ def moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRun:
     other.patience, other.watched, other.actor = run.patience, run.watched, run.actor
     other.awaited = run.awaited if branch is left and at >= run.now else {}
     other.finale, other.following = run.finale, None if number is None else Following(other.session, number)
-    is_step = abs(run.now - at) < NEAR
-    if (
-        keyframe is not None
-        and other.now > keyframe.at
-        and (is_step or other.session.world.turns > keyframe.turns + FAR)
-    ):
+    spent, is_step = process_time() - began, abs(run.now - at) < NEAR
+    is_worth_it = is_step or spent + branches.keyframes.cost < INSTANT or spent > SLOW
+    if keyframe is not None and other.now > keyframe.at and is_worth_it:
         other.keep()
     other.rush_to(at)
     return other
