@@ -16,10 +16,8 @@ ITSELF = re.compile(
     re.IGNORECASE,
 )
 """Words that a program says mostly of itself."""
-ANYBODY = re.compile(
-    rf"\b(?:is|elected(?: as)?|now|as)\s+{ROLE}|\b(?:new )?leader\b|\bleads\b|\bleading\b", re.IGNORECASE
-)
-"""Words that a follower may say too."""
+ANYBODY = re.compile(rf"\b(?:is|elected(?: as)?|now|new)\s+{ROLE}|\b(?:leads|leader(?= (?:for|of|in) ))", re.IGNORECASE)
+"""Words that a follower may say too. A bare `LEADER` is none: it may stand before a line about any term."""
 DENIAL = re.compile(
     r"\b(?:no|not|old|former|lost|dead|down|from|waiting|time[ds]? ?-?out\w*|step\w*|follow\w*|fail\w*|candida\w*"
     r"|vot(?:e|ed|ing)|request\w*|start\w*|try\w*|reject\w*|receiv\w*)\b|\bleader\W{0,3}(?:none|null|false|election)",

@@ -110,6 +110,7 @@ def test_localhost_is_private_without_the_setting_and_a_link_that_gets_faults_wi
         (["a: Trying to become leader in term 1"], None),
         (["b: Heartbeat from leader 1, term 1"], None),
         (["a: I am the leader"], None),
+        (["a: [LEADER] reply: {'term': 0, 'success': True}"], None),
     ],
 )
 def test_a_pattern_is_proposed_only_for_a_line_that_the_leader_alone_prints(lines, pattern):
