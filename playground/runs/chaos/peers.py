@@ -138,9 +138,10 @@ class PeerSchedule:
         """The others time out apart. The voter hears one half, restarts and hears the other: it must know its vote."""
         injector, random = self._injector, self._random
         others = random.shuffled(tuple(node for node in self._servers if node not in voter))
-        halves = {"the first half": others[: len(others) // 2], "the second half": others[len(others) // 2 :]}
+        first, second = others[: len(others) // 2], others[len(others) // 2 :]
+        halves = {"the first half": first, "the second half": second}
         yield from injector.end()
-        yield from injector.cut(NETWORK, *halves.values(), both=True)
+        yield from injector.cut(NETWORK, first, second, both=True)
         for name, half in halves.items():
             yield from injector.hold(name, half, voter)
         yield from injector.begin("kill", voter)

@@ -174,15 +174,32 @@ class Shrinker:
         self._best.confirm()
         self._seeded = None
 
-    def attempts_for_programs(self, least_time: int) -> Steps:
+    def attempts_for_programs(self, least_time: int, are_peers: bool = False) -> Steps:
         """Fewer faults and less input, in a dozen attempts. The programs and their cluster are under test, and stay.
 
         A run ends with its last command, but not before `least_time` (us), so that programs without input get to work.
         """
         self._least_time = least_time
+        if are_peers:
+            yield from self._last_faults_only()
         yield from self._leave_out(WHOLE_FAULTS, "fewer faults")
         yield from self._less_input()
         yield from self._leave_out(WHOLE_FAULTS, "fewer faults")
+
+    def _last_faults_only(self) -> Steps:
+        """Leaving a fault out changes who leads, so later ones miss. Short runs can afford to try other seeds."""
+        if (at := self._best.moment(self._latest)) is not None:
+            yield self._try(edits.ended(self._run, at + SLACK), "an earlier end")
+        run, calm_at = self._run, 0
+        faults, fresh_starts = WHOLE_FAULTS.of(run), []
+        for number, (begin, *end) in enumerate(faults):
+            if run.interventions[begin].at >= calm_at:
+                fresh_starts.append((number, run.interventions[begin].at))
+            calm_at = max(calm_at, run.interventions[end[0]].at if end else run.until)
+        for number, start in reversed(fresh_starts[1:][-2:]):
+            later = edits.without_time(WHOLE_FAULTS.without(run, faults[:number]), fresh_starts[0][1], start)
+            if self._run is run:
+                yield from self._first(self._with_luck(later, MOST_CHANCES), "a later beginning")
 
     def _less_input(self) -> Steps:
         """Keep only the routine requests around the faults."""

@@ -61,7 +61,7 @@ def failure_rows(first: Failure, smallest: Failure, path: str, guesses: Sequence
     finding = check.violations[0] if check.violations else None
     verb = "breaks" if check.verdict == "fail" else "leaves undecided"
     yield Row(
-        f"✗ Seed {smallest.run.seed} {verb} {check.name}: {finding.sentence if finding else check.detail}", "failure"
+        f"✗ Seed {first.run.seed} {verb} {check.name}: {finding.sentence if finding else check.detail}", "failure"
     )
     if smallest.lines or check.service == PROGRAM:
         yield from _proof_rows(smallest)

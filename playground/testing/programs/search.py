@@ -125,11 +125,10 @@ class Search:
     def _shrink(self, found: Found, seconds: float, on_failure: Callable[[int], object]) -> None:
         failure, chaos = found.first, self._scenario.chaos
         on_failure(int(failure.run.seed))
-        least_time = chaos.start + chaos.duration if chaos else failure.run.until
-        smallest = without_drawn_settings(shrunk(failure, least_time, seconds), self._scenario.spec)
+        smallest = without_drawn_settings(shrunk(failure, chaos, seconds), self._scenario.spec)
         if smallest.run != failure.run and _is_only_late(smallest):  # Shrinking has slipped from the bug to a delay.
             patient = failure._replace(run=replace(failure.run, spec=_patient(failure.run.spec)))
-            smallest = shrunk(patient, least_time, seconds)
+            smallest = shrunk(patient, chaos, seconds)
         found.smallest = smallest._replace(waited=LONG_PATIENCE if _may_be_late(smallest) else 0)
 
 

@@ -196,3 +196,31 @@ def test_a_broken_raft_gets_no_tick(command, bug):
     code, report = command(*RAFTS, *options, seeds=40 if expected == 1 else 2)
     print(report)
     assert (code, words in report) == (expected, True), report
+
+
+TICKS = "import time\nwhile True:\n    print('tick')\n    time.sleep(0.5)\n"
+
+
+def test_several_servers_each_run_their_own_program(command):
+    Path("ticks.py").write_text(TICKS)
+    Path("fails.py").write_text("raise SystemExit(3)")
+    code, report = command("--server", "fails.py", "--server", "ticks.py", seeds=1)
+    assert (code, "fails.py has failed" in report, "n2  tick" in report) == (1, True, True), report
+    assert command("ticks.py", "--processed", "a", "--processed", "b")[1].count("is given twice") == 1
+
+
+@pytest.mark.slow
+def test_a_fault_outlasts_the_timeout_that_a_program_waits_on(command):
+    Path("follower.py").write_text("""
+import os, socket, time
+sock = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+sock.bind(("0.0.0.0", 7000))
+sock.settimeout(40)
+while os.environ["PLAYGROUND_NODE"] != "n1":
+    sock.recv(10)
+while True:
+    sock.sendto(b"beat", ("n2", 7000)), sock.sendto(b"beat", ("n3", 7000))
+    time.sleep(1)
+""")
+    code, report = command("--server", "follower.py")
+    assert (code, "TimeoutError" in report) == (1, True), report
