@@ -172,6 +172,8 @@ def _misplaced(witness: Witness) -> Finding:
         sentence = f"{client} read the key {key}{source} and {got}, but {right} at that time"
     else:
         through = f" (answered by {server})" if server else ""
-        sentence = f"{client}'s `{words(last)}` on key {key}{through} is impossible: at that time the key {possible}"
+        spoils = "whenever it took effect, another of these operations could not have had its result"
+        why = spoils if witness.spoils_others else f"at that time the key {possible}"
+        sentence = f"{client}'s `{words(last)}` on key {key}{through} is impossible: {why}"
     nodes = (*clients, str(server)) if server else tuple(clients)
     return Finding(sentence, last.ended_at, nodes, evidence=tuple(witness.operations))
