@@ -325,7 +325,7 @@ class Cluster:
         if self.shared.members == (node,) or not self._keep_time():
             return False
         self.shared.toggle(node)
-        self._begin(MEMBERS, node).amount = node in self.shared.members
+        self._begin(MEMBERS, node).amount = int(node in self.shared.members)
         for host in self.hosts.values():
             self._turns(host, Received(host.name, MembersChanged()))
         return True

@@ -9,11 +9,9 @@ from enum import Enum
 from math import isfinite
 from typing import Any
 
-import msgspec
-
-from algorithms.maelstrom.protocol import OWN, Rpc
+from algorithms.maelstrom.protocol import ADDRESSING, OWN, Rpc
 from playground.checks.histories.history import Operation
-from playground.systems.maelstrom.guests.attributes import attributes_of
+from playground.systems.maelstrom.guests.attributes import attributes_of, fields_of
 from playground.systems.maelstrom.workloads import json_of
 
 DEEPEST, MOST_ITEMS = 7, 200
@@ -24,8 +22,6 @@ LONGEST_CHANGE = 200
 CONTEXT = 12
 """Characters on each side of the part of a long text that has changed."""
 QUOTE = '"'
-ADDRESSING = ("type", "src", "msg_id", "in_reply_to")
-"""The fields of a message that say nothing about an algorithm."""
 
 
 class Words(str):
@@ -67,7 +63,7 @@ class Writer:
             return self.plain(value["fields"], depth)
         if isinstance(value, dict) and "term" not in value and (words := self.request(value)):
             return Words(words)
-        fields = value if isinstance(value, Mapping) else _fields(value)
+        fields = value if isinstance(value, Mapping) else fields_of(value)
         if fields is None:
             return Words(type(value).__name__)
         pairs = list(fields.items())[:MOST_ITEMS]
@@ -92,15 +88,6 @@ class Writer:
         shown = (f"{name}={short(self.plain(each))}" for name, each in fields.items() if name not in ADDRESSING)
         inside = " ".join(shown)
         return f"{body.get('type', '')}({inside})" if inside else str(body.get("type", "a message"))
-
-
-def _fields(value: object) -> Mapping[str, Any] | None:
-    if isinstance(value, msgspec.Struct):
-        return msgspec.structs.asdict(value)
-    if hasattr(value, "__dict__"):
-        return vars(value)
-    slots = getattr(type(value), "__slots__", None)
-    return None if slots is None else {name: getattr(value, name) for name in slots if hasattr(value, name)}
 
 
 def transaction(steps: Any) -> str:
