@@ -10,12 +10,12 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 import click
 
 from playground.cli.commands import RUN
-from playground.cli.contents import MainCommands, summary
+from playground.cli.contents import MainCommands
 
 Table = Callable[[Iterable[str], Iterable[Iterable[str]]], str]
 Row = tuple[str, str]
 
-SHARED_BY = 3
+SHARED_BY = 2
 """An option that means the same in this many commands is explained only once."""
 
 
@@ -25,18 +25,14 @@ def command_line(table: Table) -> str:
     assert isinstance(app, MainCommands), "It describes the program that is running."
     root = click.Context(app, info_name="playground")
     groups = list(app.grouped())
-    rows = (
-        (heading if not place else "", f"[`{name}`](#playground-{name})", summary(command))
-        for heading, commands in groups
-        for place, (name, command) in enumerate(commands.items())
-    )
+    rows = ((heading, ", ".join(f"[`{name}`](#playground-{name})" for name in names)) for heading, names in groups)
     shared = _shared(each for _, commands in groups for each in commands.values())
-    parts = [table(("purpose", "command", "what it does"), rows), "## Shared options\n", *_paragraphs(RUN)]
-    parts.append(table(("option", "meaning"), (shared[name] for name in sorted(shared))))
+    parts = [table(("purpose", "commands"), rows), "## Shared options\n", *_paragraphs(RUN)]
+    parts.append(_listed(shared[name] for name in sorted(shared)))
     for heading, commands in groups:
         parts.append(f"## {heading}\n")
         for name, command in commands.items():
-            parts += _section(click.Context(command, root, name), table, shared)
+            parts += _section(click.Context(command, root, name), shared)
     return "\n".join(parts)
 
 
@@ -58,7 +54,7 @@ def _options(command: click.Command) -> dict[str, Row]:
     }
 
 
-def _section(context: click.Context, table: Table, shared: Mapping[str, Row]) -> Iterator[str]:
+def _section(context: click.Context, shared: Mapping[str, Row]) -> Iterator[str]:
     command = context.command
     path = " ".join(reversed([each.info_name or "" for each in _lineage(context)]))
     yield f"### {path}\n"
@@ -66,12 +62,17 @@ def _section(context: click.Context, table: Table, shared: Mapping[str, Row]) ->
     yield from _paragraphs(command.help)
     options = _options(command)
     if own := [row for name, row in options.items() if shared.get(name) != row]:
-        yield table(("option", "meaning"), own)
+        yield _listed(own)
     if others := [f"`{name}`" for name, row in options.items() if shared.get(name) == row]:
-        yield f"[Shared options](#shared-options): {', '.join(others)}.\n"
+        yield f"[Also](#shared-options)  {', '.join(others)}.\n"
     yield from _paragraphs((command.epilog or "").removeprefix(RUN))
     for name, each in command.commands.items() if isinstance(command, click.Group) else ():
-        yield from _section(click.Context(each, context, name), table, shared)
+        yield from _section(click.Context(each, context, name), shared)
+
+
+def _listed(options: Iterable[Row]) -> str:
+    """A list, because in a table an option with many choices would squeeze all the explanations."""
+    return "".join(f"- {option}: {meaning}\n" for option, meaning in options)
 
 
 def _lineage(context: click.Context | None) -> Iterator[click.Context]:

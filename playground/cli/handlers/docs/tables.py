@@ -39,6 +39,11 @@ from playground.teaching.lessons.glossary import general_terms
 BLOCK = re.compile(r"(<!-- generated: (.+?) -->\n).*?(<!-- end -->)", re.DOTALL)
 REQUEST = "[SERVICE:] "
 """How the form of a client's request begins."""
+PLAIN_PLACEHOLDERS = frozenset(
+    {"NODE", "NODES", "LINKS", "MESSAGE", "SERVICE", "CLIENT", "KEY", "VALUE", "OLD", "NEW", "TEXT", "NAME", "NUMBER"}
+    | {"N", "R", "W", "ID", "GROUP", "TOPIC", "TOPICS", "OFFSET", "PATH", "DATA", "ITEM", "RESOURCE", "TIME"}
+)
+"""A form that has no other placeholders needs no example: they are names and numbers, or the page explains them."""
 
 
 def stale(folder: Path) -> dict[Path, str]:
@@ -69,8 +74,13 @@ def table(columns: Iterable[str], rows: Iterable[Iterable[str]]) -> str:
 
 def language(what: str, forms: Iterable[Form | Question]) -> str:
     """The rows from which help and completion are made as well. The page says once what every request can have."""
-    rows = ((each.form.removeprefix(REQUEST).replace(" [on CLIENT]", ""), each) for each in forms)
-    return table((what, "meaning", "example"), ((f"`{form}`", each.help, f"`{each.example}`") for form, each in rows))
+    return table((what, "meaning"), map(_form_row, forms))
+
+
+def _form_row(described_form: Form | Question) -> tuple[str, str]:
+    form = described_form.form.removeprefix(REQUEST).replace(" [on CLIENT]", "")
+    is_plain = PLAIN_PLACEHOLDERS.issuperset(re.findall(r"\b[A-Z]+\b", form))
+    return f"`{form}`", described_form.help + ("" if is_plain else f": `{described_form.example}`")
 
 
 def reserved_words() -> str:
@@ -90,23 +100,29 @@ def terms() -> str:
 
 def settings() -> str:
     """A section for each system, with the settings of its servers and of its clients."""
-    shown: dict[type[Record], str] = {}
-    return "\n".join(_settings_of(name, shown) for name in (*BUILT_IN, PROGRAM))
-
-
-def _settings_of(system: str, shown: dict[type[Record], str]) -> str:
-    """`shown` has the records that an earlier system has listed: Raft and Paxos have the same client settings."""
-    found, parts = system_of(system), [f"## {system}\n"]
-    for where, record, ranges in (
-        (f"[cluster.{system}]", found.machines.settings, found.machines.ranges),
-        (f"[cluster.{system}.client]", found.machines.client_settings, found.machines.client_ranges),
-    ):
-        if record in shown:
-            parts.append(f"`{where}` has the settings of `{shown[record]}`.\n")
-        else:
-            shown[record] = where
-            parts.append(table((f"`{where}`", "default", "meaning"), _rows(record, ranges)))
+    first_table: dict[type[Record] | tuple[str, str, str], str] = {}
+    parts = []
+    for system in (*BUILT_IN, PROGRAM):
+        machines = system_of(system).machines
+        parts.append(f"## {system}\n")
+        for where, record, ranges in (
+            (f"`[cluster.{system}]`", machines.settings, machines.ranges),
+            (f"`[cluster.{system}.client]`", machines.client_settings, machines.client_ranges),
+        ):
+            if first_table.setdefault(record, where) != where:
+                parts.append(f"{where} has the settings of {first_table[record]}.\n")
+            else:
+                homes = {row: first_table.setdefault(row, where) for row in _rows(record, ranges)}
+                parts += _table_of_settings(where, homes)
     return "\n".join(parts)
+
+
+def _table_of_settings(where: str, homes: Mapping[tuple[str, str, str], str]) -> Iterable[str]:
+    """`homes` has the first table with each row. A row that is the same as in an earlier table is only named."""
+    yield table((where, "default", "meaning"), (row for row, home in homes.items() if home == where))
+    for earlier in dict.fromkeys(home for home in homes.values() if home != where):
+        names = ", ".join(name for (name, _, _), home in homes.items() if home == earlier)
+        yield f"As in {earlier}: {names}.\n"
 
 
 def _rows(record: type[Record], ranges: Ranges) -> Iterable[tuple[str, str, str]]:
@@ -160,9 +176,16 @@ def _amount(number: float, is_time: bool) -> str:
 
 
 def checks() -> str:
-    """A section for each system."""
-    systems = (*BUILT_IN, PROGRAM)
-    return "\n".join(f"## {system}\n\n{table(('check', 'holds if'), _guarantees(system))}" for system in systems)
+    """A section for each system. A check that an earlier section has with the same words is only named."""
+    first_system: dict[tuple[str, str], str] = {}
+    sections = []
+    for system in (*BUILT_IN, PROGRAM):
+        homes = {row: first_system.setdefault(row, system) for row in _guarantees(system)}
+        own = [row for row, home in homes.items() if home == system]
+        shared = [f"[{check}](#{home})" for (check, _), home in homes.items() if home != system]
+        sections += [f"## {system}\n", table(("check", "holds if"), own)]
+        sections += [f"It also has {', '.join(shared)}.\n"] if shared else []
+    return "\n".join(sections)
 
 
 def _guarantees(system: str) -> Iterable[tuple[str, str]]:
@@ -184,6 +207,12 @@ def fault_kinds() -> str:
     for kinds, systems in own.items():
         rows += [(", ".join(f"`{each}`" for each in kinds), f"only for {', '.join(systems)}")] if kinds else []
     return table(("kind of fault", "effect"), rows)
+
+
+def limits_table() -> str:
+    """What happens beyond a limit follows its amount, since most limits only refuse their input."""
+    rows = ((what, f"{most}. {beyond}" if beyond else most) for what, most, beyond in limits())
+    return table(("what", "at most, and what happens beyond it"), rows)
 
 
 def served(path: str) -> str:
@@ -215,7 +244,7 @@ TABLES: Mapping[str, Callable[[], str]] = {
     "kinds of faults": fault_kinds,
     "profiles": lambda: table(("profile", "faults"), ((f"`{name}`", each.summary) for name, each in PROFILES.items())),
     "corrections": corrections,
-    "limits": lambda: table(("what", "at most", "beyond it"), limits()),
+    "limits": limits_table,
     "Kafka requests": lambda: served("broker.kafka.served"),
     "Kafka settings without effect": lambda: served("broker.kafka.without_effect"),
     "Redis server's settings": lambda: served("redis_server.served"),

@@ -8,7 +8,7 @@ from algorithms.keeper.requests import LARGEST_MULTI_READ
 from playground.io.limits import size
 from playground.systems.keeper.zookeeper.protocol import Op
 
-COLUMNS = ("request", "opcode", "its own errors", "notes")
+COLUMNS = ("request (opcode)",  "its own errors", "notes")
 
 OF_CREATE = "NONODE NODEEXISTS NOAUTH INVALIDACL NOCHILDRENFOREPHEMERALS"
 OF_READS = "NONODE NOAUTH"
@@ -47,9 +47,12 @@ NOTES = {
 }
 
 
-def rows() -> Iterator[tuple[str, str, str, str]]:
-    """One row for each request."""
+def rows() -> Iterator[tuple[str, str, str]]:
+    """The requests that are served, with those that share their errors and notes in one row."""
+    requests: dict[tuple[str, str], list[str]] = {}
     for op in Op:
         if op is not Op.ERROR:
             name, errors, notes = NOTES[op]
-            yield f"`{name}`", str(op.value), ", ".join(f"`{each}`" for each in errors.split()), notes
+            requests.setdefault((errors, notes), []).append(f"`{name}` ({op.value})")
+    for (errors, notes), names in requests.items():
+        yield ", ".join(names), ", ".join(f"`{error}`" for error in errors.split()), notes

@@ -47,4 +47,4 @@ def rows() -> Iterator[tuple[str, str, str]]:
     if sorted(noted) != sorted((*COMMANDS, *OWN_COMMANDS)):
         raise LookupError("The notes are not those of the served commands.")
     for names, (how, difference) in NOTES.items():
-        yield ", ".join(f"`{name}`" for name in names.split()), how or "a reply of the port itself", difference
+        yield ", ".join(f"`{name}`" for name in names.split()), how or "a local reply", difference
