@@ -8,7 +8,7 @@ from algorithms.keeper.requests import LARGEST_MULTI_READ
 from playground.io.limits import size
 from playground.systems.keeper.zookeeper.protocol import Op
 
-COLUMNS = ("request (opcode)",  "its own errors", "notes")
+COLUMNS = ("request (opcode)", "its own errors", "notes")
 
 OF_CREATE = "NONODE NODEEXISTS NOAUTH INVALIDACL NOCHILDRENFOREPHEMERALS"
 OF_READS = "NONODE NOAUTH"
