@@ -29,7 +29,8 @@ AT_MOST = 6_000_000
 """After so long the tour goes on, even if other faults keep the services busy."""
 
 
-RING, RAFT, BROKER = "ring", "raft", "broker"
+ELECTING, GROWING, CONSUMED = "electing", "growing", "consumed"
+"""The parts that the services play in the tour: Raft, the ring and the broker."""
 
 TERMS = {
     r"Raft|\blog\b": "Raft keeps the same log, a list of writes, on several machines.",
@@ -52,10 +53,10 @@ TERMS = {
 
 
 class Words(NamedTuple):
-    """A text, the system that it speaks of, and the thing in that system's picture that it names."""
+    """A text, the part of the service that it speaks of, and the thing in that service's picture that it names."""
 
     text: str
-    system: str = ""
+    part: str = ""
     thing: tuple[str, str] | None = None
 
 
@@ -128,7 +129,9 @@ WATCH = "Watch what each system does about it."
 
 def _before_kill(now: Situation) -> Words:
     leader = now.state.leader
-    return Words(f"{leader} leads Raft. Press {{key}} to kill it, and watch for an election.", RAFT, ("node", leader))
+    return Words(
+        f"{leader} leads Raft. Press {{key}} to kill it, and watch for an election.", ELECTING, ("node", leader)
+    )
 
 
 def _after_kill(now: Situation) -> Words:
@@ -138,15 +141,15 @@ def _after_kill(now: Situation) -> Words:
     if now.old_leader in now.nodes:
         if leader:
             term = now.state.as_leader(leader).term
-            return Words(f"{leader} has won the votes, and leads Raft now, in term {term}.", RAFT, ("node", leader))
+            return Words(f"{leader} has won the votes, and leads Raft now, in term {term}.", ELECTING, ("node", leader))
         text = "Watch the timers run out. A machine whose timer runs out asks for pre-votes, and then for votes."
-        return Words(text, RAFT, ("thing", "timer"))
+        return Words(text, ELECTING, ("thing", "timer"))
     if now.servers:
         fact = f"{leader} still leads Raft. " if leader and leader == now.old_leader else ""
         return Words(f"{fact}Watch what the ring and the broker do without {listed(now.servers)}.")
     if any(consumer.name in now.nodes for consumer in consumers(session)):
         text = f"Watch whether the broker's group of consumers rebalances without {names}."
-        return Words(text, BROKER, ("thing", "unread"))
+        return Words(text, CONSUMED, ("thing", "unread"))
     return Words(f"You have killed no server. The requests of {names} have stopped.")
 
 
@@ -154,7 +157,7 @@ def _before_restart(now: Situation) -> Words:
     if not now.servers:
         return Words(f"{now.nodes[0]} is still down. Press {{key}} to restart it.")
     text = f"{now.nodes[0]} is still down. Press {{key}} to restart it, and watch the ring's hints."
-    return Words(text, RING, ("thing", "hints"))
+    return Words(text, GROWING, ("thing", "hints"))
 
 
 def _after_restart(now: Situation) -> Words:
@@ -162,7 +165,7 @@ def _after_restart(now: Situation) -> Words:
         return Words(WATCH)
     if not now.servers:
         return Words(f"Watch {listed(now.nodes)} go back to work.")
-    return Words(f"Watch the ring hand any hints over to {listed(now.servers)}.", RING, ("thing", "hints"))
+    return Words(f"Watch the ring hand any hints over to {listed(now.servers)}.", GROWING, ("thing", "hints"))
 
 
 def _before_cut(now: Situation) -> Words:
@@ -171,14 +174,14 @@ def _before_cut(now: Situation) -> Words:
     sides = [[name for name in servers if walls[name] == count] for count in range(3)]
     majority = next((side for side in sides if state.has_quorum(side)), None)
     if not now.across:
-        return Words("Click a machine to move it behind the wall, or choose from the list.", RAFT)
+        return Words("Click a machine to move it behind the wall, or choose from the list.", ELECTING)
     if majority is None:
         fact = "No side has enough running voters for a majority in Raft. "
     elif state.leader:
         fact = f"Raft's leader stands with the {'majority' if state.leader in majority else 'minority'}. "
     else:
         fact = ""
-    return Words(f"{fact}Press Enter to cut the network there.", RAFT)
+    return Words(f"{fact}Press Enter to cut the network there.", ELECTING)
 
 
 def _after_cut(now: Situation) -> Words:
@@ -192,32 +195,32 @@ def _after_cut(now: Situation) -> Words:
         return Words(WATCH)
     fact = f"{leader} leads Raft now." if leader else "Watch for an election."
     text = f"{old} is cut off from a majority, which a leader needs to commit. {fact}"
-    return Words(text, RAFT, ("node", leader or old))
+    return Words(text, ELECTING, ("node", leader or old))
 
 
 def _before_heal(now: Situation) -> Words:
     if now.topology.is_whole:
         return Words("This is the past, before the network was cut. Let time run on.")
     if not now.state.has_quorum(now.state.servers.names):
-        return Words("Press {key} to heal the network. Raft also needs more machines that run.", RAFT)
+        return Words("Press {key} to heal the network. Raft also needs more machines that run.", ELECTING)
     fact = "In Raft, a side needs a majority to commit. " if now.topology.is_split else ""
-    return Words(f"{fact}Press {{key}} to heal the network.", RAFT)
+    return Words(f"{fact}Press {{key}} to heal the network.", ELECTING)
 
 
 def _after_heal(now: Situation) -> Words:
     text = "Watch the machines rejoin. Where a Raft log differs, the leader's entries win."
-    return Words(text, RAFT, ("thing", "logs")) if now.is_sound() else Words(WATCH)
+    return Words(text, ELECTING, ("thing", "logs")) if now.is_sound() else Words(WATCH)
 
 
 def _after_grow(now: Situation) -> Words:
     new = now.state.servers.names[-1]
     text = f"Watch the ring rebalance: {new} takes its places, and copies only the keys whose walk now meets it."
-    return Words(text, RING, ("node", new))
+    return Words(text, GROWING, ("node", new))
 
 
 def _before_consumer_kill(now: Situation) -> Words:
     text = f"The controller makes up for dead machines, but not consumers. Press {{key}} to kill {now.consumer}."
-    return Words(text, BROKER, ("node", now.consumer))
+    return Words(text, CONSUMED, ("node", now.consumer))
 
 
 def _before_library(now: Situation) -> Words:
@@ -246,16 +249,16 @@ HEIRS = (
 STEPS = (
     Step("kill", _before_kill, _after_kill),
     Step("restart", _before_restart, _after_restart),
-    Step("partition", Words("Press {key} to make a network partition.", RAFT)),
+    Step("partition", Words("Press {key} to make a network partition.", ELECTING)),
     Step("cut", _before_cut, _after_cut),
     Step("heal", _before_heal, _after_heal),
-    Step("grow", Words(WALK, RING, ("thing", "walk")), _after_grow),
+    Step("grow", Words(WALK, GROWING, ("thing", "walk")), _after_grow),
     Step(
         "add_consumer",
-        Words("Press {key} to add a consumer to the broker.", BROKER, ("thing", "consumers")),
-        Words(PILE, BROKER, ("thing", "unread")),
+        Words("Press {key} to add a consumer to the broker.", CONSUMED, ("thing", "consumers")),
+        Words(PILE, CONSUMED, ("thing", "unread")),
     ),
-    Step("kill_consumer", _before_consumer_kill, Words(HEIRS, BROKER, ("thing", "unread"))),
+    Step("kill_consumer", _before_consumer_kill, Words(HEIRS, CONSUMED, ("thing", "unread"))),
     Step(
         "follow_write",
         Words("Press {key} to follow one write."),
@@ -380,8 +383,13 @@ class Tour:
         """What the text speaks of. A user who tries something else gets to see all tiles meanwhile."""
         if self._ignored == self._place and self._since is None:
             return Spotlight()
-        _, system, thing = self._words(run, "")
-        return Spotlight(next((spec.name for spec in run.session.spec.services if spec.kind == system), ""), thing)
+        _, part, thing = self._words(run, "")
+        services = {
+            ELECTING: self._service,
+            GROWING: next((name for name, display in run.log.displays.items() if "grow" in display.actions), ""),
+            CONSUMED: next((consumer.service for consumer in consumers(run.session)), ""),
+        }
+        return Spotlight(services.get(part, ""), thing)
 
     def _words(self, run: LiveRun, selected: str) -> Words:
         if self.is_over:
@@ -390,12 +398,12 @@ class Tour:
         key = self._keys[step.action]
         if self.action == "kill" and not subject:
             if now.is_stuck:
-                return Words(f"{STUCK} {self._keys['heal']} heals the network, and {key} restarts a machine.", RAFT)
-            return Words("Raft has no leader that works at the moment. Watch for an election.", RAFT)
+                return Words(f"{STUCK} {self._keys['heal']} heals the network, and {key} restarts a machine.", ELECTING)
+            return Words("Raft has no leader that works at the moment. Watch for an election.", ELECTING)
         if subject and subject != selected:
             key = f"the arrows until {subject} is selected, then {key}"
         if self._since is not None and step.action in FAULTS and now.is_stuck:
-            return Words(STUCK, RAFT)
+            return Words(STUCK, ELECTING)
         words = step.ask if self._since is None or step.look is None else step.look
         words = words if isinstance(words, Words) else words(now)
         return words._replace(text=words.text.replace("{key}", key))

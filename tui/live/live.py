@@ -10,7 +10,7 @@ from dataclasses import replace
 from functools import cached_property, partial
 from math import inf
 from pickle import PicklingError
-from time import perf_counter, process_time
+from time import perf_counter
 from typing import TYPE_CHECKING
 
 from algorithms.machine import Record
@@ -221,12 +221,11 @@ class LiveRun:
 
     def keep(self) -> bool:
         """Keep a keyframe of this moment. Returns False if another package's watcher cannot be pickled."""
-        onlookers, began = (self.log, self.watchers, self.monitor), process_time()
+        onlookers = self.log, self.watchers, self.monitor
         try:
             self.branches.keyframes.add(Keyframe(self.session, onlookers, (Display, Happening), self._contents))
         except (PicklingError, TypeError, AttributeError):
             return False  # Going back then starts at time 0.
-        self.branches.keyframes.cost = process_time() - began
         return True
 
     @property

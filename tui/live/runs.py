@@ -34,10 +34,10 @@ LOOK = 10_000
 """Microseconds between two checks whether a cluster is ready."""
 
 NEAR = 10_000
-"""A jump is often followed by steps back, so it leaves a keyframe this far before its goal (us)."""
+"""A step back is often followed by more, so it leaves a keyframe this far before its goal (us)."""
 
-INSTANT, SLOW = 0.16, 0.5
-"""Processor seconds. A jump leaves none if it would then no longer be instant, unless it is slow anyway."""
+SLOW = 0.25
+"""So does a jump that has taken so many processor seconds. A quicker one would be held up by as much again."""
 
 DIRECT = 2_000_000
 """So much virtual time after a keyframe is played without the host, which is faster but takes no keys (us)."""
@@ -187,8 +187,7 @@ def moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRun:
     other.patience, other.watched, other.actor = run.patience, run.watched, run.actor
     other.awaited = run.awaited if branch is left and at >= run.now else {}
     other.finale, other.following = run.finale, None if number is None else Following(other.session, number)
-    spent, is_step = process_time() - began, abs(run.now - at) < NEAR
-    is_worth_it = is_step or spent + branches.keyframes.cost < INSTANT or spent > SLOW
+    is_worth_it = abs(run.now - at) < NEAR or process_time() - began > SLOW
     if keyframe is not None and other.now > keyframe.at and is_worth_it:
         other.keep()
     other.rush_to(at)

@@ -229,8 +229,6 @@ class Keyframes:
         self._budget = budget
         self.kept: list[Keyframe] = []
         """In the order of their times."""
-        self.cost = 0.0
-        """Processor seconds that it took to make and add the latest one, if its maker has noted that."""
         self._sizes: dict[tuple[Keyframe, Keyframe], int] = {}
         """By neighbours: the size of the first."""
 

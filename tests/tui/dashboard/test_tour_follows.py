@@ -119,7 +119,20 @@ def test_machines_without_a_vote_do_not_count(board):
 
 def test_a_bridge_names_its_links(board):
     board.do("cut n1 n2 -- n4 n5")
-    assert "n1 and n2 cannot talk to n4 and n5" in board.text("ring", (60, 20))
+    assert "n4 and n5 cannot talk to n1 and n2" in board.text("ring", (60, 20))
+
+
+def test_each_step_lights_the_service_that_it_speaks_of(board):
+    lit = [board.tour.spotlight(board.run).service]
+    for command in ("kill n3", "restart n3", "partition n1 | rest", "heal", "add node n6", "add consumer"):
+        board.user(command, MS)
+        lit.append(board.tour.spotlight(board.run).service)
+    assert (lit[:3], lit[-2:]) == (["raft", "raft", "ring"], ["ring", "broker"])
+
+
+def test_a_user_who_tries_something_else_sees_all_tiles(board):
+    board.user("add consumer")
+    assert not board.tour.spotlight(board.run).service
 
 
 def test_the_tour_waits_for_the_systems_that_a_zoom_hides(board):
