@@ -257,14 +257,11 @@ BROKER = {
         for name in names
     ),
     "<n> had fallen behind in <*>( by the leader's <*>)?, and no longer counts as in sync": has_lagged,
-    "All replicas of the <#> partitions count as in sync": lambda f, count: (
-        count == len(f.partitions()) and in_sync(f) and not moving(f)
-    ),
     "<ns> {is} no longer out of sync": lambda f, names: not any(lagging(it) & {*names} for it in f.partitions()),
     "metadata differ|<ns> {has} metadata that the controller <n> has lost": lambda f, *_: (
         sum("wipe" in each.text for each in f.session.interventions) > 1
     ),
-    "All replicas count as in sync again": lambda f: in_sync(f) and not moving(f),
+    "All replicas count as in sync( again)?": lambda f: in_sync(f) and not moving(f),
     "All replicas but the new ones count as in sync again": in_sync,
     "<leaders>": new_leaders,
     "no topic|<n> wants to write, but no topic exists|The brokers are up, and there is no topic": lambda f, _: (

@@ -48,7 +48,7 @@ def draw_shares(canvas: Canvas, scene: Scene, spread: Spread, move: Move) -> Non
         canvas.text(x + left + len(owned[names[0]]) - 4, 0, "owns")
         canvas.text(x + bars, 0, "copies held" if has_bars else "")
     if not has_shares:
-        canvas.fitted(0, 0, "copies on each node")
+        canvas.fitted(0, 0, "copies held")
     for place, column in enumerate(_columns(scene, columns, height)):
         x, shown = place * (width + 2), column if len(column) <= height else column[: max(0, height - 1)]
         if place and len(scene.topology.sides) == 2:

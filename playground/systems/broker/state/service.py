@@ -472,5 +472,4 @@ class BrokerState(ServiceState):
     def _calm(self) -> str:
         if not self.partitions:
             return "The brokers are up, and there is no topic."
-        what = f"the {len(self.partitions)} partitions" if self.partitions[1:] else self.listed(self.partitions)
-        return f"All replicas of {what} count as in sync."
+        return "All replicas count as in sync."
