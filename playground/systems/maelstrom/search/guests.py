@@ -12,6 +12,7 @@ from types import BuiltinFunctionType, FunctionType, ModuleType
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output
 from playground.systems.maelstrom.guests.python_class import MODULE, TURN, TURN_LIMIT, ClassGuest, Code, supervised
 from playground.systems.maelstrom.guests.python_program import PythonProgram, invocation_of
+from playground.systems.maelstrom.guests.transcript import Transcript
 
 PLAIN = (str, bytes, int, float, type(None), Enum, range, re.Pattern)
 DEFINITIONS = (type, FunctionType, BuiltinFunctionType, ModuleType, property, staticmethod, classmethod)
@@ -50,9 +51,35 @@ class _Programs(Guests):
         invocation = invocation_of(command)
         assert invocation is not None, "It was admitted as a program in Python."
         self._program = PythonProgram(command, invocation)
+        self._outputs: Transcript = {}
 
     def guest(self) -> Guest:
         return self._program.simulated()
+
+    def quick_guest(self) -> Guest:
+        return _Remembered(self.guest(), self._outputs)
+
+
+class _Remembered(Guest):
+    """Starts its process only when it gets an input that no earlier life has had. While a failure is shrunk, most
+    servers never do, and a process costs as much as fifty turns."""
+
+    def __init__(self, guest: Guest, outputs: Transcript) -> None:
+        self._guest, self._outputs = guest, outputs
+        self._skipped: list[Input] = []
+
+    def react(self, given: Input) -> Output:
+        if given.key in self._outputs:
+            self._skipped.append(given)
+        else:
+            for earlier in self._skipped:
+                self._guest.recall(earlier)
+            self._skipped.clear()
+            self._outputs[given.key] = self._guest.react(given)
+        return self._outputs[given.key]
+
+    def close(self) -> None:
+        self._guest.close()
 
 
 class _Classes(Guests):
