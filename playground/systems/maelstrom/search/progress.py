@@ -58,9 +58,10 @@ class Progress:
         for _ in range(steps):
             if len(cluster.steps) > 0.6 * steps or not self._demand_everything():
                 break
-        while len(cluster.steps) < steps and cluster.now < AGE:
-            self._last_step = steps
-            self._pass(2 * cluster.now + SECOND, lambda: False)
+        until = cluster.now
+        while len(cluster.steps) < steps and until < AGE:
+            self._last_step, until = steps, 2 * until + SECOND
+            self._pass(until, lambda: False)
             self._demand_everything()
         if cluster.now < AGE and cluster.plan.tolerance.pauses and cluster.wait(AGE):
             self._demand_everything()
