@@ -22,7 +22,7 @@ from playground.io.signals import handled
 BREAKPOINT = "breakpoint"
 """The kind of the remark about one that was passed over."""
 LEAVING = ("q", "quit", "exit")
-HELP = "Virtual time stands. n: next line, p NAME: print, l: list, c: continue, q: quit, h: help"
+HELP = "Virtual time stands. n: next, s: step in, p NAME: print, l: list, c: go on, q: quit"
 
 
 class Stop(NamedTuple):

@@ -100,12 +100,13 @@ class Film:
         """The current line stays in sight. If the end has no room for all steps, it shows those that the facts name."""
         if canvas.height < 3:
             return
-        draw_box(canvas, "story")
         inner, colors = canvas.part(1, 1, canvas.width - 3, canvas.height - 2), canvas.colors
         rows = list(self._rows(self.story, inner.width))
         marked = self.cited if place == self.end else [place]
-        if place == self.end and len(rows) > inner.height:
+        is_excerpt = place == self.end and len(rows) > inner.height
+        if is_excerpt:
             rows = [row for row in rows if row[0].place in (*marked, self._steps)]
+        draw_box(canvas, "only the steps named below" if is_excerpt else "story")
         own = [at for at, (paragraph, _, _) in enumerate(rows) if paragraph.place == min(place, self._steps)]
         first = max(0, min(own[0], own[-1] + 1 - inner.height * 3 // 4, len(rows) - inner.height))
         for y, (paragraph, label, text) in enumerate(rows[first : first + inner.height]):
