@@ -23,6 +23,7 @@ from playground.cli.commands import PROFILE, RUN, a_seed, plantable, profile_of,
 from playground.cli.completion import VARIABLE, offer_names
 from playground.cli.contents import SHOWS_ALL, MainCommands
 from playground.cli.habits import json_option, scenarios_argument
+from playground.cli.hash_seed import restart_with_fixed_hashes
 from playground.cli.node_options import node_options
 from playground.io.errors import BUG, DEBUG, BadInput, Recoverable, RunFailed
 from playground.io.escaping import as_command, brief, visible
@@ -329,6 +330,7 @@ def main() -> None:
     if os.environ.get(VARIABLE):
         offer_names(app)
         app.main(prog_name="playground", complete_var=VARIABLE)
+    restart_with_fixed_hashes(sys.argv[1:])
     atexit.register(gc.freeze)  # Python's last garbage collections would take a sixth of a short run.
     sys.exit(_main(sys.argv[1:]))
 
