@@ -17,9 +17,6 @@ from algorithms.machine import Record
 STDOUT, STDERR = "program.stdout", "program.stderr"
 """The `rule` of the notes that hold a program's output."""
 
-FAILED = "the program has failed: "
-"""Begins the note of a crash."""
-
 WINDOW = 65_536
 """Bytes of a stream that one side may pass on before the other has made `Room`."""
 

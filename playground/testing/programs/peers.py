@@ -27,18 +27,20 @@ ELECTIONS = 4
 
 
 def as_cluster(setup: Setup, run: Rehearsal, said: Conclusions) -> Setup:
-    """The setup in which the programs that listen and stay are the servers, with the times that fit them."""
+    """The setup in which the programs that listen are the servers, with the times that fit them."""
     if setup.scenario or run.has_services:
         return setup
     listeners = tuple(node for node in setup.program_nodes() if node in run.listeners)
-    if not setup.servers and (len(listeners) > 1 or setup.client):
-        if not listeners and not run.has_crashed:
+    if not setup.servers and (len(listeners) > 1 or setup.client or setup.one_host):
+        if setup.client and not listeners and not run.has_crashed:
             raise BadInput("no program listens at a port, so there is no server for --client to use")
+        if listeners and setup.nodes not in (None, len(listeners)):
+            raise BadInput(f"the servers are the {len(listeners)} programs that listen at a port; leave out --nodes")
         setup = replace(setup, peers=listeners)
     if setup.one_host and run.talk:
         said.tell(f"They meet at localhost, but each has a machine of its own: {listed(run.programs)}.")
     if not setup.is_cluster:
-        return setup
+        return replace(setup, warm_up=SECOND) if setup.one_host else setup
     ready = max(run.first_talk or 0, run.leader.example.at if run.leader else 0, run.first_success or 0)
     gaps = [max(_gaps(run.talk[node])) for node in run.programs if _is_steady(run, node)]
     pace = min(max(ready, 2 * min(gaps)), 15 * min(gaps)) if gaps else ready or SECOND
@@ -50,7 +52,7 @@ def as_cluster(setup: Setup, run: Rehearsal, said: Conclusions) -> Setup:
 
 def with_leader(setup: Setup, run: Rehearsal, said: Conclusions) -> Setup:
     """The setup with the promise that no term has two leaders, if the programs say who leads."""
-    if setup.promises.get("leader") or not setup.is_cluster or run.has_crashed:
+    if setup.promises.get("leader") or not setup.is_cluster:
         return setup
     if run.leader is None:
         if run.has_elections and run.first_talk is not None:
@@ -75,16 +77,14 @@ def with_lasting_progress(setup: Setup, run: Rehearsal, said: Conclusions, has_p
     if setup.is_cluster:
         busy_time = run.now - (run.first_talk or 0)
         lasting = max(setup.pace, min(max(lasting, 2 * setup.warm_up), WATCHED * busy_time // max(1, run.turns)))
-        if ELECTIONS * setup.warm_up > LEAST_PATIENCE:  # A program that polls its clock shows no timeouts.
-            promises.setdefault(
-                "patience", write_duration(max(ELECTIONS * setup.warm_up, ClientTimeouts.MOST_PATIENCE))
-            )
+        if (needed := ELECTIONS * setup.warm_up) > LEAST_PATIENCE:  # A program that polls its clock shows no timeouts.
+            promises.setdefault("patience", write_duration(max(needed, ClientTimeouts.MOST_PATIENCE)))
     promises["lasting"] = write_duration(lasting // MS * MS)
     endless = [node for node in setup.peers or run.servers or run.programs if node not in run.ended]
     talkers = [node for node in endless if _is_steady(run, node)]
-    if run.has_crashed or (has_promises and not setup.is_cluster) or (run.ended and not setup.is_cluster):
+    if run.has_crashed or (not setup.is_cluster and (has_promises or run.ended)):
         return replace(setup, promises=promises)
-    if talkers and not setup.scenario and {*run.ended} == {*run.programs} - {*endless}:
+    if talkers and not (setup.scenario or setup.client or run.ended):
         promises["talking"] = "all" if talkers == endless else "some"
         said.guess("that the programs never stop talking", "add --allow progress", "progress")
     elif not has_promises and not run.ended and run.first_talk is not None and not talkers:

@@ -152,7 +152,7 @@ def _until_the_end(setup: Setup, run: Rehearsal, said: Conclusions) -> Setup:
     return replace(
         setup,
         promises={**setup.promises, "ends": ends, "run_time": write_duration(took)},
-        duration=setup.duration if is_timed else max(took - LOOK // 2, 10 * MS),
+        duration=setup.duration if is_timed else max(took - setup.warm_up - LOOK // 2, 10 * MS),
     )
 
 

@@ -119,7 +119,10 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def is_cluster(self) -> bool:
         """Whether the faults aim at servers that are programs, and not at the clients of some servers."""
-        return bool(self.peers or (self.servers and not self.programs)) and not self.scenario and not self.systems()
+        has_servers = (
+            len(self.peers) > 1 or bool(self.peers and self.client) or bool(self.servers and not self.programs)
+        )
+        return has_servers and not self.scenario and not self.systems()
 
     @property
     def states_more(self) -> bool:

@@ -79,6 +79,8 @@ class Rehearsal:
             self._look()
             if any(not is_optional for each in stops_for for _, is_optional in self.unserved(each)):
                 return
+            if setup.one_host and not self.has_services and self._wants_a_service():
+                return
             # A client that has come before its servers were ready tells nothing of those.
             is_early = setup.one_host and not setup.warm_up and self.listeners - {crash.node for crash in self.crashes}
             if (self.has_crashed and not is_early) or (nodes and all(each in self.ended for each in must_end or nodes)):
@@ -164,9 +166,8 @@ class Rehearsal:
     @property
     def first_success(self) -> int | None:
         """When a write of the `client` has first succeeded."""
-        return min(
-            (call.ended_at or 0 for call in self.operations if call.f == "put" and call.outcome == "ok"), default=None
-        )
+        writes = (call for call in self.operations if call.f == "put" and call.outcome == "ok")
+        return min((write.ended_at or 0 for write in writes), default=None)
 
     def functions(self) -> tuple[str, ...]:
         """The requests for which the `client` has functions."""
@@ -187,9 +188,12 @@ class Rehearsal:
     def is_self_contained(self) -> bool:
         """Whether the programs need no service, and meet at localhost or else not at all."""
         are_strangers = not self.talk and len(self.listeners) > 1 and not self.has_crashed
-        tried = {address.port for _, life in self.lives for address in life.addresses if not address.is_bound}
-        wants_a_service = self.imported() or tried & SERVICE_PORTS
-        return not wants_a_service and (self.meets_at_localhost() or are_strangers)
+        return not self._wants_a_service() and (self.meets_at_localhost() or are_strangers)
+
+    def _wants_a_service(self) -> bool:
+        used = [address for _, life in self.lives for address in life.addresses]
+        missed = {address.port for address in used} - {address.port for address in used if address.is_bound}
+        return bool(self.imported() or missed & SERVICE_PORTS)
 
     def silent_patterns(self) -> list[str]:
         """The keys of the patterns for records and locks that no line has matched."""
@@ -224,9 +228,8 @@ class Rehearsal:
     def instead(self, service: str, request: str) -> str:
         """What to use in place of a request that is not served; empty if nothing is known."""
         machines = (self._world.machine(node, service) for node in self._world.names)
-        return next(
-            filter(None, (gateway.instead.get(request) for gateway in machines if isinstance(gateway, Gateway))), ""
-        )
+        gateways = (machine for machine in machines if isinstance(machine, Gateway))
+        return next((gateway.instead[request] for gateway in gateways if request in gateway.instead), "")
 
     def unreal_timeouts(self) -> list[str]:
         """As `Gateway.unreal_timeouts`, for all programs."""

@@ -261,11 +261,16 @@ class PromiseChecker:
 
     # ------------------------------------------------------------ what is owed
 
+    @property
+    def _has_broken_up(self) -> bool:
+        """Whether a program has ended on which the others may depend, to be heard or to be elected."""
+        return any(map(self._has_ended, self._peers or self._endless))
+
     def _signs_owed(self, since: int) -> Iterator[tuple[Sign, Debt]]:
         for sign in self._signs.missing_since(since):
             last = self._signs.last(sign)
             givers = tuple(self._signs.latest[sign]) or ((sign.name,) if sign.kind == MESSAGE and sign.name else ())
-            if givers and all(map(self._has_ended, givers)):
+            if (givers and all(map(self._has_ended, givers))) or (sign.kind == MESSAGE and self._has_broken_up):
                 continue
             if last is None:
                 yield sign, Debt(PROGRESS, f"{sign.missing} at all", givers, 0, f"{sign.which} never")
@@ -274,7 +279,7 @@ class PromiseChecker:
                 yield sign, Debt(PROGRESS, sentence, givers, last.at, sign.which, leads)
 
     def _leader_owed(self) -> Debt | None:
-        if self._leaders.lost is None or all(map(self._has_ended, self._endless)):
+        if self._leaders.lost is None or self._has_broken_up:
             return None
         claim, at = self._leaders.lost
         sentence = f"no program has become leader since {claim.leader}, which led term {claim.term}, went down"
