@@ -189,7 +189,7 @@ class Shrinker:
     def _last_faults_only(self) -> Steps:
         """Leaving a fault out changes who leads, so later ones miss. Short runs can afford to try other seeds."""
         if (at := self._best.moment(self._latest)) is not None:
-            yield self._try(edits.ended(self._run, at + SLACK), "an earlier end")
+            yield self._try(edits.ended(self._run, at + 1_000), "an earlier end")
         run, calm_at = self._run, 0
         faults, fresh_starts = WHOLE_FAULTS.of(run), []
         for number, (begin, *end) in enumerate(faults):

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import time
-from collections import Counter
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -40,7 +39,7 @@ class Background(NamedTuple):
     claims: frozenset[tuple[str, str]] = frozenset()
     """The node and the line of each claim to lead a term."""
     forgetful: tuple[str, ...] = ()
-    """The servers whose programs were restarted, although they never write a file."""
+    """The servers whose programs never write a file."""
 
 
 class Failure(NamedTuple):
@@ -88,12 +87,11 @@ def _played(source: Scenario | Recording, seed: int | str, cause: str, expect: E
 
 
 def _background(lives: Lives[Life], spec: Spec) -> Background:
-    starts = Counter(node for node, _ in lives.all if node in spec.nodes)
     savers = {node for node, life in lives.all if life.has_saved}
     return Background(
         tuple((node, failure, times) for (node, failure), times in lives.crashes().most_common()),
         frozenset((node, line) for node, life in lives.all for line in life.claiming_lines),
-        tuple(node for node, times in starts.items() if times > 1 and node not in savers),
+        tuple(node for node in spec.nodes if node not in savers),
     )
 
 

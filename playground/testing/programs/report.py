@@ -123,7 +123,11 @@ def _proof_rows(failure: Failure) -> Iterator[Row]:
 
 
 def _forgetting_rows(failure: Failure) -> Iterator[Row]:
-    if (forgetful := failure.background.forgetful) and failure.check.name in (LINEARIZABLE, "one-leader"):
+    if failure.check.name not in (LINEARIZABLE, "one-leader") or not failure.check.findings:
+        return
+    at = failure.check.findings[0].at or 0
+    restarts = {fault.end.text for fault in failure.faults if fault.end is not None and fault.end.at <= at}
+    if forgetful := [node for node in failure.background.forgetful if f"restart {node}" in restarts]:
         options = " ".join(f"--spare {node}" for node in failure.run.spec.nodes)
         yield Row(f"The program writes no file, so {listed(forgetful)} came back without any memory.")
         yield Row(f"If it is not meant to survive a restart, add {options}.", "faint")

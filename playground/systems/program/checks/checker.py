@@ -87,6 +87,7 @@ class PromiseChecker:
         talkers = {"": [], "some": [""], "all": self._endless}[settings.talking]
         lines = (Sign(LINE, pattern) for pattern in settings.progress)
         self._signs = Signs([*lines, *(Sign(MESSAGE, node) for node in talkers)])
+        self._looked_at = 0
         self._heard = Counter[str]()
         self._tracebacks: dict[str, Tracebacks] = {}
         self._claims_taken: dict[Activity, int] = {}
@@ -222,6 +223,9 @@ class PromiseChecker:
 
     def look(self, world: World) -> None:
         """A lack of progress counts at once, because the program may recover when a dead server returns."""
+        if self._settings.lasting and self._looked_at < world.now < self._looked_at + LOOK:
+            return  # The settle phase asks far more often, and may last minutes.
+        self._looked_at = world.now
         if self._settings.lasting:
             self._timeouts.add_own(life for _, life in self.lives.all)
         if self._settings.talking:

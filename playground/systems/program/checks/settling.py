@@ -28,10 +28,10 @@ class PromiseSettling:
             yield debt.sentence
         since = world.now  # What is promised later is not waited for: it may never stop.
         yield from _until_paid(checker, since, since)
-        watched_until = world.now + checker.lasting
-        while world.now < watched_until and checker.lasting:
-            yield "their progress had yet to last"
-        if checker.lasting:
+        if lasting := checker.lasting:
+            watched_until = world.now + lasting
+            while world.now < watched_until:
+                yield "their progress had yet to last"
             yield from _until_paid(checker, since, watched_until)
 
     def look(self) -> str | None:
