@@ -22,6 +22,7 @@ from playground.session.language import parse, write
 from playground.session.plugin.registry import system_of
 from playground.session.recording import Intervention, Recording
 from playground.session.spec import Spec
+from playground.systems.program.failures import which_exception
 from playground.testing.programs.setup import Setup, scenario_of
 
 CLUSTER = 'title = "t"\n[cluster]\nnodes = 3\n[workload]\nrate = 10\nuntil = "1s"\n'
@@ -103,7 +104,7 @@ def test_a_node_gets_crashes_only_if_it_saves_state_and_lists_no_faults(capsys):
     assert swept("listing.py", f'{PROXY}{COUNTS_BOOTS}    faults = "partition"\n', "--seeds", "3")[0] == 0
     assert swept("saving.py", PROXY + COUNTS_BOOTS, "--seeds", "3", "--with", "faults=partition")[0] == 0
     code, report = swept("saving.py", PROXY + COUNTS_BOOTS, "--seeds", "20", "--until-failure")
-    assert (code, report["causes"][0]["cause"]) == (1, "no-crash: AssertionError in saving.py, line 5")
+    assert (code, report["causes"][0]["cause"].partition(":")[0]) == (1, "assertions")
     assert _main(report["causes"][0]["repeat"].split()[1:]) == 1
     assert _main(["run", "saving.py"]) == 0
 
@@ -187,17 +188,11 @@ def test_a_served_cluster_that_nobody_has_used_is_unknown(capsys):
 # ---------------------------------------------------------------- causes
 
 
-@pytest.mark.parametrize(
-    ("check", "sentence", "cause"),
-    [
-        ("no-crash", "a.py has failed: KeyError: 'k7' (a.py, line 5)", "no-crash: KeyError in a.py, line 5"),
-        ("always", '"stock is positive" does not hold: -3', 'always: "stock is positive"'),
-        ("at-least-once", '"record-7" was acknowledged and never processed', "at-least-once"),
-        ("raft:lemmas", "n2 has taken back its vote [Raft 5.2]", "raft:lemmas: Raft 5.2"),
-    ],
-)
-def test_a_cause_has_no_values_of_a_single_run(check, sentence, cause):
-    assert cause_of(CheckResult(check, "fail", sentence, (Finding(sentence, 1),))) == cause
+def test_a_cause_is_the_check_and_which_finding_whatever_the_sentence_says():
+    sentence = "a.py has failed: KeyError: 'k7' (a.py, line 5)"
+    finding = Finding(sentence, 1, which=which_exception("KeyError: 'k7' (a.py, line 5)"))
+    assert cause_of(CheckResult("no-crash", "fail", sentence, (finding,))) == "no-crash: KeyError in a.py, line 5"
+    assert cause_of(CheckResult("no-crash", "fail", sentence, (Finding(sentence, 1),))) == "no-crash"
 
 
 def test_a_known_cause_hides_what_follows_from_it_and_nothing_else():

@@ -4,6 +4,7 @@ from pathlib import Path
 
 import pytest
 
+from playground.checks.invariants import ProtocolInvariants
 from playground.cli.main import _main
 from playground.runs.run import Run
 from playground.runs.scenario import read_scenario
@@ -85,3 +86,11 @@ def test_a_program_that_does_nothing_gets_no_tick(capsys):
     Path("app.py").write_text("import time\ntime.sleep(1e6)\n")
     assert _main(["test", "app.py", "--jobs", "1", "--seeds", "1"]) == 3
     assert "printed nothing" in capsys.readouterr().out
+
+
+@pytest.mark.slow
+def test_a_broken_invariant_of_a_simulated_server_is_not_the_programs_failure(capsys, monkeypatch):
+    monkeypatch.setattr(ProtocolInvariants, "look", lambda self, world: self.broken("n1", "is wrong", "a test"))
+    Path("app.py").write_text(f"import time\n{TICKS}")
+    assert _main(["test", "app.py", "--service", "redis", "--jobs", "1", "--seeds", "1"]) == 70
+    assert "not your program's fault" in capsys.readouterr().err
