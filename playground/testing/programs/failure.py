@@ -10,7 +10,6 @@ from msgspec.structs import replace
 from nodes.observation import Watch
 from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput
-from playground.runs.chaos.profiles import PEERS, Chaos
 from playground.runs.lives import Life, Lives
 from playground.runs.result import STEPS, RunResult
 from playground.runs.run import Run
@@ -95,8 +94,11 @@ def _background(lives: Lives[Life], spec: Spec) -> Background:
     )
 
 
-def shrunk(failure: Failure, chaos: Chaos | None, seconds: float) -> Failure:
-    """The smallest run that fails in the same way. No attempt begins after `seconds`."""
+def shrunk(failure: Failure, least_time: int, seconds: float, are_peers: bool = False) -> Failure:
+    """The smallest run that fails in the same way. No attempt begins after `seconds`.
+
+    `least_time` and `are_peers` are those of `Shrinker.attempts_for_programs`.
+    """
     if failure.check.name == STEPS:  # A recording has the commands, but not what the steps expect.
         return failure
     end, settle = time.monotonic() + seconds, failure.expect.settle
@@ -104,9 +106,7 @@ def shrunk(failure: Failure, chaos: Chaos | None, seconds: float) -> Failure:
         shrinker = Shrinker(failure.run, settle, failure.check.name, expect=failure.expect)
     except BadInput:  # The check is undecided.
         return failure
-    least_time = chaos.start + chaos.duration if chaos else failure.run.until
-    attempts = shrinker.attempts_for_programs(least_time, are_peers=chaos is not None and chaos.profile == PEERS)
-    is_late = any(time.monotonic() > end for _ in attempts)
+    is_late = any(time.monotonic() > end for _ in shrinker.attempts_for_programs(least_time, are_peers))
     smallest = _again(failure, shrinker.best) or failure
     return smallest._replace(settings=failure.settings, stopped_by="The time limit" if is_late else "")
 

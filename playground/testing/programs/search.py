@@ -12,6 +12,7 @@ from playground.checks.evidence import Evidence, Remark
 from playground.checks.invariants import INVARIANTS
 from playground.io.errors import BadInput, RunFailed
 from playground.io.processes import processes
+from playground.runs.chaos.profiles import PEERS
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
 from playground.search.causes import is_minor
@@ -125,10 +126,12 @@ class Search:
     def _shrink(self, found: Found, seconds: float, on_failure: Callable[[int], object]) -> None:
         failure, chaos = found.first, self._scenario.chaos
         on_failure(int(failure.run.seed))
-        smallest = without_drawn_settings(shrunk(failure, chaos, seconds), self._scenario.spec)
+        least_time = chaos.start + chaos.duration if chaos else failure.run.until
+        are_peers = chaos is not None and chaos.profile == PEERS
+        smallest = without_drawn_settings(shrunk(failure, least_time, seconds, are_peers), self._scenario.spec)
         if smallest.run != failure.run and _is_only_late(smallest):  # Shrinking has slipped from the bug to a delay.
             patient = failure._replace(run=replace(failure.run, spec=_patient(failure.run.spec)))
-            smallest = shrunk(patient, chaos, seconds)
+            smallest = shrunk(patient, least_time, seconds, are_peers)
         found.smallest = smallest._replace(waited=LONG_PATIENCE if _may_be_late(smallest) else 0)
 
 
