@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from collections import deque
 from pathlib import Path
-from time import process_time
 
 from msgspec.structs import replace
 
@@ -34,10 +33,10 @@ LOOK = 10_000
 """Microseconds between two checks whether a cluster is ready."""
 
 NEAR = 10_000
-"""A step back is often followed by more, so it leaves a keyframe this far before its goal (us)."""
+"""A step back is often followed by more, so it leaves a keyframe this far before its goal (us).
 
-SLOW = 0.25
-"""So does a jump that has taken so many processor seconds. A quicker one would be held up by as much again."""
+A longer jump leaves none, since making one would take as long again.
+"""
 
 DIRECT = 2_000_000
 """So much virtual time after a keyframe is played without the host, which is faster but takes no keys (us)."""
@@ -163,7 +162,6 @@ def moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRun:
 
     Interventions after `at` are repeated when time continues.
     """
-    began = process_time()
     run.note_branch()
     known = run.branches.keyframes.before(at, run.branches.current.interventions) if at > run.now else None
     if at > run.now and (known is None or known.at < run.now):
@@ -187,8 +185,7 @@ def moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRun:
     other.patience, other.watched, other.actor = run.patience, run.watched, run.actor
     other.awaited = run.awaited if branch is left and at >= run.now else {}
     other.finale, other.following = run.finale, None if number is None else Following(other.session, number)
-    is_worth_it = abs(run.now - at) < NEAR or process_time() - began > SLOW
-    if keyframe is not None and other.now > keyframe.at and is_worth_it:
+    if keyframe is not None and other.now > keyframe.at and abs(run.now - at) < NEAR:
         other.keep()
     other.rush_to(at)
     return other
