@@ -27,7 +27,10 @@ def results_of(referee: Referee, findings: Findings, end: int | None) -> Iterato
         yield findings.result(ASSERTIONS, "every assert in the class holds")
     unmet = {violation.check: violation.sentence for violation in referee.unmet()} if end is not None else {}
     for rule in referee.declared.rules:
-        promise = visible(rule.meaning.removesuffix(".")) or f"{rule.title} {HOLDS[rule.when]}"
+        meaning = visible(rule.meaning.removesuffix("."))
+        if meaning.partition(" ")[0].istitle():  # Reports put it inside a sentence.
+            meaning = meaning[0].lower() + meaning[1:]
+        promise = meaning or f"{rule.title} {HOLDS[rule.when]}"
         result = findings.result(rule.check, promise)
         if rule.check in unmet:
             finding = Finding(unmet[rule.check], end)

@@ -1,6 +1,6 @@
 """Lab 3: Broadcast. README.md has the task."""
 
-from algorithms.maelstrom import Node
+from playground import Node
 
 
 class Broadcast(Node):

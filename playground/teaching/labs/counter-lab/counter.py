@@ -1,6 +1,6 @@
 """Lab 4: A counter. README.md has the task."""
 
-from algorithms.maelstrom import Node
+from playground import Node
 
 
 class Counter(Node):

@@ -1,6 +1,6 @@
 """Lab 1: Echo. README.md has the task."""
 
-from algorithms.maelstrom import Node
+from playground import Node
 
 
 class Echo(Node):

@@ -1,6 +1,6 @@
 """Lab 6: A lock client. README.md has the task."""
 
-from algorithms.maelstrom import Node
+from playground import Node
 
 
 class Lock(Node):

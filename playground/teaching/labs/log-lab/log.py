@@ -1,6 +1,6 @@
 """Lab 5: A log. README.md has the task."""
 
-from algorithms.maelstrom import Node
+from playground import Node
 
 
 class Log(Node):

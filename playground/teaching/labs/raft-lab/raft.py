@@ -1,6 +1,6 @@
 """Lab 7: Raft. README.md has the task."""
 
-from algorithms.maelstrom import ErrorCode, Node
+from playground import ErrorCode, Node
 
 
 class Raft(Node):

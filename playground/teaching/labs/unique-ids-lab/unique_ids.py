@@ -1,6 +1,6 @@
 """Lab 2: Unique ids. README.md has the task."""
 
-from algorithms.maelstrom import Node
+from playground import Node
 
 
 class UniqueIds(Node):
