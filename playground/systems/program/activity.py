@@ -32,7 +32,7 @@ class Activity:
         """What has ended the program each time. A supervisor may have started it again."""
         self.raised: list[Raised] = []
         self.breakpoints: list[Remark] = []
-        """Those that it has passed over."""
+        """A remark for each that it has passed over."""
         self.tracebacks = Tracebacks()
         self.claims = Claims(leader)
 

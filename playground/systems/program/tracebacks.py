@@ -19,7 +19,7 @@ class Tracebacks:
         self.first = ""
         """As in `KeyError: 'x' (server.py, line 5)`."""
         self._lines: list[str] = []
-        """Those of the traceback that is under way."""
+        """The lines of the traceback that is under way."""
         self._is_chained = False
 
     def take(self, line: str) -> bool:

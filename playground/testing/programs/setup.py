@@ -114,7 +114,7 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     timeout: int = 30 * SECOND
     """For a request of the `client`."""
     functions: tuple[str, ...] = ("get", "put")
-    """Those that the `client` defines."""
+    """The functions that the `client` defines."""
 
     @property
     def is_cluster(self) -> bool:

@@ -32,7 +32,7 @@ MOST_IDLE = 40_000
 STEADY = 4
 """A program that was heard so often, and until the end, is expected to go on."""
 SERVICE_PORTS = {9092, 2181, 6379}
-"""Those of Kafka, ZooKeeper and Redis. Loading their adapters to ask would take longer than the rehearsal."""
+"""The ports of Kafka, ZooKeeper and Redis. Loading their adapters would take longer than the rehearsal."""
 ANY, LOOPBACK = "0.0.0.0", "127.0.0.1"
 PATTERNS = ("acknowledged", "processed", "acquired")
 """They must match without faults. A leader may release its lock only after one."""

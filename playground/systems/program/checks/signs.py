@@ -38,7 +38,7 @@ class Signs:
         self.latest: dict[Sign, dict[str, Report]] = {sign: {} for sign in expected}
         """By sign and node."""
         self.stalled: set[Sign] = set()
-        """Those whose absence has been reported."""
+        """The signs whose absence has been reported."""
         self.lines = 0
 
     def give(self, sign: Sign, report: Report) -> None:
@@ -50,7 +50,7 @@ class Signs:
         return max(self.latest[sign].values(), key=lambda report: report.at, default=None)
 
     def missing_since(self, since: int) -> list[Sign]:
-        """Those that have not been given since this instant, unless that has been reported."""
+        """The signs that have not been given since this instant, unless that has been reported."""
         return [
             sign
             for sign, reports in self.latest.items()
