@@ -61,13 +61,21 @@ def _section(context: click.Context, shared: Mapping[str, Row]) -> Iterator[str]
     yield f"`{' '.join((path, *command.collect_usage_pieces(context)))}`\n"
     yield from _paragraphs(command.help)
     options = _options(command)
-    if own := [row for name, row in options.items() if shared.get(name) != row]:
+    if own := [_without_shared_text(row, shared.get(name)) for name, row in options.items() if shared.get(name) != row]:
         yield _listed(own)
     if others := [f"`{name}`" for name, row in options.items() if shared.get(name) == row]:
         yield f"[Also](#shared-options)  {', '.join(others)}.\n"
     yield from _paragraphs((command.epilog or "").removeprefix(RUN))
     for name, each in command.commands.items() if isinstance(command, click.Group) else ():
         yield from _section(click.Context(each, context, name), shared)
+
+
+def _without_shared_text(row: Row, shared: Row | None) -> Row:
+    """An option that only adds to the explanation of the shared one refers to that."""
+    option, meaning = row
+    if shared and shared[0] == option and meaning.startswith(shared[1]):
+        return option, f"As [above](#shared-options).{meaning.removeprefix(shared[1])}"
+    return row
 
 
 def _listed(options: Iterable[Row]) -> str:
