@@ -5,7 +5,7 @@ from __future__ import annotations
 from nodes.world import World
 from playground.checks.verdict import CheckResult
 from playground.io.keywords import old_keywords
-from playground.runs.result import RunResult
+from playground.runs.results.run_result import RunResult
 from playground.runs.run import Run
 from playground.runs.scenario import Expectations
 from playground.search import causes

@@ -18,10 +18,13 @@ BEGINNINGS = {
 }
 CLUSTER_ID = "cluster-playground"
 CHECK = 1_000_000
+CLOSE = 10_000
 CONNECTION_COMMANDS = (b"PING", b"ECHO", b"SELECT", b"CLIENT", b"CONFIG")
+FAIR_TRIAL = 5
 LISTEN_AT = 1_000_000
 NODE_SETTINGS = ("node", "mode", "transcript")
 UNJUDGED = ("debug-topic-partitions", "commit", "commit_offsets", "list_committed_offsets")
+WORK_PER_KEYFRAME = 7
 
 Consistency = Literal["strict-serializable", "serializable", "snapshot-isolation", "read-committed", "read-uncommitted"]
 Value = bytes | None

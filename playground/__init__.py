@@ -58,7 +58,7 @@ PROVISIONAL = {
     "load_scenario": "playground.runs.scenario:load",
     "run_scenario": "playground.runs.measuring:run_scenario",
     "Scenario": "playground.runs.scenario:Scenario",
-    "RunResult": "playground.runs.result:RunResult",
+    "RunResult": "playground.runs.results.run_result:RunResult",
     "CheckResult": "playground.checks.verdict:CheckResult",
     "Session": "playground.session.session:Session",
     "System": "playground.session.plugin.system:System",
@@ -112,7 +112,7 @@ if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
     from playground.checks.verdict import CheckResult
     from playground.io.errors import BadInput
     from playground.runs.measuring import run_scenario
-    from playground.runs.result import RunResult
+    from playground.runs.results.run_result import RunResult
     from playground.runs.scenario import Scenario
     from playground.runs.scenario import load as load_scenario
     from playground.serving.background import Served

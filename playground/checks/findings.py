@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from playground.checks.verdict import MOST, CheckResult, Finding, Lead
+from playground.checks.verdict import MOST, CheckResult, Finding, Lead, in_total
 
 if TYPE_CHECKING:  # `playground check` starts faster without the simulator.
     from nodes.world import World
@@ -29,6 +29,8 @@ class Findings:
         leads: tuple[Lead, ...] = (),
         which: str = "",
         is_minor: bool = False,
+        exception: str = "",
+        missed: tuple[str, ...] = (),
     ) -> None:
         """Add a finding. Its sentence need not repeat the time; `Finding` explains the other fields."""
         self._count[check] = self._count.get(check, 0) + 1
@@ -36,7 +38,7 @@ class Findings:
         if len(kept) < MOST:
             now = self._world.now if self._world is not None else None
             at = now if at is None else at
-            kept.append(Finding(sentence, at, nodes, cause, lasting, leads=leads, which=which, is_minor=is_minor))
+            kept.append(Finding(sentence, at, nodes, cause, lasting, (), leads, which, is_minor, exception, missed))
 
     def count(self, check: str) -> int:
         """The number of findings, including those that were not kept."""
@@ -52,5 +54,4 @@ class Findings:
         if not count:
             return CheckResult(check, "pass", fine)
         kept = self._found[check]
-        more = f" ({count} in total)" if count > 1 else ""
-        return CheckResult(check, "fail", f"{kept[0]}{more}", tuple(kept), promise=fine, total=count)
+        return CheckResult(check, "fail", f"{kept[0]}{in_total(count)}", tuple(kept), promise=fine, total=count)

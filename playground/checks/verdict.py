@@ -56,6 +56,10 @@ class Finding(Record, frozen=True):
     """What tells this failure from others of its check, without times, nodes or values: `KeyError in a.py, line 5`."""
     is_minor: bool = False
     """Whether it may well be harmless, as a thread that dies of a lost connection. A search looks for worse first."""
+    exception: str = ""
+    """The name of the exception, if one has ended a user's program, server or rule."""
+    missed: tuple[str, ...] = ()
+    """For a stale read without `evidence`: the written values that it lacks, as texts. `why` follows their writes."""
 
     def __post_init__(self) -> None:
         """Checks put users' keys and values into their sentences, and such a text must never begin a line."""
@@ -105,10 +109,12 @@ class CheckResult(Record, frozen=True):
     """Whether it passes only because the run had nothing for it to check. Reports then show no tick."""
     seen: Evidence | None = None
     """What it has seen work, and what a pass needs it to have seen. The checks of users' code set it."""
+    preface: str = ""
+    """The words that an expectation has put before the check's own `detail`, for the readers of JSON."""
 
     def quoting(self, lines: Sequence[str]) -> CheckResult:
         """The result with these lines below its text. They are indented, so that none can pass for the report's."""
-        below = "".join(f"\n{'' if each.startswith('  ') else '  '}{visible(each.expandtabs(2))}" for each in lines)
+        below = "".join(f"\n{'' if line.startswith('  ') else '  '}{visible(line.expandtabs(2))}" for line in lines)
         return replace(self, detail=self.detail + below, quoted=self.quoted + len(lines))
 
     @property
@@ -131,11 +137,16 @@ class CheckResult(Record, frozen=True):
     @property
     def printable(self) -> str:
         """`detail` for a terminal. Only a drawing and quoted output have lines; other line ends come from users."""
-        is_drawing = any(isinstance(proof, Operation) for each in self.findings for proof in each.evidence)
+        is_drawing = any(isinstance(proof, Operation) for finding in self.findings for proof in finding.evidence)
         if is_drawing:
             return self.detail
         sentence, *lines = self.detail.rsplit("\n", self.quoted)
         return "\n".join((visible_sentence(sentence), *map(visible, lines)))
+
+    @property
+    def own_detail(self) -> str:
+        """`printable` without the `preface`."""
+        return self.printable.removeprefix(self.preface)
 
     @property
     def violations(self) -> tuple[Finding, ...]:
@@ -143,9 +154,16 @@ class CheckResult(Record, frozen=True):
         return self.findings or ((Finding(self.detail),) if self.verdict == "fail" else ())
 
 
+def in_total(count: int) -> str:
+    """What follows the first finding in the `detail` of a check that has made so many."""
+    return f" ({count} in total)" if count > 1 else ""
+
+
 def with_guarantees(results: Iterable[CheckResult], guarantees: Mapping[str, str]) -> tuple[CheckResult, ...]:
     """The results, where each one that fails has its check's guarantee, so that a report can say what was violated."""
-    return tuple(replace(each, promise=guarantees[each.name]) if each.verdict == "fail" else each for each in results)
+    return tuple(
+        replace(result, promise=guarantees[result.name]) if result.verdict == "fail" else result for result in results
+    )
 
 
 def linearizability_result(operations: Iterable[Operation], expired: Callable[[], bool] = never) -> CheckResult:
@@ -161,7 +179,7 @@ def linearizability_result(operations: Iterable[Operation], expired: Callable[[]
 def _misplaced(witness: Witness) -> Finding:
     """The operation that cannot be placed, with the clients whose operations prove it and the server that answered."""
     last = witness.last
-    clients = dict.fromkeys(each.client for each in witness.operations)
+    clients = dict.fromkeys(operation.client for operation in witness.operations)
     possible = f"must have held {either(witness.possible)}" if witness.possible else "had no possible value"
     server = dict(last.details).get("node")
     client, key = last.client, short(witness.key)

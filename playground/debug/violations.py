@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput, NothingFails
 from playground.io.escaping import brief
-from playground.runs.result import STEPS
+from playground.runs.results.run_result import STEPS
 from playground.runs.run import Run, allowed_to_fail, played
 from playground.runs.scenario import Expectations, Scenario
 from playground.session.origin import Origin

@@ -1,7 +1,7 @@
 """Scenarios, and how they are run, checked and reported.
 
 `scenario` reads the file, `script` carries out its steps, `chaos` adds random faults, and `run` ties them to the
-checkers. `settling` is the last phase of a run, `result` its outcome, and `report` puts that into words.
+checkers. `settling` is the last phase of a run, and `results` has its outcome and its reports.
 
 Start with `run`. Nothing here imports a system.
 """

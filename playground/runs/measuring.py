@@ -16,7 +16,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible
 from playground.runs.chaos.subject import program_services
 from playground.runs.chaos.tally import countable, injected
-from playground.runs.result import EXERCISED, RunResult
+from playground.runs.results.run_result import EXERCISED, RunResult
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
 from playground.session.load import busy_clients

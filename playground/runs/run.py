@@ -22,9 +22,9 @@ from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput, nearest
 from playground.runs.chaos.drawing import AT_THE_BUDGET
 from playground.runs.real_clients import client_warnings
-from playground.runs.result import EXERCISED, LIVENESS, STEPS, RunResult, expected
+from playground.runs.results.run_result import EXERCISED, LIVENESS, STEPS, RunResult, expected
+from playground.runs.results.service_table import Tally, scoreboard
 from playground.runs.scenario import Scenario
-from playground.runs.scoreboard import Tally, scoreboard
 from playground.runs.script import Line, Script, failed_steps
 from playground.runs.settling import wait_until_settled, with_core
 from playground.runs.shown import GAP, ReportBlock

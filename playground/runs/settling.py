@@ -7,7 +7,7 @@ from collections.abc import Callable, Generator, Mapping, Sequence
 from playground.checks.histories.history import Operation
 from playground.checks.verdict import CheckResult, Finding
 from playground.runs.chaos.drawing import CORE_TIMEOUTS
-from playground.runs.result import LIVENESS
+from playground.runs.results.run_result import LIVENESS
 from playground.runs.script import Watchful
 from playground.session.language import write_duration
 from playground.session.session import Session

@@ -31,6 +31,11 @@ class ReportBlock(Record, frozen=True, tag="Shown"):
     rows: tuple[tuple[str, ...], ...]
     lines: tuple[str, ...]
 
+    @property
+    def answers(self) -> list[str]:
+        """For a block without a table: its lines without the label."""
+        return [line.removeprefix(f"{self.label}: ") for line in self.lines]
+
 
 class Showing:
     """Evaluates the `show` steps of one session. Each table of holdings is compared with the previous one."""

@@ -23,7 +23,7 @@ from msgspec.structs import replace
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.ranges import NODES
-from playground.runs.result import RunResult
+from playground.runs.results.run_result import RunResult
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
 from playground.serving.chaos import chaos_for

@@ -13,7 +13,8 @@ from algorithms.machine import Failed, Ok, Record, Unknown
 from playground.io.errors import BadInput
 from playground.runs.impossible import impossible
 from playground.runs.predicates import Nodes, evaluate, explain, look_up, tell
-from playground.runs.result import RunResult, as_json
+from playground.runs.results.report_json import as_json
+from playground.runs.results.run_result import RunResult
 from playground.runs.run import Run
 from playground.runs.script import named
 from playground.serving.server import Server, real_now

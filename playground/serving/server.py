@@ -15,7 +15,7 @@ from playground.checks.search import never
 from playground.checks.verdict import CheckResult
 from playground.runs.chaos.schedule import Chaos
 from playground.runs.real_clients import ClientReport
-from playground.runs.result import LIVENESS, RunResult
+from playground.runs.results.run_result import LIVENESS, RunResult
 from playground.runs.run import Run
 from playground.serving.chaos import begin_chaos
 from playground.serving.experience import Experience

@@ -16,7 +16,7 @@ from nodes.observation import Observer, Watch
 from playground.checks.verdict import CheckResult, Finding
 from playground.debug.causes.graph import Graph
 from playground.runs.chaos.profiles import profile_of
-from playground.runs.result import LIVENESS, STEPS, RunResult
+from playground.runs.results.run_result import LIVENESS, STEPS, RunResult
 from playground.runs.run import LOOK, Run
 from playground.runs.scenario import Scenario
 from playground.runs.script import Line, Script

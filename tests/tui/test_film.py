@@ -12,7 +12,8 @@ from msgspec.structs import replace
 
 from playground.cli.main import _main
 from playground.io.errors import BadInput
-from playground.runs.conclusion import Ending, conclude
+from playground.runs.results.screen_conclusion import conclude
+from playground.runs.results.screen_ending import Ending
 from playground.runs.scenario import Scenario
 from playground.search.own_nodes import search_node
 from playground.search.stored_story import save_with_story, story_of

@@ -25,7 +25,7 @@ from tui.input.actions import idle_clients
 
 if TYPE_CHECKING:
     from playground.debug.causes.diagram import Diagram
-    from playground.runs.conclusion import Conclusion
+    from playground.runs.results.screen_conclusion import Conclusion
     from tui.live.live import LiveRun
 
 

@@ -12,7 +12,8 @@ from tui.drawing.wrapping import wrap
 from tui.live.finale import Finale
 
 if TYPE_CHECKING:
-    from playground.runs.conclusion import Cell, Conclusion
+    from playground.runs.results.screen_conclusion import Conclusion
+    from playground.runs.results.screen_ending import Cell
 
 NARROWEST = 7
 """Columns for the figures of one service."""

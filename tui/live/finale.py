@@ -14,7 +14,8 @@ from playground.runs.story.monitor import Monitor
 from playground.session.recording import Recording
 
 if TYPE_CHECKING:
-    from playground.runs.conclusion import Conclusion, Ending
+    from playground.runs.results.screen_conclusion import Conclusion
+    from playground.runs.results.screen_ending import Ending
 
 
 class Finale(Struct):
@@ -35,7 +36,7 @@ class Finale(Struct):
         script, scenario = branches.current.script, branches.scenario
         if self.branch is not None or script is None or scenario is None or script.next_at() is not None or not now:
             return False
-        from playground.runs.conclusion import Ending  # The checkers are slow to import.
+        from playground.runs.results.screen_ending import Ending  # The checkers are slow to import.
 
         seen = {name: copy(each.harm) for name, each in monitor.services.items()}
         self.at, self.branch, self.ending = now, branches.current, Ending.of(scenario, script, seen)
@@ -46,7 +47,7 @@ class Finale(Struct):
     @classmethod
     def of_recording(cls, recording: Recording, branch: Branch, monitor: Monitor) -> Finale:
         """The end of a saved run, which the `monitor` has just watched."""
-        from playground.runs.conclusion import Ending
+        from playground.runs.results.screen_ending import Ending
 
         seen = {name: copy(each.harm) for name, each in monitor.services.items()}
         return cls(

@@ -21,7 +21,7 @@ from playground.io.escaping import visible
 from playground.io.output_file import Output, outputs
 from playground.io.release import this_release
 from playground.io.terminal import confirm, tell
-from playground.runs.result import LIVENESS, STEPS
+from playground.runs.results.run_result import LIVENESS, STEPS
 from playground.runs.run import Run
 from playground.session.failure import crash_handler
 from playground.session.language import read_duration

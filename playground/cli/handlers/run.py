@@ -25,8 +25,9 @@ from playground.io.output_file import Output, outputs
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import say, say_json, tell
 from playground.runs.measuring import ProgramWatcher, decided, evidence_of, must_show_work, refuse_gap
-from playground.runs.report import print_report
-from playground.runs.result import RunResult, as_json
+from playground.runs.results.report_json import as_json
+from playground.runs.results.report_terminal import print_report
+from playground.runs.results.run_result import RunResult
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario, load
 from playground.runs.what_if import edited

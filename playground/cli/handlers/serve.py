@@ -30,8 +30,8 @@ from playground.io.terminal import say, say_json, tell
 from playground.io.wording import value_words
 from playground.runs.chaos.schedule import Chaos
 from playground.runs.measuring import refuse_gaps
-from playground.runs.report import print_report
-from playground.runs.result import as_json
+from playground.runs.results.report_json import as_json
+from playground.runs.results.report_terminal import print_report
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
 from playground.serving.chaos import chaos_for

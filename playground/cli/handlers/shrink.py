@@ -21,7 +21,7 @@ from playground.io.output_file import Output
 from playground.io.processes import cores
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import say_file, tell
-from playground.runs.result import STEPS
+from playground.runs.results.run_result import STEPS
 from playground.runs.scenario import Expectations, Scenario
 from playground.search.own_nodes import can_search
 from playground.search.shrinking import attempt

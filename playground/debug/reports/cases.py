@@ -12,9 +12,9 @@ from typing import NamedTuple
 from playground.checks.verdict import CheckResult
 from playground.io.escaping import visible_lines
 from playground.io.terminal import WorkflowCommand
-from playground.runs.result import RunResult
+from playground.runs.results.report_lines import check_lines
+from playground.runs.results.run_result import RunResult
 from playground.runs.scenario import Scenario
-from playground.runs.summary import check_lines
 
 
 class Case(NamedTuple):

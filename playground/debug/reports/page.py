@@ -21,11 +21,11 @@ from playground.debug.event_report import first_violation
 from playground.debug.stored.saving import origin_of
 from playground.debug.travel.sharing import as_line, settings_tables
 from playground.io.pages import render
-from playground.runs.report import MARKS, summary_lines
-from playground.runs.result import RunResult
+from playground.runs.results.report_lines import check_lines, guarantee_words, summary_lines
+from playground.runs.results.report_terminal import MARKS
+from playground.runs.results.run_result import RunResult
 from playground.runs.run import Run, played
 from playground.runs.scenario import Scenario
-from playground.runs.summary import check_lines, guarantee_words
 from playground.session.events.explanation import explanation
 from playground.session.events.run_log import RunLog
 from playground.session.events.sentences import sentence

@@ -12,7 +12,7 @@ from playground.debug.reports.cases import complaint_of
 from playground.io.errors import BadInput, RunFailed
 from playground.io.escaping import brief
 from playground.io.release import this_release
-from playground.runs.result import LIVENESS, STEPS, RunResult, outcome_of
+from playground.runs.results.run_result import LIVENESS, STEPS, RunResult, outcome_of
 from playground.runs.run import Run
 from playground.session.digest import Digest
 from playground.session.events.lines import json_lines

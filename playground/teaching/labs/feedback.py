@@ -18,7 +18,7 @@ from playground.checks.verdict import CheckResult
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.inquiry import Inquiry, tell
-from playground.runs.result import EXERCISED, LIVENESS, STEPS
+from playground.runs.results.run_result import EXERCISED, LIVENESS, STEPS
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
 from playground.runs.script import Claim, named

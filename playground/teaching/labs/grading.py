@@ -22,7 +22,7 @@ from playground.io.escaping import as_argument, visible
 from playground.io.input_file import read_text
 from playground.io.processes import spread
 from playground.runs.measuring import decided, evidence_of
-from playground.runs.result import LIVENESS
+from playground.runs.results.run_result import LIVENESS
 from playground.runs.run import played
 from playground.runs.scenario import Scenario, load
 from playground.runs.titles import LABS

@@ -11,7 +11,7 @@ from nodes.observation import Watch
 from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput
 from playground.runs.lives import Life, Lives
-from playground.runs.result import STEPS, RunResult
+from playground.runs.results.run_result import STEPS, RunResult
 from playground.runs.run import Run
 from playground.runs.scenario import Expectations, Scenario
 from playground.search.causes import cause_of, failed_checks

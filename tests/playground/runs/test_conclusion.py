@@ -8,8 +8,9 @@ from msgspec.structs import replace
 from playground.checks.harm import Harm
 from playground.checks.histories.history import Operation
 from playground.checks.stale_reads import stale_reads
-from playground.runs.conclusion import Ending, conclude
-from playground.runs.gist import LONGEST
+from playground.runs.results.screen_conclusion import conclude
+from playground.runs.results.screen_ending import Ending
+from playground.runs.results.screen_sentence import LONGEST
 from playground.runs.scenario import load, read_scenario
 from playground.runs.script import Script
 from playground.runs.what_if import edited

@@ -10,15 +10,15 @@ from rich.console import Console
 from playground.checks.verdict import CheckResult, Finding
 from playground.cli.main import _main
 from playground.io.wording import disagreement
-from playground.runs.report import print_report
-from playground.runs.result import expected
-from playground.runs.summary import brief_lines, check_lines, next_command
+from playground.runs.results.report_lines import brief_lines, check_lines, next_command
+from playground.runs.results.report_terminal import print_report
+from playground.runs.results.run_result import expected
 from playground.runs.titles import source_of
 from playground.session.events.notation import Notations
 from playground.session.recording import Intervention
 
 LOST = Finding("v1 is lost", 1_500_000, ("n1",), "n2 took over")
-FAILED = CheckResult("x", "fail", f"{LOST} (3 in total)", (LOST,))
+FAILED = CheckResult("x", "fail", f"{LOST} (3 in total)", (LOST,), total=3)
 
 
 def lines(result, verbose=False) -> list[str]:

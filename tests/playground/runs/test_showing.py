@@ -7,7 +7,7 @@ import re
 
 from rich.console import Console
 
-from playground.runs.report import print_report
+from playground.runs.results.report_terminal import print_report
 from playground.runs.run import RunResult, as_json, run
 from playground.runs.scenario import Scenario, read_scenario
 

@@ -12,9 +12,9 @@ from helpers.zookeeper_frames import Caller, create
 from algorithms.raft.machine import RaftMachine
 from algorithms.units import SECOND
 from playground.cli.main import _run
+from playground.runs.results.report_lines import brief_lines
 from playground.runs.run import run
 from playground.runs.scenario import read_scenario
-from playground.runs.summary import brief_lines
 from playground.serving.experience import Admitted, Experience
 from playground.serving.ports import Binding, Limits, Ports
 from playground.serving.server import Server

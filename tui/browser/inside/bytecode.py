@@ -27,7 +27,7 @@ WANTED = (
     "tui/systems/*/display.py",
     "playground/debug/stored/*.py",
     "playground/runs/chaos/schedule.py",
-    "playground/runs/conclusion.py",
+    "playground/runs/results/screen_conclusion.py",
     "playground/runs/console/*.py",
     "playground/systems/*/system.py",
     "playground/systems/*/language/*.py",

@@ -17,7 +17,7 @@ from playground.checks.evidence import Evidence, Remark
 from playground.io.errors import BadInput
 from playground.io.escaping import visible, visible_sentence
 from playground.io.processes import processes, result_of
-from playground.runs.result import LIVENESS
+from playground.runs.results.run_result import LIVENESS
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
 from playground.search.own_nodes import Failure, Searched

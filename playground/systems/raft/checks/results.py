@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from enum import Enum
 
 from algorithms.machine import Record
-from playground.checks.verdict import MOST, CheckResult, Finding
+from playground.checks.verdict import MOST, CheckResult, Finding, in_total
 from playground.systems.replicated.checks import checker as log_checks
 
 
@@ -80,8 +80,8 @@ def _rule_result(rule: Rule, violations: list[Violation]) -> CheckResult:
     name = rule_name(rule)
     if not violations:
         return CheckResult(name, "pass", SOURCES[rule])
-    more = f" ({len(violations)} in total)" if len(violations) > 1 else ""
     findings = tuple(
         Finding(each.sentence.removesuffix("."), each.at, each.nodes, each.cause) for each in violations[:MOST]
     )
-    return CheckResult(name, "fail", f"{findings[0]} [{SOURCES[rule]}]{more}", findings, promise=SOURCES[rule])
+    detail = f"{findings[0]} [{SOURCES[rule]}]{in_total(len(violations))}"
+    return CheckResult(name, "fail", detail, findings, promise=SOURCES[rule], total=len(violations))

@@ -1,18 +1,16 @@
-"""The result of a run, what a scenario's expectations make of its checks, and its JSON form."""
+"""The result of a run as a value, and what a scenario's expectations make of its checks."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
-from functools import partial
-from typing import Any
+from collections.abc import Iterable
 
-import msgspec
+from msgspec.structs import replace
 
 from algorithms.machine import Record
-from algorithms.units import SECOND
 from playground.checks.decision import EXIT_CODES, Outcome, decide
 from playground.checks.evidence import Evidence, Remark
 from playground.checks.histories.history import NotDone
+from playground.checks.holds import Verdict
 from playground.checks.verdict import CheckResult
 from playground.io.escaping import as_argument
 from playground.runs.real_clients import ClientReport
@@ -26,7 +24,7 @@ STEPS = "steps"
 EXERCISED = "exercised"
 """The check that is undecided if a run has too little evidence for a pass. Other runs do not have it."""
 FAILS = "fails, as it"
-"""How the text of an expected failure begins. To recognise one, ask `CheckResult.is_expected_failure`."""
+"""How the `preface` of an expected failure begins. To recognise one, ask `CheckResult.is_expected_failure`."""
 
 
 class RunResult(Record, frozen=True):
@@ -81,7 +79,9 @@ class RunResult(Record, frozen=True):
     def held(self) -> bool | None:
         """Whether every checked property held, whatever was expected; None if none failed and one is undecided."""
         found = [check.held for check in self.checks]
-        return False if False in found else None if None in found else True
+        if False in found:
+            return False
+        return None if None in found else True
 
     @property
     def outcome(self) -> Outcome:
@@ -116,82 +116,16 @@ def outcome_of(checks: Iterable[CheckResult]) -> Outcome:
 
 def expected(check: CheckResult, fails: tuple[str, ...], may_fail: tuple[str, ...]) -> CheckResult:
     """Adjust a check's result for a scenario that demonstrates a weakness."""
-    replace = partial(msgspec.structs.replace, check, found=check.verdict)
+    if check.name in fails and check.verdict == "fail":
+        return _adjusted(check, "fail", "pass", f"{FAILS} must here: ")
     if check.name in fails:
-        if check.verdict == "fail":
-            return replace(expected="fail", verdict="pass", detail=f"{FAILS} must here: {check.detail}")
         instead = "it held" if check.held else "that was not decided"
-        detail = f"this scenario must break it, and {instead}: {check.detail}"
-        return replace(expected="fail", verdict="fail", detail=detail)
+        return _adjusted(check, "fail", "fail", f"this scenario must break it, and {instead}: ")
     if check.name in may_fail and check.verdict == "fail":
-        return replace(expected="either", verdict="pass", detail=f"{FAILS} may here: {check.detail}")
-    return replace(expected="either") if check.name in may_fail else check
+        return _adjusted(check, "either", "pass", f"{FAILS} may here: ")
+    return _adjusted(check, "either", check.verdict, "") if check.name in may_fail else check
 
 
-def own_detail(check: CheckResult) -> str:
-    """The printable text of a check without the words that `expected` puts before it for the readers of JSON."""
-    is_adjusted = check.found is not None and (check.expected == "fail" or check.is_expected_failure)
-    return check.printable.partition(": ")[2] if is_adjusted else check.printable
-
-
-def as_json(result: RunResult, wall_seconds: float, counted: Mapping[str, Any] | None = None) -> bytes:
-    """The report as one JSON object. Optional fields come last; `counted` is added to the statistics."""
-    return msgspec.json.encode(
-        {
-            "scenario": result.scenario,
-            "seed": result.seed,
-            "verdict": result.outcome,
-            "held": result.held,
-            "digest": result.digest,
-            "turns": result.turns,
-            "messages": result.messages,
-            "virtual_seconds": result.virtual_time / SECOND,
-            "wall_seconds": round(wall_seconds, 6),
-            "checks": [_check(check) for check in result.checks],
-            "stats": {
-                **msgspec.structs.asdict(result.stats),
-                "operations_failed": result.stats.operations_failed,
-                **(counted or {}),
-            },
-            **_further(result),
-        }
-    )
-
-
-def _check(check: CheckResult) -> dict[str, Any]:
-    """With its findings, if it has any, and when, where and on what evidence the first one was made."""
-    told: dict[str, Any] = {"name": check.name, "verdict": check.verdict, "detail": check.detail}
-    told |= {"held": check.held, "expected": check.expected}
-    if not check.findings:
-        return told | {"saw_nothing": True} if check.saw_nothing else told
-    first = check.findings[0]
-    found = [
-        {"sentence": each.sentence, "at": each.at, "nodes": each.nodes, "cause": each.cause} for each in check.findings
-    ]
-    facts = {"at": first.at, "nodes": first.nodes, "rule": check.rule, "promise": check.promise}
-    return told | facts | {"evidence": plain(first.evidence), "findings": found}
-
-
-def _further(result: RunResult) -> dict[str, Any]:
-    """The optional fields: details of services, shown values, files, and commands that did not succeed."""
-    found = {
-        "services": {each.service: plain(each.facts) for each in result.sections},
-        "shown": [plain(each) for each in result.shown],
-        "clients": [plain(each) for each in result.clients],
-        "files": list(result.files),
-        "unserved": result.unserved,
-        "warnings": list(result.warnings),
-        "drawn": list(result.drawn),
-        "tried": result.effort and result.effort.facts(),
-        "missing": [gap.facts() for gap in result.gaps],
-        "sometimes": dict(result.sometimes),
-        "not_done": [plain(each) for each in result.not_done],
-    }
-    return {key: value for key, value in found.items() if value}
-
-
-def plain(value: Any) -> Any:
-    """A record as a JSON object, without its type's name."""
-    if isinstance(value, Record):
-        return {key: plain(each) for key, each in msgspec.structs.asdict(value).items()}
-    return [plain(each) for each in value] if isinstance(value, tuple) else value
+def _adjusted(check: CheckResult, expectation: str, verdict: Verdict, preface: str) -> CheckResult:
+    detail = preface + check.detail
+    return replace(check, expected=expectation, found=check.verdict, verdict=verdict, detail=detail, preface=preface)

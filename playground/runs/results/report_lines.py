@@ -8,12 +8,12 @@ from collections.abc import Iterator, Sequence
 
 from algorithms.machine import counted
 from algorithms.units import MS, SECOND
-from playground.checks.verdict import CheckResult
+from playground.checks.verdict import CheckResult, in_total
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.chaos.drawing import AT_THE_BUDGET
-from playground.runs.result import LIVENESS, STEPS, RunResult, own_detail
-from playground.runs.scoreboard import COLUMNS
+from playground.runs.results.run_result import LIVENESS, STEPS, RunResult
+from playground.runs.results.service_table import COLUMNS
 from playground.runs.statistics import Stats
 from playground.session.language import write_duration
 from playground.session.recording import Intervention
@@ -48,7 +48,7 @@ def seconds(at: int) -> str:
 def verdict_line(result: RunResult, verbose: bool = False) -> str:
     """How many checks fail, are undecided, fail as the scenario expects, pass, and saw nothing."""
     kinds = Counter(
-        "expected" if each.verdict == "pass" and each.is_expected_failure else each.sign for each in result.checks
+        "expected" if check.verdict == "pass" and check.is_expected_failure else check.sign for check in result.checks
     )
     verbs = {
         "fail": ("fails", "fail"),
@@ -67,7 +67,7 @@ def verdict_line(result: RunResult, verbose: bool = False) -> str:
 
 
 def unserved_line(result: RunResult) -> str:
-    """For a run in which nothing was served. Its checks then have little to go on."""
+    """The warning for a run in which no request was served, so that its checks have little to go on."""
     made = "the only request" if result.unserved == 1 else f"all {result.unserved:,} requests"
     return f"No request succeeded before the final healing: {made} failed or waited in vain."
 
@@ -78,7 +78,7 @@ def check_lines(check: CheckResult, verbose: bool = False) -> list[str]:
     The first line follows the check's id and a colon.
     """
     if check.holds is None:
-        return [f"this check is undecided: {own_detail(check)}"]
+        return [f"this check is undecided: {check.own_detail}"]
     if check.holds:
         return ["this check passes, but the scenario expects it to fail"]
     purpose = f" It verifies that {guarantee}." if (guarantee := guarantee_words(check)) else ""
@@ -95,7 +95,7 @@ def guarantee_words(check: CheckResult) -> str:
 
 def violation_lines(check: CheckResult, verbose: bool = False) -> list[str]:
     """The first violation that a check found, followed by its cause or its proof."""
-    detail, label = own_detail(check), "violation" if check.promise else "reason"
+    detail, label = check.own_detail, "violation" if check.promise else "reason"
     sentence, *drawing = detail.split("\n")
     first = check.findings[0] if check.findings else None
     if first is None or not (drawing or detail.startswith(str(first))):
@@ -105,9 +105,10 @@ def violation_lines(check: CheckResult, verbose: bool = False) -> list[str]:
     if drawing and not detail.startswith(str(first)):
         proof = (sentence, *drawing) if verbose or not check.is_expected_failure else ()
         return [f"{label}: {first.sentence}", *proof]
+    # The detail begins with the first finding. Its guarantee and its count are told elsewhere, and the rest stays.
     rest = detail.removeprefix(str(first)).replace(f" [{check.promise}]", "", 1)
-    if total := re.match(r" \((\d+) in total\)", rest):
-        label, rest = f"{label} (the first of {total[1]})", rest[total.end() :]
+    if check.total > 1 and rest.startswith(in_total(check.total)):
+        label, rest = f"{label} (the first of {check.total})", rest.removeprefix(in_total(check.total))
     if first.nodes and not any(node.partition(".")[0] in first.sentence for node in first.nodes):
         label = f"{label}, involving {listed(first.nodes)}"
     return [*f"{label}: {first.sentence}{rest}".split("\n"), *([f"cause: {first.cause}"] if first.cause else [])]
@@ -115,12 +116,12 @@ def violation_lines(check: CheckResult, verbose: bool = False) -> list[str]:
 
 def next_command(result: RunResult) -> str:
     """The one command that helps most with a failed run; empty if none does."""
-    failed = [each for each in result.checks if each.verdict == "fail"]
+    failed = [check for check in result.checks if check.verdict == "fail"]
     if not result.typed or result.interrupted or not failed:
         return ""
-    violated = [each.name for each in failed if each.holds is False and each.name != STEPS]
+    violated = [check.name for check in failed if check.holds is False and check.name != STEPS]
     if not violated:
-        around = " --around 1s" if any(each.findings for each in failed) else ""
+        around = " --around 1s" if any(check.findings for check in failed) else ""
         return f"{result.repeat} --events{around}"
     if result.has_random_faults:
         return f"playground shrink {result.arguments}"
@@ -135,7 +136,7 @@ def brief_lines(result: RunResult) -> list[str]:
     lines = _fault_lines(result)
     if not result.faults and (asked := _one_by_one(result.requests)):  # Then these are what was done.
         lines.append(f"commands: {asked}")
-    if not any(each.columns == COLUMNS for each in result.shown):
+    if not any(block.columns == COLUMNS for block in result.shown):
         lines += _leaders(result, FEW)
         for section in result.sections:
             lines += [f"{section.service}: {line}" for line in section.lines_in_brief]
@@ -149,7 +150,7 @@ def brief_lines(result: RunResult) -> list[str]:
 def summary_lines(result: RunResult) -> list[str]:
     """All that a run has to say besides its checks."""
     stats = result.stats
-    lines = [f"chosen at random: {each}" for each in result.drawn]
+    lines = [f"chosen at random: {choice}" for choice in result.drawn]
     lines += [*_fault_lines(result), *_leaders(result, MOST_LEADERS)]
     for section in result.sections:
         lines += [f"{section.service}: {line}" for line in section.lines]
@@ -189,12 +190,12 @@ def _faults(result: RunResult) -> str:
 
 
 def _one_by_one(faults: Sequence[Intervention]) -> str:
-    """Empty if that would be too long."""
-    typed = ", ".join(f"{each.text} at {seconds(each.at)}" for each in faults[:LONGEST_FAULTS])
+    """Each command with its time; empty if that would be too long."""
+    typed = ", ".join(f"{fault.text} at {seconds(fault.at)}" for fault in faults[:LONGEST_FAULTS])
     if len(typed) > LONGEST_FAULTS:
         return ""
-    said = [f"{_in_words(each.text)} at {seconds(each.at)}" for each in faults]
-    return ("; " if any(", " in each for each in said) else ", ").join(said)
+    said = [f"{_in_words(fault.text)} at {seconds(fault.at)}" for fault in faults]
+    return ("; " if any(", " in phrase for phrase in said) else ", ").join(said)
 
 
 def _in_words(command: str) -> str:
@@ -203,7 +204,7 @@ def _in_words(command: str) -> str:
         return f"client {request[3]} sends `{request[2]}` to the {request[1]} service"
     if re.fullmatch(r"partition( \w+\d)+( \|( \w+\d)+)+", command):
         sides = command.removeprefix("partition ").split("|")
-        return "partition the network into " + listed([f"({', '.join(each.split())})" for each in sides])
+        return "partition the network into " + listed([f"({', '.join(side.split())})" for side in sides])
     if cut := re.fullmatch(r"cut ((?:\w+\d )+)(--|->)((?: \w+\d)+)", command):
         one, other = listed(cut[1].split()), listed(cut[3].split())
         return f"cut {one} off from {other}" if cut[2] == "--" else f"cut traffic from {one} to {other}"
@@ -211,7 +212,7 @@ def _in_words(command: str) -> str:
 
 
 def _by_kind(faults: Sequence[Intervention]) -> str:
-    kinds = Counter(each.text.split()[each.is_request] for each in faults)  # The verb may follow a service.
+    kinds = Counter(fault.text.split()[fault.is_request] for fault in faults)  # The verb may follow a service.
     counts = [f"{times:,} `{kind}`" for kind, times in kinds.most_common(MOST_KINDS)]
     if others := sum(times for _, times in kinds.most_common()[MOST_KINDS:]):
         counts.append(f"{others:,} of other kinds")
@@ -220,7 +221,7 @@ def _by_kind(faults: Sequence[Intervention]) -> str:
 
 def _leaders(result: RunResult, most: int) -> Iterator[str]:
     if result.leaders:
-        shown = [f"{each.node} (term {each.term}, from {seconds(each.at)})" for each in result.leaders[:most]]
+        shown = [f"{leader.node} (term {leader.term}, from {seconds(leader.at)})" for leader in result.leaders[:most]]
         more = f" and {len(result.leaders) - most} more" if len(result.leaders) > most else ""
         yield f"leaders: {', '.join(shown)}{more}"
 
@@ -247,9 +248,9 @@ def _sometimes(condition: str, held: bool) -> str:
 
 
 def _not_done(result: RunResult, most: int) -> Iterator[str]:
-    for each in result.not_done[:most]:
-        outcome = "It was refused" if each.outcome == "refused" else "Its outcome is unknown"
-        yield f"did not succeed: {_in_words(each.command)} at {seconds(each.at)}. {outcome}: {each.reason}"
+    for command in result.not_done[:most]:
+        outcome = "It was refused" if command.outcome == "refused" else "Its outcome is unknown"
+        yield f"did not succeed: {_in_words(command.command)} at {seconds(command.at)}. {outcome}: {command.reason}"
     if len(result.not_done) > most:
         yield f"{counted(len(result.not_done) - most, 'more command')} did not succeed"
 

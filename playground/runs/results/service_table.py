@@ -90,9 +90,10 @@ def scoreboard(
     those that perhaps were. `patience` is that of `Outages`. The services' `timelines` count the leaders.
     """
     rows = tuple(
-        _row(each, histories.get(each.service, ()), patience, (timelines or {}).get(each.service)) for each in tallies
+        _row(tally, histories.get(tally.service, ()), patience, (timelines or {}).get(tally.service))
+        for tally in tallies
     )
-    lines = tuple(f"{each.service}: {each.kind.guarantee}" for each in tallies)
+    lines = tuple(f"{tally.service}: {tally.kind.guarantee}" for tally in tallies)
     return ReportBlock(at, "the same faults, side by side", COLUMNS, rows, lines)
 
 
@@ -103,9 +104,9 @@ def _leaders(tally: Tally, timeline: Timeline | None) -> str:
 
 
 def _row(tally: Tally, operations: tuple[Operation, ...], patience: int, timeline: Timeline | None) -> tuple[str, ...]:
-    ends = [each.outcome for each in operations]
+    ends = [operation.outcome for operation in operations]
     took, outage = latencies(operations), longest_outage(operations, tally.kind, patience)
-    under_way = sum(each.ended is None for each in operations)
+    under_way = sum(operation.ended is None for operation in operations)
     return (
         tally.service,
         (_time(outage) if outage else "none") if operations else "-",

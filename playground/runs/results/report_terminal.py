@@ -1,6 +1,6 @@
 """Prints a run's report: the verdict first, and last the command that repeats the run.
 
-Scripts rely on the first line, on the digest and on the `repeat:` line. `summary.py` has the sentences between them.
+Scripts rely on the first line, on the digest and on the `repeat:` line. `report_lines` has the sentences between them.
 """
 
 from __future__ import annotations
@@ -15,10 +15,7 @@ from rich.text import Text
 from algorithms.machine import counted
 from playground.checks.verdict import CheckResult
 from playground.io.escaping import visible
-from playground.runs.result import RunResult
-from playground.runs.scoreboard import COLUMNS, HEADINGS, NARROW_HEADINGS, joined
-from playground.runs.shown import ReportBlock
-from playground.runs.summary import (
+from playground.runs.results.report_lines import (
     brief_lines,
     check_lines,
     next_command,
@@ -28,12 +25,13 @@ from playground.runs.summary import (
     unserved_line,
     verdict_line,
 )
+from playground.runs.results.run_result import RunResult
+from playground.runs.results.service_table import COLUMNS, HEADINGS, NARROW_HEADINGS, joined
+from playground.runs.shown import ReportBlock
 from playground.session.events.notation import Notations
 
 if TYPE_CHECKING:
     from rich.table import Table  # Slow to import, and most reports that go to a file have no table.
-
-__all__ = ["MARKS", "WIDE", "print_report", "summary_lines"]
 
 WIDE = 1_000
 """Columns in which every table fits."""
@@ -104,14 +102,16 @@ def _print_notation(clauses: Sequence[str], console: Console) -> None:
 
 
 def _print_checks(result: RunResult, verbose: bool, console: Console, notations: Notations) -> None:
-    """The checks that pass come first, so that a failure is next to the events that explain it."""
-    passing = [each for each in result.checks if verbose and each.verdict == "pass" and not each.is_expected_failure]
+    """Print the checks. Those that pass come first, so that a failure is next to the events that explain it."""
+    passing = [
+        check for check in result.checks if verbose and check.verdict == "pass" and not check.is_expected_failure
+    ]
     if passing:
         _print_passing(passing, console)
-    are_several = len({each.service for each in result.checks if each.service}) > 1
-    expected = [each for each in result.checks if each.verdict == "pass" and each.is_expected_failure]
+    are_several = len({check.service for check in result.checks if check.service}) > 1
+    expected = [check for check in result.checks if check.verdict == "pass" and check.is_expected_failure]
     if expected:  # The reason comes first, so that a tick beside a failure is no surprise.
-        verb = "expects" if any(each.expected == "fail" for each in expected) else "allows"
+        verb = "expects" if any(check.expected == "fail" for check in expected) else "allows"
         subject = "a check" if len(expected) == 1 else "some checks"
         reason = f" The reason: {visible(result.because)}" if result.because else ""
         _print_line(f"This scenario {verb} {subject} to fail. Such a failure is shown with a ✓.{reason}", console)
@@ -123,7 +123,7 @@ def _print_checks(result: RunResult, verbose: bool, console: Console, notations:
 
 
 def _print_check(check: CheckResult, are_several: bool, verbose: bool, console: Console, notations: Notations) -> None:
-    """Among several services, a check names its own, unless its id begins with that name."""
+    """Print one check. Among several services it names its own, unless its id begins with that name."""
     mark, colour = MARKS[check.verdict]
     first, *others = check_lines(check, verbose)
     is_named = not are_several or not check.service or check.name.startswith(f"{check.service}:")
@@ -153,8 +153,7 @@ def _print_passing(checks: list[CheckResult], console: Console) -> None:
 def _print_shown(shown: ReportBlock, verbose: bool, console: Console) -> None:
     """A table with its label and time, followed by its lines. A single value is one sentence."""
     if not shown.columns:
-        for line in shown.lines:
-            value = line.removeprefix(f"{shown.label}: ")
+        for value in shown.answers:
             _print_line(visible(_measurement(shown.label, value, seconds(shown.at))), console)
         return
     label = f"{visible(shown.label)}, as of {seconds(shown.at)}:"
@@ -193,5 +192,5 @@ def _table(rows: Iterable[Sequence[str]], headings: Sequence[str], gap: int) -> 
     for place, column in enumerate(headings):
         table.add_column(column, justify="right" if place else "left", overflow="fold")
     for row in rows:
-        table.add_row(*(Text(visible(each)) for each in row))
+        table.add_row(*(Text(visible(cell)) for cell in row))
     return table

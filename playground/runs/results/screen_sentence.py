@@ -13,7 +13,9 @@ from typing import NamedTuple
 from algorithms.machine import counted
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import CheckResult
-from playground.runs.result import LIVENESS
+from playground.runs.results.run_result import LIVENESS
+from playground.runs.results.screen_ending import POINT, Shown
+from playground.runs.results.screen_figures import Figures
 from playground.status.words import lasting, listed
 
 LOST, STALE, TWICE, MOVED = "acknowledged, then lost", "stale reads", "duplicates", "share of bytes moved"
@@ -33,55 +35,10 @@ SHOWN = {
 }
 """Words for the questions that a scenario may ask with `show`."""
 SHOWN_AS_FIGURES = {"lost": LOST, "doubled": TWICE}
-POINT = "point"
-"""Takes the place of the question if a `show` has its own sentence."""
-
-
-class Leaders(NamedTuple):
-    """Who led, in order, and the longest time without a leader that could commit (us)."""
-
-    names: tuple[str, ...]
-    gap: int
-
-
-class Figures(NamedTuple):
-    """The figures of one service. Times are microseconds; `moved` is a share, None if no member joined or left."""
-
-    title: str
-    answered: int
-    failed: int
-    unknown: int
-    stale: int
-    longest_wait: int
-    usual: int
-    moved: float | None
-    error: str
-    """The most frequent reason for which a request was not served."""
-    unit: str
-    """What its clients store, `write` or `record`; empty if they store nothing."""
-    leaders: Leaders
-    waiting: int
-    """Requests that were open at the last step."""
-    is_overdue: bool
-    """Whether those are worth telling. A workload always has some, so there one must be slow."""
-    lost: int = 0
-    twice: int = 0
-    broken: tuple[CheckResult, ...] = ()
-    is_cleared: bool = False
-    """Whether its checks and the whole run's hold. Otherwise it may have done harm that no check counts."""
-
-
-class Shown(NamedTuple):
-    """The answer to a `show` step. `about` is the question's first argument, such as a service or a group."""
-
-    question: str
-    about: str
-    value: str
-    line: str
 
 
 class Gist(NamedTuple):
-    """`told` has the labels of the figures and the questions that the text states, so that nothing repeats them."""
+    """The sentence, and the labels of the figures and the questions that it has `told`, so that none is repeated."""
 
     text: str
     told: tuple[str, ...] = ()
@@ -90,16 +47,18 @@ class Gist(NamedTuple):
 def of_harm(figures: Sequence[Figures]) -> Gist | None:
     """What was lost, served stale or stored twice; None if nothing was."""
     measures: tuple[tuple[str, Callable[[Figures], int], str, str], ...] = (
-        (LOST, lambda each: each.lost, "lost {} acknowledged {}", "{} lost none"),
-        (STALE, lambda each: each.stale, "answered {} {} with an outdated value", "this run had none in {}"),
-        (TWICE, lambda each: each.twice, "stored {} duplicate {}", "{} stored none"),
+        (LOST, lambda service: service.lost, "lost {} acknowledged {}", "{} lost none"),
+        (STALE, lambda service: service.stale, "answered {} {} with an outdated value", "this run had none in {}"),
+        (TWICE, lambda service: service.twice, "stored {} duplicate {}", "{} stored none"),
     )
     for label, count, words, none in measures:
-        if harmed := [each for each in figures if count(each)]:
-            units = ("read" if label == STALE else each.unit or "write" for each in harmed)
-            amounts = (counted(count(each), unit).split(" ", 1) for each, unit in zip(harmed, units, strict=True))
-            clauses = [f"{each.title} {words.format(*amount)}" for each, amount in zip(harmed, amounts, strict=True)]
-            if spared := [each.title for each in figures if not count(each) and each.is_cleared]:
+        if harmed := [service for service in figures if count(service)]:
+            units = ("read" if label == STALE else service.unit or "write" for service in harmed)
+            amounts = (counted(count(service), unit).split(" ", 1) for service, unit in zip(harmed, units, strict=True))
+            clauses = [
+                f"{service.title} {words.format(*amount)}" for service, amount in zip(harmed, amounts, strict=True)
+            ]
+            if spared := [service.title for service in figures if not count(service) and service.is_cleared]:
                 clauses.append(none.format(listed(spared, len(spared))))
             return Gist("; ".join(clauses), (label,))
     return None
@@ -107,7 +66,7 @@ def of_harm(figures: Sequence[Figures]) -> Gist | None:
 
 def of_broken(service: str, checks: Sequence[CheckResult]) -> Gist:
     """The first finding of the check that says most, which is not the invariants. The cause may be any fault."""
-    check = min(checks, key=lambda each: (each.name.endswith(INVARIANTS), not each.is_expected_failure))
+    check = min(checks, key=lambda check: (check.name.endswith(INVARIANTS), not check.is_expected_failure))
     finding, promise = check.findings[0].sentence if check.findings else check.detail, check.promise.partition(" (")[0]
     where = f"in {service}, " if service else ""
     # A finding of liveness is about the time after the last step, which the screen does not show.
@@ -118,7 +77,7 @@ def of_broken(service: str, checks: Sequence[CheckResult]) -> Gist:
 
 def of_point(shown: Sequence[Shown]) -> Gist | None:
     """The scenario's own sentence, if it has one."""
-    points = [each.line.rstrip(".") for each in shown if each.question == POINT]
+    points = [answer.line.rstrip(".") for answer in shown if answer.question == POINT]
     return Gist("; ".join(points)) if points else None
 
 
@@ -126,7 +85,7 @@ def of_success(figures: Sequence[Figures], files: int, shown: Sequence[Shown]) -
     """For a run without harm, in which `files` reads of a file gave its content back."""
     own = of_point(shown)
     text, told = own or _files(files) or _moved(figures) or _shown(shown) or _leaders(figures) or _clients(figures)
-    if unit := next((each.unit for each in figures if each.unit), ""):
+    if unit := next((service.unit for service in figures if service.unit), ""):
         return Gist(f"{text}; no acknowledged {unit} was lost", (*told, LOST))
     return Gist(text, (*told, LOST))
 
@@ -136,24 +95,27 @@ def _files(reads: int) -> Gist | None:
 
 
 def _moved(figures: Sequence[Figures]) -> Gist | None:
-    if not (moved := [each for each in figures if each.moved]):
+    moved = [service for service in figures if service.moved]
+    if not moved:
         return None
     first, *others = moved
-    clauses = (f"{each.title} moved {each.moved:.0%}" for each in others)
-    text = ", ".join((f"{first.title} moved {first.moved:.0%} of its bytes", *(f"while {each}" for each in clauses)))
+    clauses = (f"{service.title} moved {service.moved:.0%}" for service in others)
+    text = ", ".join(
+        (f"{first.title} moved {first.moved:.0%} of its bytes", *(f"while {clause}" for clause in clauses))
+    )
     return Gist(text, (MOVED,) if len(moved) == len(figures) else ())
 
 
 def _shown(shown: Sequence[Shown]) -> Gist | None:
     """The last question that has words: its newest answer, or one for each service or group that it was asked of."""
-    question = next((each.question for each in reversed(shown) if each.question in SHOWN), "")
-    asked = [each for each in shown if each.question == question]
-    values = {each.about: each.value.replace('"', "") for each in asked}
+    question = next((answer.question for answer in reversed(shown) if answer.question in SHOWN), "")
+    asked = [answer for answer in shown if answer.question == question]
+    values = {answer.about: answer.value.replace('"', "") for answer in asked}
     if not values or "nothing" in values.values():
         return None
     told = (question,) if len(asked) == len(values) else ()
     if question in ("rate", "notified") and len(values) == 1:
-        return Gist(SHOWN[question].format(", then ".join(each.value for each in asked)))
+        return Gist(SHOWN[question].format(", then ".join(answer.value for answer in asked)))
     (about, value), *others = values.items()
     clauses = [SHOWN[question].format(value) + (f" in {about}" if others else "")]
     return Gist(listed([*clauses, *(f"{value} in {about}" for about, value in others)], len(values)), told)
@@ -161,8 +123,10 @@ def _shown(shown: Sequence[Shown]) -> Gist | None:
 
 def _leaders(figures: Sequence[Figures]) -> Gist | None:
     only, (leaders, gap) = figures[0], figures[0].leaders
-    if len(figures) > 1 and all(each.leaders.gap and not _requests(each) for each in figures):
-        return _compared(figures, lambda each: each.leaders.gap, _time, "the longest time without a working leader")
+    if len(figures) > 1 and all(service.leaders.gap and not _requests(service) for service in figures):
+        return _compared(
+            figures, lambda service: service.leaders.gap, _time, "the longest time without a working leader"
+        )
     if len(figures) > 1 or not leaders:
         return None
     if len(leaders) == 1:
@@ -173,7 +137,8 @@ def _leaders(figures: Sequence[Figures]) -> Gist | None:
 
 
 def _clients(figures: Sequence[Figures]) -> Gist:
-    if not (asked := [each for each in figures if _requests(each)]):
+    asked = [service for service in figures if _requests(service)]
+    if not asked:
         return Gist("the cluster kept all its guarantees")
     if len(asked) == 1:
         only, total = asked[0], _requests(asked[0])
@@ -183,9 +148,11 @@ def _clients(figures: Sequence[Figures]) -> Gist:
         elif only.waiting:
             requests = counted(total, "request")
         return Gist(f"{only.title} answered {requests}", (ANSWERED,) if len(figures) == 1 else ())
-    if any(each.failed or each.unknown for each in asked) and not any(each.leaders.names[1:] for each in asked):
+    if any(service.failed or service.unknown for service in asked) and not any(
+        service.leaders.names[1:] for service in asked
+    ):
         return _compared(asked, _answered, _percent, "the share of requests answered")
-    gist = _compared(asked, lambda each: each.longest_wait, _time, f"until the last step, the {LONGEST}")
+    gist = _compared(asked, lambda service: service.longest_wait, _time, f"until the last step, the {LONGEST}")
     return gist._replace(told=(LONGEST,) if len(figures) == len(asked) <= MOST_COMPARED else ())
 
 
@@ -193,7 +160,7 @@ def _compared(
     figures: Sequence[Figures], measure: Callable[[Figures], float], words: Callable[[float], str], what: str
 ) -> Gist:
     ordered = sorted(figures, key=measure)
-    clauses = [f"{words(measure(each))} in {each.title}" for each in ordered]
+    clauses = [f"{words(measure(service))} in {service.title}" for service in ordered]
     if len(clauses) > MOST_COMPARED:
         return Gist(f"{what} ranged from {clauses[0]} to {clauses[-1]}")
     return Gist(f"{what} was {listed(clauses)}")

@@ -1,0 +1,12 @@
+"""What a run comes to, as a value and in the forms that people and programs read.
+
+Start with `run_result`: the value that `Run.result` returns, with the checks as the scenario expects them.
+`service_table` makes the part of it that compares several services.
+
+A report is made from that value. `report_lines` has its sentences, `report_terminal` prints them, and `report_json`
+is the form for programs.
+
+The screen shows another result when a scenario ends: not whether it went as expected, but whether harm was done.
+`screen_ending` takes what is needed from the live run. `screen_conclusion` plays the run again with all checks, and
+puts together the counts of `screen_figures` and the opening sentence of `screen_sentence`.
+"""
