@@ -35,7 +35,7 @@ from nodes.disk import File
 from nodes.draws import Draws
 from nodes.faults import DiskFault, Fault, Latency, PostponeTimer, TimerFault, WipeDisk
 from nodes.network import Link, Network
-from nodes.node import Fence, Node, Timer
+from nodes.node import LOST_POWER, Fence, Node, Timer
 from nodes.observation import Audience, Crashed, Lost, Observation, Observer, Watch
 from nodes.random_streams import BatchedStream, RandomStream
 
@@ -84,23 +84,23 @@ class Environment:
 
     def remove_observer(self, observer: Observer) -> None:
         """Pass nothing more to `observer`."""
-        self._audience = Audience(tuple(each for each in self._audience.watches if each.observer != observer))
+        self._audience = Audience(tuple(watch for watch in self._audience.watches if watch.observer != observer))
 
     @property
     def observers(self) -> tuple[Observer, ...]:
         """All observers, in the order in which they were added."""
-        return tuple(each.observer for each in self._audience.watches)
+        return tuple(watch.observer for watch in self._audience.watches)
 
     def end_faults(self) -> None:
         """Tell the observers that the faults of one command are complete."""
-        for each in self._audience.watches:
-            if each.after_faults is not None:
-                each.after_faults()
+        for watch in self._audience.watches:
+            if watch.after_faults is not None:
+                watch.after_faults()
 
     def _report(self, observation: Observation) -> None:
-        """Pass on what is no turn."""
-        for each in self._audience.watches:
-            each.observer(observation)
+        """Pass an observation other than a turn to all observers."""
+        for watch in self._audience.watches:
+            watch.observer(observation)
 
     def _lose(self, packet: Arrival, reason: str) -> None:
         """Report that the packet will not arrive."""
@@ -199,8 +199,9 @@ class Environment:
     def _set_timer(self, node: Node, service: str, effect: SetTimer) -> None:
         """Set a timer, measured by the node's own clock.
 
-        The item of the last timer with this name moves on when it comes, if that is not too late. It gets the ticket
-        that a new item would have got now, so the order of turns is the same.
+        Removing an item from a heap is slow, so the agenda item of the last timer with this name is reused if it comes
+        early enough; `World._look_at_timer` then moves it on. It gets the ticket that a new item would have got now, so
+        the order of turns is the same.
         """
         key = (service, effect.name)
         duration = effect.shortest
@@ -233,12 +234,12 @@ class Environment:
             self._set_timer(node, fault.service, SetTimer(fault.timer, 0, 0))
 
     def _timer_rng(self, node: Node, service: str, name: str) -> RandomStream:
-        """Timers share the random stream of their first word. There is no end of numbered ones (`try 17`)."""
+        """The random stream of a timer, which it shares with all timers whose names have the same first word."""
         key = (service, name.partition(" ")[0])
         rng = node.timer_rngs.get(key)
         if rng is None:
             rng = node.timer_rngs[key] = BatchedStream(self.seed, "timer", node.name, *key)
-        if not name[-1].isdigit():
+        if not name[-1].isdigit():  # Numbered names, such as `try 17`, would fill this cache without end.
             node.timer_rngs[service, name] = rng
         return rng
 
@@ -313,9 +314,12 @@ class Environment:
             self._lose(packet, "the node went down")
         for request_id in asked:
             self._answer(request_id, Unknown(f"{node.name} went down"))
-        for service, machine in machines.items() if reason != "lost power" else ():
-            for reset in machine.reset_connections_at_exit() if isinstance(machine, HasConnections) else ():
-                self._send(node, service, reset)
+        if reason == LOST_POWER:
+            return
+        for service, machine in machines.items():
+            if isinstance(machine, HasConnections):
+                for reset in machine.reset_connections_at_exit():
+                    self._send(node, service, reset)
 
     def _crash(self, node: Node, reason: str) -> None:
         """The node ends its own life."""

@@ -18,6 +18,9 @@ from nodes.disk import Disk
 from nodes.network import Link, Network
 from nodes.random_streams import RandomStream
 
+KILLED, LOST_POWER = "killed", "lost power"
+"""The `down_reason` of a node after these faults. After a crash it is a sentence."""
+
 Factory = Callable[[], Machine]
 """Makes a machine at each boot. It must be picklable: a class, or a `functools.partial` of one."""
 

@@ -49,7 +49,7 @@ from nodes.faults import (
     Uniform,
     When,
 )
-from nodes.node import Factory, Node, Timer
+from nodes.node import KILLED, LOST_POWER, Factory, Node, Timer
 from nodes.observation import Booted, Crashed, Injected, Turn
 from nodes.points import is_reached, is_synced
 from nodes.random_streams import RandomStream
@@ -183,7 +183,7 @@ class World(Traffic):
             self._run(limit, count, heed_woken=True)
 
     def _run(self, limit: int, count: int, heed_woken: bool = False) -> None:
-        """The main loop. The delivery of a packet is written out here, because most of the work is that."""
+        """The main loop. Most items are packets, so their usual delivery is written out here to save a call."""
         heap, timers, woken, nodes, recent = self.agenda.heap, self.agenda.timers, self.woken, self.nodes, self._recent
         for _ in range(count):
             earlier = heap if heap and (not timers or heap[0] < timers[0]) else timers
@@ -243,25 +243,29 @@ class World(Traffic):
             self._turn(node, item.service, Received(item.source, item.message))
 
     def _look_at_timer(self, item: TimerDue) -> None:
+        """Fire the timer of this item if it has run out. Otherwise drop the item, or move it to the timer's new time.
+
+        Timers are set again far more often than they fire, so setting one leaves its item where it is on the agenda.
+        """
         node, key = self.nodes[item.node], (item.service, item.name)
         timer = node.timers.get(key)
         if timer is None or timer.item is not item:
             self._drop_cancelled(node, key, item)
-        elif timer.ticket:
+        elif timer.ticket:  # `_set_timer` has reserved a later place for this item.
             heappush(self.agenda.timers, (timer.looked_at, timer.ticket, item))
             timer.item_at, timer.ticket = timer.looked_at, 0
-        elif timer.due > self.now:
+        elif timer.due > self.now:  # It was put off since the item was planned.
             timer.item_at = timer.looked_at = timer.due
             self.agenda.push(timer.due, item)
         elif node.held or node.busy_until > self.now:
-            timer.item_at = UNLIMITED
+            timer.item_at = UNLIMITED  # The item leaves the agenda, so `_set_timer` must not reuse it.
             self._queue(node, item)
         else:
             del node.timers[key]
             self._turn(node, item.service, TimerFired(item.name))
 
     def _drop_cancelled(self, node: Node, key: tuple[str, str], item: TimerDue) -> None:
-        """The item of a cancelled timer has left the agenda, so no later timer can use it."""
+        """Forget a cancelled timer whose item has left the agenda, so that no later timer reuses that item."""
         timer = node.cancelled.get(key)
         if timer is not None and timer.item is item:
             del node.cancelled[key]
@@ -319,7 +323,7 @@ class World(Traffic):
         if observers is None:
             observers = self._audience.choose(node.name, service)
         if observers:
-            told = [each for each in effects if type(each) is not Note] if self.drop_notes else effects
+            told = [effect for effect in effects if type(effect) is not Note] if self.drop_notes else effects
             turn = Turn(self.now, node.name, service, event, tuple(told))
             for observer in observers:
                 observer(turn)
@@ -336,9 +340,12 @@ class World(Traffic):
         super()._finish_sync(node, service, writes)
 
     def _reach(self, node: Node, is_awaited: Callable[[When], bool]) -> None:
-        """Carry out what waits for this point. At one instant that happens once, so that it ends."""
+        """Inject the faults of each `When` that waits for what the node has just done.
+
+        A `When` fires at most once per instant. Its faults may cause the same point again, which would never end.
+        """
         # In the callers, this comprehension would make cells of their variables in every turn (Python 3.11).
-        for when in [each for each in self._awaited if each.node == node.name and is_awaited(each)]:
+        for when in [awaited for awaited in self._awaited if awaited.node == node.name and is_awaited(awaited)]:
             if self._awaited.get(when, self.now) == self.now:
                 continue
             self._awaited[when], self.firing = self.now, when
@@ -416,15 +423,15 @@ class World(Traffic):
         match fault:
             case Kill():
                 if node.up:
-                    self.end(node, "killed")
+                    self.end(node, KILLED)
             case PowerLoss():
                 if node.up:
-                    self.end(node, "lost power")
+                    self.end(node, LOST_POWER)
                 overrule = partial(self.draws.spared, node.name) if self.draws else None
                 node.disk.lose_power(partial(RandomStream, self.seed, "power loss", node.name, node.life), overrule)
             case Restart():
                 if node.up:
-                    self.end(node, "killed")
+                    self.end(node, KILLED)
                 self.boot(node.name)
             case Pause():
                 node.paused = node.held = node.up

@@ -41,15 +41,22 @@ from algorithms.ring.commands import (
     Write,
 )
 from algorithms.ring.file_transfer import FileTransfer
-from algorithms.ring.messages import ChangeRequest, ClientAck, ReadRequest, RingResponse, WriteRequest
+from algorithms.ring.messages import (
+    READ_TIMEOUT,
+    UNAVAILABLE,
+    ChangeRequest,
+    ClientAck,
+    ReadRequest,
+    RingResponse,
+    WriteRequest,
+)
 from algorithms.ring.preload import preloaded
 from algorithms.ring.versions import Chunk, Dot, Manifest, Value, VectorClock, Version, add, live_values, union
 from algorithms.ring.view import Asking, RingClientView
 
 __all__ = ["RingClient", "RingClientSettings", "RingClientView"]
 
-UNAVAILABLE = "UnavailableException"
-TEMPORARY = (UNAVAILABLE, "ReadTimeoutException")
+TEMPORARY = (UNAVAILABLE, READ_TIMEOUT)
 """Refusals that another server, or the same one a little later, may not repeat."""
 TOO_FEW_NODES = "but the ring has only"
 """Part of each refusal of a write that holds only until the ring grows."""
@@ -246,7 +253,7 @@ class RingClient(Client, WallClock):
         match message.status:
             case "ok":
                 self._succeed(request, message)
-            case "refused" if message.reason.startswith(TEMPORARY):
+            case "refused" if message.error in TEMPORARY:
                 self._try_later(request, source, message.reason, perhaps_done=False)
             case "refused":
                 self._refused(request, message.reason)

@@ -9,7 +9,7 @@ as well. `refused` means that nothing was changed anywhere. Everything else is `
 from __future__ import annotations
 
 from algorithms.ring import handoff, leaving, reads, writes
-from algorithms.ring.messages import ClientAck, ClientPing, Fetched, ReadRequest, Stored, WriteRequest
+from algorithms.ring.messages import UNAVAILABLE, ClientAck, ClientPing, Fetched, ReadRequest, Stored, WriteRequest
 from algorithms.ring.operation import Operation
 from algorithms.ring.state import State
 from algorithms.ring.versions import NOTHING, delta
@@ -79,7 +79,7 @@ def _begin(state: State, operation: Operation) -> None:
     if alive >= operation.wanted:
         _attempt(state, operation)
     else:
-        reason = f"UnavailableException: {operation.wanted} replicas required, {alive} alive"
+        reason = f"{UNAVAILABLE}: {operation.wanted} replicas required, {alive} alive"
         state.respond(operation.client, operation.request, "refused", NOTHING, reason)
 
 

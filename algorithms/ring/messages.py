@@ -54,6 +54,10 @@ class ChangeRequest(Record, frozen=True):
     change: AddNode | RemoveNode | SetWeight
 
 
+UNAVAILABLE, READ_TIMEOUT, WRITE_TIMEOUT = "UnavailableException", "ReadTimeoutException", "WriteTimeoutException"
+"""Cassandra's errors. The `reason` of a response begins with one of them and a colon, if one applies."""
+
+
 class RingResponse(Record, frozen=True):
     """The outcome of a request, as far as its coordinator knows.
 
@@ -67,6 +71,12 @@ class RingResponse(Record, frozen=True):
     versions: Versions
     reason: str
     members: tuple[str, ...]
+
+    @property
+    def error(self) -> str:
+        """The name of Cassandra's error; empty if none applies."""
+        name = self.reason.partition(":")[0]
+        return name if name in (UNAVAILABLE, READ_TIMEOUT, WRITE_TIMEOUT) else ""
 
     @property
     def payload(self) -> int:

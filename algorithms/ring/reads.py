@@ -11,7 +11,7 @@ The functions up to read repair run on the coordinator, the last two on a replic
 from __future__ import annotations
 
 from algorithms.ring import rules
-from algorithms.ring.messages import Fetch, Fetched, Store
+from algorithms.ring.messages import READ_TIMEOUT, Fetch, Fetched, Store
 from algorithms.ring.operation import Operation
 from algorithms.ring.range_transfer import may_answer
 from algorithms.ring.state import State
@@ -80,11 +80,11 @@ def give_up(state: State, operation: Operation) -> None:
     _repair(state, operation, _found(state, operation))
     if not operation.answered:
         have = operation.count_in(operation.owners)
-        reason = f"ReadTimeoutException: {have} of {operation.wanted} replicas answered"
+        reason = f"{READ_TIMEOUT}: {have} of {operation.wanted} replicas answered"
         if operation.has_quorum:
-            reason = "ReadTimeoutException: too few replicas acknowledged the read repair"
+            reason = f"{READ_TIMEOUT}: too few replicas acknowledged the read repair"
         elif have >= operation.wanted:
-            reason = "ReadTimeoutException: too few of the key's next owners answered"
+            reason = f"{READ_TIMEOUT}: too few of the key's next owners answered"
         state.finish(operation, "refused", NOTHING, reason)
 
 

@@ -10,7 +10,7 @@ The last function runs on a replica, all others on the coordinator.
 from __future__ import annotations
 
 from algorithms.ring import handoff, leaving, rules
-from algorithms.ring.messages import Store, Stored
+from algorithms.ring.messages import WRITE_TIMEOUT, Store, Stored
 from algorithms.ring.operation import Operation
 from algorithms.ring.state import State
 from algorithms.ring.versions import Versions
@@ -52,9 +52,9 @@ def give_up(state: State, operation: Operation) -> None:
             _keep_hint(state, operation, home)
     if not operation.answered:
         have = operation.count_in(operation.owners)
-        reason = f"WriteTimeoutException: {have} of {operation.wanted} replicas acknowledged"
+        reason = f"{WRITE_TIMEOUT}: {have} of {operation.wanted} replicas acknowledged"
         if have >= operation.wanted:
-            reason = "WriteTimeoutException: too few of the key's next owners acknowledged"
+            reason = f"{WRITE_TIMEOUT}: too few of the key's next owners acknowledged"
         state.finish(operation, "uncertain", Versions(operation.delta.clock), reason)
 
 

@@ -201,7 +201,7 @@ def _hints(found: Found, plan: Plan, knows_restart: bool, again: str) -> Iterato
     check = found.smallest.check
     if plan.programs is None:
         return
-    is_assertion = AssertionError.__name__ in check.detail
+    is_assertion = any(finding.exception == AssertionError.__name__ for finding in check.findings[:1])
     has_crashed = check.name == "no-crash" and found.smallest.faults and found.smallest.background.crashes
     if has_crashed and not knows_restart and not is_assertion:
         yield Row(f"If a supervisor restarts this program, look for worse than a crash: {again} --restart", "faint")

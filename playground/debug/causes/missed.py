@@ -101,6 +101,9 @@ def _shows(read: Operation, write: Operation) -> bool:
 
 
 def _is_named(write: Operation, finding: Finding) -> bool:
+    """Whether the finding is about this write. A plug-in's check may name the value only in its sentence."""
+    if finding.missed:
+        return str(_value(write)) in finding.missed
     return re.search(rf"(?<![\w.]){re.escape(str(_value(write)))}(?![\w]|\.\d)", finding.sentence) is not None
 
 

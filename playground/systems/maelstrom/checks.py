@@ -23,7 +23,7 @@ from playground.systems.maelstrom.evidence import has_succeeded, of_peers, of_re
 from playground.systems.maelstrom.local_services import Status
 from playground.systems.maelstrom.report import Ledger, lives, overload, repeated_requests, rounded
 from playground.systems.maelstrom.rules.results import results_of
-from playground.systems.maelstrom.server import FLOODED, NO_CRASH, PROTOCOL, Server
+from playground.systems.maelstrom.server import NO_CRASH, PROTOCOL, Offence, Server
 from playground.systems.program.failures import which_exception
 
 ONE_LEADER, SAME_STORE, AVAILABILITY, TARGETS = "one-leader", "same-store", "availability", "targets"
@@ -74,13 +74,15 @@ class Agreement:
             if store != status.store:
                 had, has, entry = brief(encode(store)), brief(encode(status.store)), status.last_applied
                 reports = (node, now, has), (other, since, had)
-                leads = (Lead(at, who, f"{who} has applied entry {entry} and has {it}") for who, at, it in reports)
+                leads = (
+                    Lead(at, who, f"{who} has applied entry {entry} and has {store}") for who, at, store in reports
+                )
                 sentence = f"after applying entry {entry}, {other} had {had}, but {node} had {has}"
                 yield SAME_STORE, Finding(sentence, now, (other, node), leads=tuple(leads))
 
 
 class Conduct:
-    """Watches every turn: a `Checker` and a `Watcher`."""
+    """Checks how the servers behave, after every turn. It serves as a `Checker` and as a `Watcher`."""
 
     USUAL = (NO_CRASH, PROTOCOL, ONE_LEADER, SAME_STORE)
 
@@ -90,9 +92,10 @@ class Conduct:
         self.names = (*self.USUAL, *self._referee.declared.checks)
         self._is_wound_down = False
         self._findings = Findings(world)
-        self._last_words: dict[str, list[str]] = {}
-        """By check: the further lines of its first offence."""
+        self._first_offences: dict[str, Offence] = {}
+        """By check."""
         self._noticed: Counter[str] = Counter()
+        """By node: how many of its offences have become findings."""
         self._reported: dict[str, Status] = {}
         self._agreement = Agreement()
         for node in world.names:  # The first boot is over when a checker is attached.
@@ -107,16 +110,22 @@ class Conduct:
         machine: Any = self._world.machine(node, self._service)
         if isinstance(machine, Server) and machine.status is not self._reported.get(node):
             self._reported[node] = machine.status
-            for check, each in self._agreement.compare(node, machine.status, self._world.now):
-                self._findings.add(check, each.sentence, each.nodes, leads=each.leads)
+            for check, finding in self._agreement.compare(node, machine.status, self._world.now):
+                self._findings.add(check, finding.sentence, finding.nodes, leads=finding.leads)
+        # Clients keep offences too: those of the servers that have answered them.
         own = getattr(getattr(machine, "client", machine), "lives", None)
-        for check, culprit, text in own.offences[self._noticed[node] :] if own is not None else ():
-            self._noticed[node] += 1
-            sentence, *more = text.split("\n")
-            if check in self._referee.broken:  # Its sentence names other servers too, so reports add no subject.
-                sentence = f"{culprit} {sentence}"
-            self._findings.add(check, sentence, (culprit,), which=which_exception(text) if check == NO_CRASH else "")
-            self._last_words.setdefault(check, more)
+        if own is not None:
+            for offence in own.offences[self._noticed[node] :]:
+                self._noticed[node] += 1
+                self._add(offence)
+
+    def _add(self, offence: Offence) -> None:
+        check, sentence = offence.check, offence.sentence.partition("\n")[0]
+        if check in self._referee.broken:  # Its sentence names other servers too, so reports add no subject.
+            sentence = f"{offence.node} {sentence}"
+        which = which_exception(offence.text) if check == NO_CRASH else ""
+        self._findings.add(check, sentence, (offence.node,), which=which, exception=offence.exception)
+        self._first_offences.setdefault(check, offence)
 
     @property
     def rules(self) -> int:
@@ -140,14 +149,20 @@ class Conduct:
             *(idle.get(name) or self._findings.result(name, GUARANTEES[name].replace("`", "")) for name in self.USUAL),
             *results_of(self._referee, self._findings, world.now if self._is_wound_down else None),
         )
-        fair = (_excused(each, overload(world, self._service)) if FLOODED in each.detail else each for each in found)
         seen = self._evidence()
-        return tuple(
-            replace(check.quoting(self._last_words.get(check.name, ())), seen=seen.get(check.name)) for check in fair
-        )
+        return tuple(replace(self._with_first_offence(check), seen=seen.get(check.name)) for check in found)
+
+    def _with_first_offence(self, check: CheckResult) -> CheckResult:
+        """The result with that offence's traceback and last words. A slow computer can excuse a flood."""
+        offence = self._first_offences.get(check.name)
+        if offence is None:
+            return check
+        if offence.is_flood:
+            check = _excused(check, overload(self._world, self._service))
+        return check.quoting(offence.text.split("\n")[1:])
 
     def _evidence(self) -> dict[str, Evidence]:
-        """By check."""
+        """What each check has seen work."""
         servers = lives(self._world, self._service)
         is_election = servers[0].setup.settings.workload == "election"
         return {
@@ -157,7 +172,7 @@ class Conduct:
 
 
 class Answers:
-    """Checks the history at the end."""
+    """Checks the answers that the clients got, at the end of the run."""
 
     names = (CONSISTENCY, AVAILABILITY, TARGETS)
 
@@ -165,10 +180,10 @@ class Answers:
         self._ledger, self._settings, self.observe = ledger, ledger.settings, ledger.observe
 
     def look(self, world: World) -> None:
-        """Nothing to do until then."""
+        """Nothing to do before the end."""
 
     def results(self, world: World, expired: Callable[[], bool]) -> tuple[CheckResult, ...]:
-        """A slow computer can cost requests and messages, but it cannot make a right answer wrong."""
+        """The three results. A slow computer can excuse lost requests and missed targets, but no wrong answer."""
         service = self._ledger.history.service
         answers = consistency(self._settings, self._ledger.history.operations, expired)
         availability, targets = (
@@ -216,15 +231,21 @@ def _excused(check: CheckResult, reason: str) -> CheckResult:
 
 
 def _with_duplicates(check: CheckResult, repeated: list[str]) -> CheckResult:
-    """A history shows a request once, so it cannot explain why it took effect twice.
+    """A failed result with a list of the requests that were delivered twice.
 
-    Requests that write a value of the proof are named first.
+    A history shows a request once, so it cannot explain why it took effect twice. Requests that write a value of the
+    proof are named first.
     """
     if check.verdict != "fail" or not repeated:
         return check
-    proof = [each for finding in check.findings for each in finding.evidence if isinstance(each, Operation)]
-    values = [f":{value}," for each in proof for value in (each.argument, each.result) if isinstance(value, int)]
-    named = sorted(repeated, key=lambda clause: not any(each in clause for each in values))[:NAMED]
+    proof = [part for finding in check.findings for part in finding.evidence if isinstance(part, Operation)]
+    values = [
+        f":{value},"
+        for operation in proof
+        for value in (operation.argument, operation.result)
+        if isinstance(value, int)
+    ]
+    named = sorted(repeated, key=lambda clause: not any(value in clause for value in values))[:NAMED]
     more = [f"and {len(repeated) - NAMED:,} more"] if len(repeated) > NAMED else []
     lines = ("The history does not show these duplicates, which may be the cause:", *named, *more)
     return replace(check, detail=f"{check.detail}\n" + "\n  ".join(lines))

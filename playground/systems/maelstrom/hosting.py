@@ -51,6 +51,7 @@ CONFINED: set[str] = set()
 
 
 def _admitted(spec: Spec, node: str, mode: Mode, guest: Callable[[], Guest]) -> Spec:
+    """Allow this code to run in this process, and return the cluster whose servers run it."""
     spec = with_settings(spec, node=visible(node), mode=mode, transcript="")
     spec = with_declarations(spec, CODE[visible(node)] if mode == "class" else None, visible(node) not in CONFINED)
     ADMITTED[visible(node)] = guest
@@ -58,10 +59,15 @@ def _admitted(spec: Spec, node: str, mode: Mode, guest: Callable[[], Guest]) -> 
     return spec
 
 
+def _is_python_file(node: str) -> bool:
+    return node.endswith(".py") and os.path.isfile(node)
+
+
 def recognise(node: str) -> Kind:
-    if node.endswith(".py") and os.path.isfile(node) and (code := Code(node, read_text(node))).is_class:
-        kind = code.checked()
-        return "class" if hasattr(kind, "on_message") else "machine"
+    if _is_python_file(node):
+        code = Code(node, read_text(node))
+        if code.is_class:
+            return "class" if hasattr(code.checked(), "on_message") else "machine"
     invocation = invocation_of(node)
     return "python-program" if invocation and PythonProgram(node, invocation).speaks_maelstrom() else ""
 
@@ -71,7 +77,7 @@ def with_node(
 ) -> Spec:
     if source is None:
         os.environ[INHERITED] = "\n".join(dict.fromkeys((*os.environ.get(INHERITED, "").splitlines(), visible(node))))
-    if source is not None or (node.endswith(".py") and os.path.isfile(node)):
+    if source is not None or _is_python_file(node):
         code = Code(node, read_text(node) if source is None else source)
         if source is not None or code.is_class:
             code.checked()
@@ -82,8 +88,8 @@ def with_node(
     if not keeps_to_real_time and (invocation := invocation_of(node)):
         program = PROGRAMS[visible(node)] = PythonProgram(node, invocation, lockstep)
         program.try_out()
-        mode: Mode = "virtual-time" if not program.refusal else "lockstep" if lockstep else "real-time"
-        return _admitted(spec, node, mode, program.guest)
+        fallback: Mode = "lockstep" if lockstep else "real-time"
+        return _admitted(spec, node, fallback if program.refusal else "virtual-time", program.guest)
     command = Command(node, lockstep or stated == "lockstep")
     return _admitted(spec, node, "lockstep" if command.lockstep else "real-time", partial(Program, command))
 
@@ -131,7 +137,7 @@ def _states_workload(kind: type) -> bool:
 
 @lru_cache(maxsize=16)
 def _found_by_trying(node: str, sources: tuple[str, ...], real_time: bool, is_class: bool) -> str:
-    """A command loads its scenario several times, and the trials are made once."""
+    """The workload that the code serves. It is cached, because a command loads its scenario several times."""
 
     def cluster(workload: str) -> Spec:
         with node_options(NodeOptions(node, real_time=real_time)):
@@ -150,8 +156,9 @@ def _sources(node: str) -> tuple[str, ...]:
     if invocation := invocation_of(node):
         return PythonProgram(node, invocation).sources
     files = [word for word in Command(node, lockstep=False).arguments if os.path.isfile(word)]
-    is_interpreted = len(files) > 1
-    return tuple(Path(file).read_bytes().decode("latin-1") for file in files[is_interpreted:])
+    if len(files) > 1:  # The first one is an interpreter.
+        del files[0]
+    return tuple(Path(file).read_bytes().decode("latin-1") for file in files)
 
 
 def habits(spec: Spec) -> Habits:
@@ -185,7 +192,7 @@ def cluster_for(node: str, stated: Mapping[str, Any]) -> dict[str, Any]:
     table = {"services": [NAME], **stated}
     nodes = table.get("nodes", len(Spec().nodes))
     table.setdefault("clients", len(nodes) if isinstance(nodes, list) else nodes)
-    code = Code(node, read_text(node)) if node.endswith(".py") and os.path.isfile(node) else None
+    code = Code(node, read_text(node)) if _is_python_file(node) else None
     if code is None or not code.is_class or not isinstance(table["services"], list):
         return table
     for name in map(str, table["services"]):
@@ -205,32 +212,34 @@ def simulated_node(spec: Spec) -> str:
 
 
 def is_real_time(spec: Spec) -> bool:
-    found = (each.settings for each in spec.services if isinstance(each.settings, MaelstromSettings))
-    return any(each.node and each.mode == "real-time" and not each.transcript for each in found)
+    found = (service.settings for service in spec.services if isinstance(service.settings, MaelstromSettings))
+    return any(settings.node and settings.mode == "real-time" and not settings.transcript for settings in found)
 
 
 def with_defaults(spec: Spec) -> Spec:
-    """A scenario that names its code was saved from a run, so it keeps the clients of that run."""
+    """The cluster with today's defaults for clients. One that names its code was saved from a run, and stays."""
     services = (
-        with_clients(each, "own", "never")
-        if isinstance(each.settings, MaelstromSettings) and not each.settings.node
-        else each
-        for each in spec.services
+        with_clients(service, "own", "never")
+        if isinstance(service.settings, MaelstromSettings) and not service.settings.node
+        else service
+        for service in spec.services
     )
     return replace(spec, services=tuple(services))
 
 
 def without_transcript(spec: Spec) -> Spec:
-    """What the recording leaves empty is spelt out, because in a scenario it would mean something else."""
-    services = tuple(with_clients(each, "any", "possible") if each.kind == NAME else each for each in spec.services)
+    """A recording's cluster for a scenario. Its empty client settings are spelt out, as they mean otherwise there."""
+    services = tuple(
+        with_clients(service, "any", "possible") if service.kind == NAME else service for service in spec.services
+    )
     return with_settings(replace(spec, services=services), transcript="")
 
 
 def check_transcripts(spec: Spec, size: int) -> None:
     room = room_for(size, MOST)
-    for each in spec.services:
-        if isinstance(each.settings, MaelstromSettings) and each.settings.transcript:
-            room -= len(unpacked(each.settings.transcript, room))
+    for service in spec.services:
+        if isinstance(service.settings, MaelstromSettings) and service.settings.transcript:
+            room -= len(unpacked(service.settings.transcript, room))
 
 
 def forget() -> None:

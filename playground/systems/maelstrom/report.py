@@ -19,7 +19,7 @@ from playground.session.plugin.system import Section
 from playground.systems.maelstrom.client import ClientLives, WindDown
 from playground.systems.maelstrom.evidence import has_succeeded
 from playground.systems.maelstrom.local_services import contents
-from playground.systems.maelstrom.server import FLOODED, Lives, Server
+from playground.systems.maelstrom.server import Lives, Server
 from playground.systems.maelstrom.settings import MaelstromSettings
 from playground.systems.maelstrom.workloads import MaelstromReading, json_of
 from playground.systems.program.tracebacks import Tracebacks
@@ -54,7 +54,7 @@ def overload(world: World, service: str) -> str:
 def excuse(world: World, service: str) -> str:
     """The overload, if it can be why the cluster has not settled: it is still slow, or retries flooded a server."""
     found = servers(world, service).values()
-    if any(each.end and FLOODED not in each.end for each in found):
+    if any(server.end and not server.has_flooded for server in found):
         return ""
     is_hampered = any(each.end or (each.guest is not None and each.guest.slowdown >= TOO_SLOW) for each in found)
     return overload(world, service) if is_hampered else ""

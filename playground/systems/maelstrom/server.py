@@ -67,7 +67,6 @@ LONGEST_POLL = 20 * MS
 """A program in real time is asked for its output after a millisecond, and then ever more rarely, down to this."""
 LOCKSTEP_POLL = 100 * MS
 """A program in lockstep is asked after this much silence, in case a timer of its own has made it write."""
-FLOODED = "do they go round in circles?"
 FLOOD = 10_000
 """The most lines of one guest in a virtual second. Messages that multiply would otherwise never let a run end."""
 DIES, LEADS, RESIGNS = (Rule(f"maelstrom.{word}", "") for word in ("dies", "leads", "resigns"))
@@ -80,10 +79,22 @@ class Offence(NamedTuple):
     check: str
     node: str
     sentence: str
+    last_words: tuple[str, ...] = ()
+    """The last lines that the guest has logged, if the offence has ended it."""
+    exception: str = ""
+    """The name of the exception, if one has ended the guest or a user's rule."""
+    is_flood: bool = False
+    """Whether the guest has written more than `FLOOD` lines in a second."""
 
     @classmethod
     def of(cls, violation: Violation) -> Offence:
-        return cls(violation.check, violation.node, visible_lines(violation.sentence))
+        return cls(violation.check, violation.node, visible_lines(violation.sentence), exception=violation.exception)
+
+    @property
+    def text(self) -> str:
+        """The sentence, with the last words below it."""
+        quoted = "".join(f"\n    {line}" for line in self.last_words)
+        return f"{self.sentence}\n  its last words:{quoted}" if quoted else self.sentence
 
 
 class ServerView(Record, frozen=True):
@@ -161,7 +172,7 @@ class Lives:
 
 
 class Server:
-    """One life."""
+    """One life of a server, from a boot to its end. It passes events to the guest, and carries out its lines."""
 
     def __init__(self, lives: Lives) -> None:
         self.lives, self._settings = lives, lives.setup.settings
@@ -169,6 +180,8 @@ class Server:
         self.status = Status()
         self.end = ""
         """Why the guest takes no more turns; empty while it does."""
+        self.has_flooded = False
+        """Whether that is because it has written too many lines."""
         self.has_unread = False
         """Whether the guest has yet to act on its last line, which it does when `WAKE` runs out."""
         self._wake: int | None = None
@@ -220,7 +233,7 @@ class Server:
             return ServerView("down", None, {"died:": self.end.partition("\n")[0]})
         reported = {"role": self.status.role, "term": self.status.term}
         facts = {name: str(value) for name, value in reported.items() if value}
-        facts |= self._facts() | facts
+        facts |= self._facts() | facts  # What it has reported comes first, and overrides attributes of the same name.
         facts |= {"in": str(self._received), "out": str(self._sent)} | ({"said": self._log[-1]} if self._log else {})
         return ServerView(
             visible(self.status.role), self.status.term, {visible(name): brief(facts[name]) for name in facts}
@@ -274,7 +287,9 @@ class Server:
 
     def _tell_members(self) -> None:
         shared = self.lives.shared
-        while shared.referee.declared.handles_members and (epoch := self._epochs_told) < len(shared.epochs):
+        if not shared.referee.declared.handles_members:
+            return
+        for epoch in range(self._epochs_told, len(shared.epochs)):
             self._inbox.append((OPERATOR, encode({"type": "members", "members": shared.epochs[epoch], "epoch": epoch})))
             self._epochs_told += 1
 
@@ -298,7 +313,7 @@ class Server:
         self._effects.append(SetTimer(HANDSHAKE, 10 * SECOND, 10 * SECOND))
 
     def _greeted(self, reply: Body) -> None:
-        """Raises ValueError. A second reply to a request is ignored."""
+        """Take the reply to `init` or `topology`. A second reply is ignored, and a wrong one raises ValueError."""
         if not self._greetings or reply.get("in_reply_to") in range(1, self._greetings[0]["msg_id"]):
             return
         request = self._greetings.pop(0)
@@ -315,6 +330,7 @@ class Server:
     # ------------------------------------------------------------ the guest's turn
 
     def _deliver(self, source: str, body: str, now: int) -> None:
+        """Give the guest one message, and carry out what it writes. An empty `body` only lets it go on."""
         line = body and f'{{"id":{self._received},"src":"{source}","dest":"{self.lives.name}","body":{body}}}'
         output = self._output(line, now)
         self._is_polled = output.real_time or output.may_wake
@@ -322,29 +338,36 @@ class Server:
         if output.wake != self._wake:
             self._set_wake(output.wake, now)
         if self._is_polled:
-            soon = max(MS, POLL_PER_SERVER * len(self.lives.nodes))
-            self._poll = soon if line or output.lines else min(3 * self._poll, LONGEST_POLL)
-            self._poll = self._poll if output.real_time or not output.may_wake else LOCKSTEP_POLL
+            self._poll = self._next_poll(output, is_busy=bool(line or output.lines))
         if output.log:
             self._log = (*self._log, *output.log)[-MOST_LOG_LINES:]
-            self._effects += [Note(visible(each.expandtabs(2))) for each in output.log]
+            self._effects += [Note(visible(logged.expandtabs(2))) for logged in output.log]
         if output.remarks or output.attributes:
             self._take_reports(output)
         if now // SECOND != self._second:
             self._second, self._lines_in_second = now // SECOND, 0
         for error in output.errors:
             self.lives.offences.append(Offence(NO_CRASH, self.lives.name, visible_lines(error)))
-        for each in output.lines:
+        for written in output.lines:
             self._lines_in_second += 1
             try:
-                self._obey(each)
+                self._obey(written)
             except MALFORMED as error:
                 ending = f", and {output.end}" if output.end else ""
-                return self._halt(PROTOCOL, f"wrote {brief(each, 160)} ({error}){ending}")
+                self.has_flooded = self._lines_in_second > FLOOD
+                self._halt(PROTOCOL, f"wrote {brief(written, 160)} ({error}){ending}", output.exception)
+                return
         if output.end:
             is_assertion = output.is_assertion and self.lives.shared.referee.declared.has_assertions
-            self._halt(ASSERTIONS if is_assertion else NO_CRASH, output.end)
-        return None
+            self._halt(ASSERTIONS if is_assertion else NO_CRASH, output.end, output.exception)
+
+    def _next_poll(self, output: Output, is_busy: bool) -> int:
+        """How long to wait until a real process is asked for its output again (us)."""
+        if not output.real_time:
+            return LOCKSTEP_POLL
+        if is_busy:
+            return max(MS, POLL_PER_SERVER * len(self.lives.nodes))
+        return min(3 * self._poll, LONGEST_POLL)
 
     def _take_reports(self, output: Output) -> None:
         for remark in output.remarks:
@@ -365,6 +388,7 @@ class Server:
             self._effects.append(SetTimer(WAKE, max(0, wake - now), max(0, wake - now)))
 
     def _output(self, line: str, now: int) -> Output:
+        """The guest's reaction to a line. It comes from the transcript if that has this turn."""
         lives = self.lives
         before = self._inputs[-1].key if self._inputs else (lives.setup.seed, lives.name, lives.boots)
         key = next_key(before, line, now)
@@ -379,6 +403,7 @@ class Server:
         return output
 
     def _ask_guest(self) -> Output:
+        """Give the guest the newest input. One that is new, or has missed turns, first gets the earlier inputs."""
         node = self._settings.node
         if self.guest is None:
             if node and node not in ADMITTED:
@@ -401,7 +426,7 @@ class Server:
     def _obey(self, text: str) -> None:
         """Carry out one line. Raises ValueError."""
         if self._lines_in_second > FLOOD:
-            raise ValueError(f"more than {FLOOD:,} messages in a second; {FLOODED}")
+            raise ValueError(f"more than {FLOOD:,} messages in a second; do they go round in circles?")
         target, body = (_read_short if len(text) < SHORT_LINE else _read)(text, self.lives.name)
         if type(body) is Message:
             self._send(target, body)
@@ -417,7 +442,9 @@ class Server:
     def _take_status(self, status: Status) -> None:
         before, self.status = self.status, status
         if status.role and before.role and (status.role, status.term) != (before.role, before.term):
-            rule = LEADS.id if status.role == "leader" else RESIGNS.id if before.role == "leader" else ""
+            rule = ""
+            if "leader" in (status.role, before.role):
+                rule = LEADS.id if status.role == "leader" else RESIGNS.id
             role, term = _brief(status.role), status.term or 0
             self._effects.append(Note(f"is {role} in term {term}", "", rule, REPORTS.words(role=role, term=term)))
 
@@ -435,14 +462,13 @@ class Server:
         self._sent += 1
         lives.sent_to_peers += target != lives.name and target in lives.nodes
         lives.sent_to_services += bool(service)
-        lives.messages += 2 if service else target in lives.nodes
+        lives.messages += 2 if service else target in lives.nodes  # A service's reply is counted in advance.
 
-    def _halt(self, check: str, sentence: str) -> None:
+    def _halt(self, check: str, sentence: str, exception: str = "") -> None:
+        """End the guest because of an offence against this check."""
         self.guest, self.status, self.end = None, Status(), visible_lines(sentence)
-        last_words = "".join(f"\n    {visible(each.expandtabs(2))}" for each in self._log)
-        self.lives.offences.append(
-            Offence(check, self.lives.name, self.end + (last_words and f"\n  its last words:{last_words}"))
-        )
+        last_words = tuple(visible(logged.expandtabs(2)) for logged in self._log)
+        self.lives.offences.append(Offence(check, self.lives.name, self.end, last_words, exception, self.has_flooded))
         self._effects.append(Note(self.end.partition("\n")[0], rule=DIES.id))
 
 

@@ -313,9 +313,11 @@ class Prompt(Message):
 
 
 class Refuse(Message):
-    """The program has tried something that cannot be simulated, which ends the run."""
+    """The program has tried something that cannot be simulated, which ends the run. `reason` follows its name."""
 
-    sentence: str
+    reason: str
+    remedy: str = ""
+    needs_another_process: bool = False
 
 
 # ---------------------------------------------------------------- news for the program

@@ -24,6 +24,12 @@ def sentence(error: BaseException) -> str:
     return f"{type(error).__name__}: {error}".partition("\n")[0].removesuffix(": ")
 
 
+def exception_of(failure: str) -> str:
+    """The name of the exception, from a failure in Python's own form `KeyError: 'x'`; empty for any other ending."""
+    found = re.match(r"(\w+)(:| \(|$)", failure)
+    return found[1] if found else ""
+
+
 def which_exception(text: str) -> str:
     """The exception and the last place that a failure or a traceback names, as in `KeyError in server.py, line 5`."""
     exceptions = re.findall(r"\A([\w.]+)(?::| \()", text) or re.findall(r"\b[A-Z]\w*(?:Error|Exception)\b", text)

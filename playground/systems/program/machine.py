@@ -36,6 +36,7 @@ from playground.systems.program import calls
 from playground.systems.program.activity import Activity
 from playground.systems.program.calls import EPOCH, Launch, News, script_of
 from playground.systems.program.disk import Journal
+from playground.systems.program.failures import exception_of
 from playground.systems.program.network import Network
 from playground.systems.program.packets import Datagram, Directory, Segment
 from playground.systems.program.process import Process
@@ -227,8 +228,8 @@ class ProgramMachine(WallClock):
                 self._answer(request_id, Ok(value) if outcome == "Ok" else kind(str(value)))
             case calls.Exit(failure):
                 self._end(failure)
-            case calls.Refuse(sentence):
-                raise process.refusal(sentence)
+            case calls.Refuse():
+                raise process.refusal(call)
             case _:
                 self._note(call)
 
@@ -250,7 +251,7 @@ class ProgramMachine(WallClock):
         Many programs answer SIGTERM with an exit code such as 143, which is no crash.
         """
         is_stopped = any(type(command) is Terminate for command in self._asked.values())
-        exception = failure.partition(":")[0].partition(" ")[0]
+        exception = exception_of(failure)
         failure = "" if is_stopped and exception == SystemExit.__name__ else failure
         self.activity.crashes += filter(None, [failure])
         self._process, self._due = None, None

@@ -13,7 +13,7 @@ from playground.checks.verdict import CheckResult
 from playground.runs.lives import machine_on
 from playground.session.plugin.system import AllUp
 from playground.systems.program.activity import Activity
-from playground.systems.program.failures import which_exception
+from playground.systems.program.failures import exception_of, which_exception
 from playground.systems.program.views import ProgramView
 
 if TYPE_CHECKING:
@@ -61,7 +61,7 @@ class NoCrash:
         if isinstance(view, ProgramView) and view.failure and self._reported.get(node) != life:
             self._reported[node] = life
             sentence = f"{view.program} has failed: {view.failure}"
-            self._findings.add(NO_CRASH, sentence, (node,), which=which_exception(view.failure))
+            _add_crash(self._findings, node, sentence, view.failure)
 
     def _examine_threads(self, node: str, activity: Activity) -> None:
         taken, self._taken[activity] = self._taken.get(activity, 0), len(activity.raised)
@@ -70,7 +70,7 @@ class NoCrash:
                 program = getattr(self._world.view(node, self._service), "program", "")
                 sentence = f"a {raised.what} of {program} has died: {raised.failure}"
                 book = self._minor if raised.is_network else self._findings
-                book.add(NO_CRASH, sentence, (node,), which=which_exception(raised.failure), is_minor=raised.is_network)
+                _add_crash(book, node, sentence, raised.failure, is_minor=raised.is_network)
 
     def look(self, world: World) -> None:
         """Nothing to do: a program fails in a turn."""
@@ -78,6 +78,11 @@ class NoCrash:
     def results(self, world: World, expired: Callable[[], bool]) -> tuple[CheckResult, ...]:
         book = self._findings if self._findings.count(NO_CRASH) else self._minor
         return (book.result(NO_CRASH, "no program ends with an exception"),)
+
+
+def _add_crash(book: Findings, node: str, sentence: str, failure: str, is_minor: bool = False) -> None:
+    which, exception = which_exception(failure), exception_of(failure)
+    book.add(NO_CRASH, sentence, (node,), which=which, is_minor=is_minor, exception=exception)
 
 
 class Settling(AllUp):

@@ -19,6 +19,7 @@ from playground.systems.program.calls import (
     Launch,
     Prompt,
     Question,
+    Refuse,
     Result,
     Typed,
     Where,
@@ -36,8 +37,8 @@ FRAMES = 8
 class Refused(BadInput, Unsimulable):
     """Raised when a program does something that cannot be simulated. It ends the run."""
 
-    predicate = ""
-    """The sentence without the program's name and node."""
+    reason = ""
+    """The sentence without the program's name, its node and the remedy."""
 
 
 class Process:
@@ -67,7 +68,7 @@ class Process:
             raise self.refusal(self._why_stuck(stuck)) from None
         except fresh.Ended as ended:
             how = f"({ended})" if ended.output.strip() else "(it may have opened a real socket)"
-            raise self.refusal(f"has ended in code that Python does not control {how}; {ALTERNATIVE}") from None
+            raise self.refusal(Refuse(f"has ended in code that Python does not control {how}", ALTERNATIVE)) from None
         return result
 
     def _ask_stoppably(self, child: fresh.Child, question: Question, visit: Debugging | None) -> Result:
@@ -100,10 +101,11 @@ class Process:
             self._child.kill()
         self._child = None
 
-    def refusal(self, predicate: str) -> Refused:
-        """The error whose sentence goes on with `predicate` after the program's name."""
-        refused = Refused(f"{script_of(self._launch.arguments)} on {self._launch.node} {predicate}")
-        refused.predicate = predicate
+    def refusal(self, why: Refuse) -> Refused:
+        """The error that names the program and its node, and then the reason and the remedy."""
+        remedy = f"; {why.remedy}" if why.remedy else ""
+        refused = Refused(f"{script_of(self._launch.arguments)} on {self._launch.node} {why.reason}{remedy}")
+        refused.reason = why.reason
         return refused
 
     def start(self, launch: Launch) -> fresh.Child:
@@ -114,14 +116,13 @@ class Process:
             child.ask_bytes(each)
         return child
 
-    def _why_stuck(self, stuck: fresh.Stuck) -> str:
+    def _why_stuck(self, stuck: fresh.Stuck) -> Refuse:
         where = place((file, line) for file, line, _ in stuck.stack)
         if "Current thread" not in stuck.output and "Stack (most" in stuck.output:  # See `guards._trap_system_calls`.
-            return f"opens a real socket or starts a process in C{where}, which cannot be simulated; {ALTERNATIVE}"
+            reason = f"opens a real socket or starts a process in C{where}, which cannot be simulated"
+            return Refuse(reason, ALTERNATIVE)
         frames = [each for each in stuck.stack if place([each[:2]])][-FRAMES:]
         stack = "".join(f"\n  {file}, line {line}, in {function}" for file, line, function in frames)
         limit = self._launch.compute_limit / 1e6
-        return (
-            f"has run for {limit:g} s without waiting{where}, so virtual time cannot pass; "
-            f'if it needs longer, raise "compute_limit"{stack}'
-        )
+        reason = f"has run for {limit:g} s without waiting{where}, so virtual time cannot pass"
+        return Refuse(reason, f'if it needs longer, raise "compute_limit"{stack}')

@@ -8,7 +8,18 @@ from algorithms.machine import Asked, Received, Record
 from algorithms.placement.fixed_buckets import TOP
 from algorithms.ring.commands import Delete, Found, Read, Write
 from algorithms.ring.machine import RingMachine
-from algorithms.ring.messages import Fetch, Fetched, ReadRequest, RingResponse, Store, Stored, WriteRequest
+from algorithms.ring.messages import (
+    READ_TIMEOUT,
+    UNAVAILABLE,
+    WRITE_TIMEOUT,
+    Fetch,
+    Fetched,
+    ReadRequest,
+    RingResponse,
+    Store,
+    Stored,
+    WriteRequest,
+)
 from algorithms.ring.rules import FORMER_OWNER
 from algorithms.ring.state import State
 from algorithms.ring.storage import PREFIX as KEY_CELL
@@ -156,11 +167,11 @@ class RingTracer(Tracer):
             self._is_answered = True
             self._succeeds(node, response)
             return
-        if "Unavailable" in response.reason:
+        if response.error == UNAVAILABLE:
             settings = self._state(node).settings
             is_sloppy = settings.sloppy_quorum and (settings.hinted_handoff or not self.is_write)
             text = f"{node} sees too few replicas{' and stand-ins' * is_sloppy} alive, and refuses the {self.noun}."
-        elif "Timeout" in response.reason:
+        elif response.error in (READ_TIMEOUT, WRITE_TIMEOUT):
             text = f"{node} stops waiting: too few of the replicas that it needs have answered."
         else:
             text = f"{node} refuses the {self.noun}: {response.reason}."

@@ -18,7 +18,7 @@ from algorithms.machine import Cell, Erase, Save, Saved
 from playground.io import fresh
 from playground.io.errors import Recoverable
 from playground.io.python_sources import own_sources
-from playground.systems.program.calls import Files, Launch
+from playground.systems.program.calls import Files, Launch, Refuse
 from playground.systems.program.machine import ProgramMachine
 from playground.systems.program.process import Process, Refused
 from playground.systems.program.settings import scripts
@@ -51,10 +51,11 @@ class ProcessWithFolder(Process):
         folder.changes()  # The disk already has what a copy has just written again.
         return child
 
-    def refusal(self, predicate: str) -> Refused:
-        if "another process" not in predicate:
-            return super().refusal(predicate)
-        return StartsAProcess(*super().refusal(f'{predicate}, or let it run unsimulated with runtime = "shared"').args)
+    def refusal(self, why: Refuse) -> Refused:
+        refused = super().refusal(why)
+        if why.needs_another_process:
+            return StartsAProcess(f'{refused}, or let it run unsimulated with runtime = "shared"')
+        return refused
 
     def changes(self) -> list[Save | Erase]:
         """The writes that bring the disk up to date."""

@@ -52,6 +52,8 @@ class Output(NamedTuple):
     """The attributes that have changed, each with its copy from `attributes.py`; an empty one if it was deleted."""
     is_assertion: bool = False
     """Whether `end` is a failed `assert`."""
+    exception: str = ""
+    """The name of the exception that `end` tells of; empty if the guest has ended otherwise."""
 
 
 def log_lines(text: str) -> tuple[str, ...]:

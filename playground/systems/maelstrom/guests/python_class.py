@@ -259,7 +259,8 @@ class ClassGuest(Guest):
             raise
         except BaseException as error:
             end = code.complaint(error) if isinstance(code, Code) else _raised(error)
-            return Output(end=end, remarks=tuple(remarks), is_assertion=isinstance(error, AssertionError))
+            is_assertion = isinstance(error, AssertionError)
+            return Output(end=end, remarks=tuple(remarks), is_assertion=is_assertion, exception=type(error).__name__)
 
     def _call(self, given: Input, remarks: list[Remark]) -> tuple[str, ...]:
         code, message = self._code, msgspec.json.decode(given.line)

@@ -35,6 +35,7 @@ from playground.systems.maelstrom.guests.guest import Guest, Input, Output, log_
 from playground.systems.maelstrom.guests.program import MOST_BYTES, Command, Program
 from playground.systems.program import calls, disk
 from playground.systems.program.calls import EPOCH, Launch, Piped
+from playground.systems.program.failures import exception_of
 from playground.systems.program.process import Process, Refused
 from playground.systems.program.tracebacks import Tracebacks
 
@@ -44,6 +45,7 @@ HARMLESS_OPTIONS = re.compile(r"-[uBq]+")
 COMPUTE_LIMIT = 5 * SECOND
 """Processor time of one turn."""
 LATER_IMPORTS = ("concurrent.futures.thread", "json")
+CANNOT_LOAD = ("ModuleNotFoundError", "ImportError", "SyntaxError", "IndentationError", "TabError")
 FILES = "files of the program"
 """The journal on the server's disk that holds the changes of the program's files."""
 
@@ -143,18 +145,18 @@ class PythonProgram:
         Raises BadInput if a module is missing or does not compile. That is no bug for a check to find.
         """
         try:
-            end = self._greeting().end
+            output = self._greeting()
         except Refused as refused:
-            self.fall_back(refused.predicate)
+            self.fall_back(refused.reason)
             return
-        if not re.match("raised (ModuleNotFound|Import|Syntax|Indentation|Tab)Error", end):
+        if output.exception not in CANNOT_LOAD:
             return
-        predicate = f"{end} under the playground's Python {platform.python_version()}"
+        reason = f"{output.end} under the playground's Python {platform.python_version()}"
         if not self._invocation.has_another_python:
             script = calls.script_of(self._invocation.arguments)
             other = as_argument(shlex.join(("/path/to/python", *self._invocation.arguments)))
-            raise BadInput(f"{script} {predicate}; if it needs another one, give the command {other}")
-        self.fall_back(predicate)
+            raise BadInput(f"{script} {reason}; if it needs another one, give the command {other}")
+        self.fall_back(reason)
 
     def _greeting(self) -> Output:
         """Its first turn with output, or else its last one within a second."""
@@ -168,9 +170,8 @@ class PythonProgram:
             guest.close()
         return output
 
-    def fall_back(self, predicate: str) -> None:
-        """Run in real time from now on. `predicate` follows the program's name; a remedy after it is dropped."""
-        reason = predicate.partition("; ")[0]
+    def fall_back(self, reason: str) -> None:
+        """Run in real time from now on. `reason` follows the program's name."""
         self.refusal = f"{calls.script_of(self._invocation.arguments)} {reason}"
         inform(f"{self.refusal}. So it runs in real time, where runs do not repeat and cannot be searched.")
 
@@ -223,6 +224,7 @@ class SimulatedProgram(Guest):
             has_unread=turn.has_unread,
             errors=turn.errors,
             remarks=turn.remarks,
+            exception=turn.exception,
         )
 
     def _boot(self, given: Input, turn: _Turn) -> tuple[Process, str]:
@@ -264,11 +266,12 @@ class SimulatedProgram(Guest):
             case calls.Sync():
                 turn.lines.append(_as_line(self._journal.write(sync=True)))
             case calls.Exit(failure):
-                turn.end = _ending(failure)
-            case calls.Refuse(sentence):
-                raise process.refusal(sentence)
+                turn.end, turn.exception = _ending(failure), exception_of(failure)
+            case calls.Refuse():
+                raise process.refusal(call)
             case calls.Port() | calls.Hidden() | calls.Used() | calls.Connect() | calls.Packet():
-                raise process.refusal("opens a socket, although a node is reached only through its standard input")
+                reason = "opens a socket, although a node is reached only through its standard input"
+                raise process.refusal(calls.Refuse(reason))
 
     def _take_log(self, line: str, turn: _Turn) -> None:
         turn.log.append(line)
@@ -294,6 +297,7 @@ class _Turn(msgspec.Struct):
     lines: list[str] = []
     log: list[str] = []
     end: str = ""
+    exception: str = ""
     due: int | None = None
     has_unread: bool = False
     errors: tuple[str, ...] = ()
@@ -314,7 +318,7 @@ class _Turn(msgspec.Struct):
 def _ending(failure: str) -> str:
     if not failure:
         return "exited, although its input has not ended"
-    return f"raised {failure}" if re.match(r"\w+(:| \(|$)", failure) else f"has ended: {failure}"
+    return f"raised {failure}" if exception_of(failure) else f"has ended: {failure}"
 
 
 def _as_line(write: Append) -> str:
@@ -348,7 +352,7 @@ class _WithFallback(Guest):
             try:
                 output = self._guest.react(given)
             except Refused as refused:
-                self._program.fall_back(refused.predicate)
+                self._program.fall_back(refused.reason)
             else:
                 if given.line:
                     self._inputs.append(given)

@@ -44,6 +44,8 @@ class Violation(Struct, frozen=True):
     node: str
     sentence: str
     step: int
+    exception: str = ""
+    """The name of the exception, if the rule itself has raised one."""
 
 
 class Declared(Struct, frozen=True, omit_defaults=True):

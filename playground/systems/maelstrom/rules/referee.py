@@ -38,7 +38,8 @@ class Outcome(NamedTuple):
     read: tuple[tuple[str, str], ...]
     """The server and the name of each attribute."""
     why: str = ""
-    is_error: bool = False
+    exception: str = ""
+    """The name of the error's exception; empty if there was no error."""
 
 
 class _Copy:
@@ -143,7 +144,7 @@ class Referee:
         if is_early or check in self._watched or check in self.broken or (when == "sometimes" and self.held[check]):
             return False
         outcome = self._call(rule)
-        return (when == "always" and outcome.holds is False) or (when == "sometimes" and outcome.is_error)
+        return (when == "always" and outcome.holds is False) or (when == "sometimes" and bool(outcome.exception))
 
     def unmet(self) -> list[Violation]:
         """The rules for the end that do not hold now."""
@@ -176,7 +177,9 @@ class Referee:
             for node in self._copies if "self" in rule.parameters else ("",):
                 outcomes.append(self._call_once(rule, node))
         decisive = rule.statement.when == "sometimes"
-        outcome = max(outcomes, key=lambda found: (found.is_error, found.holds is decisive, found.holds is not None))
+        outcome = max(
+            outcomes, key=lambda found: (bool(found.exception), found.holds is decisive, found.holds is not None)
+        )
         given = [f"({name})" for name in rule.parameters]
         self._watched[check] = frozenset((*given, *(name for found in outcomes for _, name in found.read)))
         self._outcomes[check] = outcome
@@ -208,7 +211,7 @@ class Referee:
         except AssertionError as error:
             return Outcome(False, tuple(read), " ".join(str(error).split())[:LONGEST_VALUES])
         except BaseException as error:
-            return Outcome(False, tuple(read), rule.home.code.complaint(error), is_error=True)
+            return Outcome(False, tuple(read), rule.home.code.complaint(error), type(error).__name__)
 
     def _attribute(self, server: _Copy, name: str, home: Home) -> Any:
         copies, members = self._copies[server.name], self._epochs[-1]
@@ -229,9 +232,9 @@ class Referee:
     def _violation(self, rule: Rule, node: str) -> Violation:
         statement = rule.statement
         outcome = self._outcomes[statement.check]
-        if outcome.is_error:
+        if outcome.exception:
             opening = f"reached a state in which {statement.title}" if node else statement.title
-            return Violation(statement.check, node, f"{opening} {outcome.why}", self._step)
+            return Violation(statement.check, node, f"{opening} {outcome.why}", self._step, outcome.exception)
         opening = f"broke {statement.title}" if node else f"{statement.title} does not hold in the end"
         values = self._values(outcome)
         if len(values) > LONGEST_VALUES:

@@ -83,7 +83,7 @@ class Batch:
         self._rng, self._tally, self._experience = Random(task.seed), Tally(), Experience()
         self._failures: list[Failing] = []
         has_end_rules = any(rule.when == "in_the_end" for rule in declared_in(task.plan.settings).rules)
-        self._with_recovery = WITH_RECOVERY[has_end_rules] * (has_end_rules or task.plan.checks_progress)
+        self._with_recovery = WITH_RECOVERY[has_end_rules] if has_end_rules or task.plan.checks_progress else 0
         self._is_over = False
 
     def search(self) -> Result:
@@ -96,7 +96,9 @@ class Batch:
         self._search_until(task.steps)
         self._failures.sort(key=lambda failing: (isinstance(failing.broken, Stuck), len(failing.steps)))
         lead = next(filter(None, map(self._told, self._failures)), None)
-        return Result(self._tally, lead, self._failures[0].broken.check if self._failures and lead is None else "")
+        if self._failures and lead is None:
+            return Result(self._tally, unrepeated=self._failures[0].broken.check)
+        return Result(self._tally, lead)
 
     def _search_until(self, effort: int) -> None:
         while self._tally.effort < effort and not self._is_over:
@@ -104,6 +106,7 @@ class Batch:
             self._try(partial(self._choose, self._rng.getrandbits(64), recovers))
 
     def _choose(self, seed: int, recovers: bool, cluster: Cluster) -> None:
+        """Drive one run with one of the three strategies. If it `recovers`, the faults then end."""
         driver = Driver(cluster, Random(seed), self._experience)
         has_rounds = driver.allows.loses and len(cluster.names) > 1 and (not driver.changes or driver.chance(0.3))
         if has_rounds and len(cluster.names) > 2 and self._experience.reads_locally and driver.chance(FOR_LEASES):
@@ -128,25 +131,30 @@ class Batch:
         self._experience.learn(cluster)
         if broken is None:
             return
-        self._failures.append(failing := Failing(setting, chosen(cluster.steps), broken))
-        if EndlessTurn.__name__ in broken.finding.sentence:  # Each attempt at a server that hangs would take seconds.
+        failing = Failing(setting, chosen(cluster.steps), broken)
+        self._failures.append(failing)
+        if broken.finding.exception == EndlessTurn.__name__:  # Each attempt at a server that hangs would take seconds.
             self._is_over = True
         else:
             self._shrink(failing)
 
     def _shrink(self, failing: Failing) -> None:
-        """A stuck cluster gets less patience meanwhile. If it then only seems stuck, the long run is told."""
+        """Add the shortest form of the failure, and decide whether the batch looks for another.
+
+        A stuck cluster gets less patience meanwhile. If the short run then only seems stuck, the long one is told.
+        """
         task, tally, is_stuck = self._task, self._tally, isinstance(failing.broken, Stuck)
         patience = min(SECOND + 2 * self._experience.slowest_recovery, self._plan.settle) if is_stuck else 0
         effort = task.shrinking - tally.shrinking
         shrinker = Shrinker(failing, partial(self._repeat, patience=patience), effort)
-        self._failures.append(shortest := shrinker.shrink())
+        shortest = shrinker.shrink()
+        self._failures.append(shortest)
         tally.shrinking += effort - shrinker.effort
         self._with_recovery = 0
         self._is_over = len(shortest.steps) <= SHORT or tally.shrinking > ANOTHER * task.shrinking
 
     def _told(self, failing: Failing) -> Lead | None:
-        """None if the same steps do not fail again, as with a node that reads the real time."""
+        """The failure with its story; None if its steps do not fail again, as with a node that reads the real time."""
         keys = {step.request.key for step in failing.steps if step.request is not None}
         narrator = Narrator(requests_of(self._plan.settings), shows_keys=len(keys) > 1)
         patience = self._plan.settle if isinstance(failing.broken, Stuck) else 0
@@ -161,7 +169,7 @@ class Batch:
     def _repeat(
         self, setting: Setting, steps: list[Step], patience: int, onlooker: Onlooker | None = None
     ) -> tuple[Cluster, Broken | None]:
-        """With `patience` (us), the cluster must recover afterwards."""
+        """Take the steps again. With `patience` (us), the cluster must recover afterwards."""
 
         def drive(cluster: Cluster) -> None:
             repeat(cluster, steps)
@@ -186,7 +194,9 @@ class Batch:
             cluster.broken_off = str(reason)
         except EndlessTurn:
             cluster.broken_off = f"a few steps or their check took more than {TURN:g} s of processor time"
-        return self._play(setting, drive, onlooker) if guests.was_tainted() else (cluster, broken)
+        if guests.was_tainted():  # Servers may have shared a global variable. From now on they do not.
+            return self._play(setting, drive, onlooker)
+        return cluster, broken
 
 
 def run_batch(node: str, source: str | None, task: Task) -> Result:
@@ -205,7 +215,7 @@ def run_batch(node: str, source: str | None, task: Task) -> Result:
 
 @contextmanager
 def _rare_collections() -> Iterator[None]:
-    """A run keeps most of what it makes until its end, so the usual collections of garbage find nothing."""
+    """Collect garbage less often. A run keeps most of what it makes, so the usual collections find nothing."""
     usual = gc.get_threshold()
     gc.set_threshold(50_000, *usual[1:])
     try:

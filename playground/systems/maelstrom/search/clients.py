@@ -1,5 +1,8 @@
-"""The clients of one run. Each stays with one server and waits for its reply as long as there are faults, so a run
-takes as many as it needs. That is the most that a workload promises to a node, and a node may rely on all of it."""
+"""The clients of one run of a search.
+
+Each stays with one server and waits for its reply as long as there are faults, so a run takes as many as it needs.
+That is the most that a workload promises to a node, and a node may rely on all of it.
+"""
 
 from __future__ import annotations
 
@@ -27,8 +30,10 @@ _LAST_REQUEST = attrgetter("last_request")
 
 
 class Request(NamedTuple):
-    """A request in terms that fit every workload. The details depend on the answers so far, so that it stays a valid
-    request when steps before it are removed. No two write the same `value`."""
+    """A request in terms that fit every workload. No two write the same `value`.
+
+    The details depend on the answers so far, so that it stays a valid request when steps before it are removed.
+    """
 
     kind: str
     key: int
@@ -49,15 +54,15 @@ class Caller:
         self.call: Call | None = None
         """The request in progress."""
         self.outcome: Record | None = None
-        """That of its last request, once it has ended."""
+        """The outcome of its last request, once that has ended."""
         self.last_request = 0
-        """Its number among the requests of all clients."""
+        """The number of that request among those of all clients."""
         self.may_hold_lock = False
         self.positions: dict[str, int] = {}
 
 
 class Clients:
-    """All of them, with their history."""
+    """All clients of a run, with their history."""
 
     def __init__(self, service: str, nodes: tuple[str, ...], setup: Setup, shared: Shared) -> None:
         self._service, self._nodes, self._setup, self._shared = service, nodes, setup, shared
@@ -106,16 +111,21 @@ class Clients:
         return caller, self.turn(caller, Asked(caller.last_request, call), now)[0].message
 
     def _free(self, server: str, request: Request) -> Caller | None:
-        """Of several that fit, the one that has been quiet for longest, so that each gets to release its lock."""
+        """A client of this server that can make the request, perhaps a new one; None if there is none.
+
+        Of several, it is the one that has been quiet for longest, so that each gets to release its lock.
+        """
         releases = self._workload == "lock" and request.kind == READ
         own = sorted((caller for caller in self.callers.values() if caller.server == server), key=_LAST_REQUEST)
         for caller in own:
-            if caller.may_hold_lock == releases if caller.call is None else releases and request.is_impatient:
+            if caller.call is None and caller.may_hold_lock == releases:
                 return caller
-        count = len(self.callers) - (SERVICES_NODE in self.callers)
+            if caller.call is not None and releases and request.is_impatient:  # It gives up its `acquire`.
+                return caller
         if releases:
             return None
-        if NAMES[count] != SERVICES_NODE:
+        count = len(self.callers) - (SERVICES_NODE in self.callers)
+        if NAMES[count] != SERVICES_NODE:  # There is a name left for a new client.
             return self.named(NAMES[count], server)
         return own[0] if own and request.is_impatient else None
 
@@ -123,10 +133,10 @@ class Clients:
         """Give a client its turn. Returns what it sends."""
         effects = caller.machine.handle(event, now)
         self.history.observe(Turn(now, caller.name, self._service, event, tuple(effects)))
-        for each in effects:
-            if type(each) is Answer:
-                self._learn(caller, each.request_id, each.result)
-        return [each for each in effects if type(each) is Send]
+        for effect in effects:
+            if type(effect) is Answer:
+                self._learn(caller, effect.request_id, effect.result)
+        return [effect for effect in effects if type(effect) is Send]
 
     def _learn(self, caller: Caller, number: int, outcome: Record) -> None:
         request, call = self._requests[number - 1]
@@ -168,9 +178,8 @@ class Clients:
             case "own":
                 return self._of_own_workload(request)
             case "kafka":
-                return _of_logs(
-                    caller, request, max(other.positions.get(str(key), 0) for other in self.callers.values())
-                )
+                polled = max(other.positions.get(str(key), 0) for other in self.callers.values())
+                return _of_logs(caller, request, polled)
             case "lock":
                 return ("release" if kind == READ else "acquire",)
             case "unique-ids":
@@ -185,7 +194,7 @@ class Clients:
                 return "add" if self._workload == "g-set" else "broadcast", value
 
     def _of_own_workload(self, request: Request) -> Words:
-        """Its kind is one of the user's types. In place of a read, any type will do that brings no new value."""
+        """The request as one of the user's own types. In place of a read, any will do that brings no new value."""
         settings, kind = self._setup.settings, request.kind
         types = declared_in(settings).requests
         if kind not in types:
@@ -198,7 +207,7 @@ class Clients:
 
 
 def _of_logs(caller: Caller, request: Request, polled: int) -> tuple[Any, ...]:
-    """`polled` is how far any client has got in the log."""
+    """The request in the workload `kafka`. `polled` is how far any client has got in the log."""
     key, position = str(request.key), caller.positions.get(str(request.key), 0)
     if request.kind == WRITE:
         return "send", key, request.value

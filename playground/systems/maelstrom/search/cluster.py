@@ -40,7 +40,7 @@ from playground.systems.maelstrom.consistency import CONSISTENCY, violation
 from playground.systems.maelstrom.guests.guest import Guest
 from playground.systems.maelstrom.search.clients import NAMES, READ, Caller, Clients, Request
 from playground.systems.maelstrom.search.plan import Plan, Setting
-from playground.systems.maelstrom.server import FLOOD, FLOODED, HANDSHAKE, WAKE, Lives, Offence, Server
+from playground.systems.maelstrom.server import FLOOD, HANDSHAKE, WAKE, Lives, Offence, Server
 from playground.systems.maelstrom.settings import SERVICES_NODE, MaelstromClientSettings, Setup
 from playground.systems.maelstrom.shared import MembersChanged, Shared
 
@@ -76,7 +76,7 @@ class Packet(Struct, eq=False, gc=False):
 
 
 class Step(Struct, gc=False):
-    """Its `id` stays the same when other steps are removed."""
+    """One chosen event of a run, such as a delivery or a restart. Its `id` stays when other steps are removed."""
 
     id: int
     kind: str
@@ -129,7 +129,7 @@ class Host:
         self.lives, self.name = lives, lives.name
         self.server = Server(lives)
         self.status = self.server.status
-        """The last one that was checked."""
+        """The server's last status that was checked."""
         self.timers: dict[str, Timer] = {}
         self.disk = Image()
         self.unsynced: list[Write] = []
@@ -147,8 +147,8 @@ class Host:
 
     def keep(self, count: int) -> None:
         """Make the first of the unsynced writes durable, and lose the others."""
-        for each in self.unsynced[:count]:
-            self.disk.do("", each)
+        for write in self.unsynced[:count]:
+            self.disk.do("", write)
         self.unsynced.clear()
 
     def gaps(self, effects: Sequence[Effect]) -> range:
@@ -177,8 +177,11 @@ Onlooker = Callable[["Cluster", str, Event, Sequence[Effect]], None]
 
 
 class Cluster:
-    """Call `start` first. The method of each kind of step returns False if the step is impossible now, or is a fault
-    that the plan does not allow. Each may raise `Broken` or `Abandoned`."""
+    """The servers, links and clients of one run, with a method for each kind of step. Call `start` first.
+
+    Such a method returns False if the step is impossible now, or is a fault that the plan does not allow. Each may
+    raise `Broken` or `Abandoned`.
+    """
 
     def __init__(self, plan: Plan, setting: Setting, guest: Callable[[], Guest], onlooker: Onlooker | None = None):
         self.plan, self.setting, self.names, self._allows = plan, setting, setting.nodes, plan.tolerance
@@ -242,16 +245,17 @@ class Cluster:
         return True
 
     def can_deliver(self, packet: Packet) -> bool:
-        """The links of the services may be slow, and have no other fault."""
+        """Whether the plan allows the delay, loss, copy or reordering that it takes to deliver this packet now."""
         allows, passed = self._allows, self._passed.get((packet.source, packet.target), -1)
         if packet.sent_at < self._jumped_at and not allows.delays:
             return False
         if packet.place == passed + 1 or self._is_calm:
             return True
-        if SERVICES_NODE in (packet.source, packet.target):
+        if SERVICES_NODE in (packet.source, packet.target):  # These links may be slow, and have no other fault.
             return False
         if packet.deliveries and (packet.deliveries > 1 or not allows.copies):
             return False
+        # On a link that keeps its order, the packets that this one skips are lost, and only the newest can come again.
         return allows.reorders or (allows.loses if packet.place > passed else packet.place == passed)
 
     def fire(self, node: str, name: str, late: int = 0) -> bool:
@@ -287,7 +291,7 @@ class Cluster:
         return max(0, timer.set_at + nap - timer.earliest)
 
     def ask(self, node: str, request: Request) -> Caller | None:
-        """Returns the client that has asked. Only a member is asked."""
+        """Let a client send the request to a member. Returns that client; None if the step is impossible."""
         is_possible = node in self.shared.members and self._keep_time()
         begun = self.clients.begin(node, request, self.now + STEP) if is_possible else None
         if begun is None:
@@ -299,7 +303,7 @@ class Cluster:
         return caller
 
     def stall(self, node: str) -> bool:
-        """The server's disk syncs nothing until it restarts. If it did, that would only be a delay of messages."""
+        """Let the server's disk sync nothing until it restarts. A shorter stall would only delay messages."""
         if not self._allows.loses_power or self.hosts[node].is_stalled or not self._keep_time():
             return False
         self._enter(STALL, node, len(self.steps), self.now)
@@ -307,11 +311,12 @@ class Cluster:
         return True
 
     def restart(self, node: str, spared: int = 0) -> bool:
-        """Servers without data on their disks can only recover from each other, so a majority of them stays up."""
+        """Restart the server. If the plan has power losses, only the first `spared` of its unsynced writes survive."""
         host, restarted = self.hosts[node], self._restarted | {node}
         if not self._allows.restarts or not self._keep_time():
             return False
-        if 2 * len(restarted) >= len(self.names) and not any(each.has_data for each in self.hosts.values()):
+        # Servers without data on their disks can only recover from each other, so a majority of them stays up.
+        if 2 * len(restarted) >= len(self.names) and not any(other.has_data for other in self.hosts.values()):
             return False
         self._restarted, step = restarted, self._begin(RESTART, node)
         step.unsynced = tuple(host.unsynced)
@@ -386,7 +391,7 @@ class Cluster:
         if at > self.now + MS and not self._allows.delays:
             for link, packets in self.links.items():
                 is_reliable = not self._allows.loses or SERVICES_NODE in link
-                if is_reliable and not all(each.deliveries for each in packets):
+                if is_reliable and not all(packet.deliveries for packet in packets):
                     return False
             self._jumped_at = at
         self.now = max(self.now, at - STEP)
@@ -411,7 +416,7 @@ class Cluster:
         effects, events, spared = self._turn(host, event), [event], None
         if self.cuts_power and not host.is_stalled and type(event) is not Started and (gaps := host.gaps(effects)):
             spared = self.cuts_power(gaps)
-        if spared is not None:
+        if spared is not None:  # The power fails within this turn's writes, so the disk has stalled before this step.
             self._enter(STALL, host.name, len(self.steps) - 1, self.now - STEP)
             host.is_stalled = True
         self._perform(host, effects, events)
@@ -427,7 +432,10 @@ class Cluster:
         return effects
 
     def _wake_to_read(self, host: Host, events: list[Event]) -> bool:
-        """The time until a program looks at its input counts as latency, and makes no other message late."""
+        """Add a wake-up to `events` if the program has unread input. Returns whether it has.
+
+        The time until then counts as latency, and makes no other message late.
+        """
         if not host.server.has_unread or WAKE not in host.timers:
             return False
         self.now = max(self.now + STEP, host.timers.pop(WAKE).earliest)
@@ -486,15 +494,15 @@ class Cluster:
         replies = self.clients.turn(self.clients.named(SERVICES_NODE), event, self.now)
         if self._onlooker is not None:
             self._onlooker(self, SERVICES_NODE, event, replies)
-        for each in replies:
-            self._send(SERVICES_NODE, each)
+        for reply in replies:
+            self._send(SERVICES_NODE, reply)
 
     def _fail(self, offence: Offence) -> None:
-        if FLOODED in offence.sentence:  # Time hardly passes here, so the rate of messages means nothing.
+        if offence.is_flood:  # Time hardly passes here, so the rate of messages means nothing.
             raise Abandoned(f"{offence.node} sent more than {FLOOD:,} messages in a second")
-        sentence = offence.sentence.partition("\n  its last")[0]
-        _, *calls = sentence.split("\n")
-        raise Broken(offence.check, Finding(sentence, self.now, (offence.node,)), cause="".join(calls[-1:]))
+        finding = Finding(offence.sentence, self.now, (offence.node,), exception=offence.exception)
+        _, *calls = offence.sentence.split("\n")
+        raise Broken(offence.check, finding, cause="".join(calls[-1:]))
 
     # ------------------------------------------------------------ the end
 
@@ -506,8 +514,9 @@ class Cluster:
             raise Broken(CONSISTENCY, finding)
 
     def check_history(self) -> None:
-        """A release that a client sends without waiting for its `acquire` may overtake it, so then nothing follows."""
+        """Raise `Broken` if the answers so far are impossible in the model of the workload."""
         workload = self.plan.settings.workload
+        # A release that a client sends without waiting for its `acquire` may overtake it, and then proves nothing.
         if workload in CONVERGENT or (workload == "lock" and self.clients.has_given_up):
             return
         if finding := self._violation():
@@ -529,7 +538,7 @@ class Cluster:
         self._enter(CALM, "", place, at)
 
     def _converge(self) -> Finding | None:
-        """The pauses between reads double."""
+        """End the faults, and read from all members after ever longer pauses. Returns what is wrong in the end."""
         self.heal()
         self.mark_calm(len(self.steps), self.now)
         self._allows = replace(self._allows, delays=True, pauses=True)

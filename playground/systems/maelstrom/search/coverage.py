@@ -23,7 +23,7 @@ BOOT = 1
 
 
 class Tally(Struct):
-    """`effort` counts turns and boots, so that a search ends even if its runs have no steps."""
+    """The sums over some runs. `effort` counts turns and boots, so that a search ends even if no run has a step."""
 
     effort: int = 0
     counts: dict[str, int] = field(default_factory=dict)
@@ -42,7 +42,7 @@ class Tally(Struct):
         counts.update(runs=1, steps=len(cluster.steps), succeeded=clients.succeeded.total())
         counts.update(leaders=len(cluster.agreement.leaders), stores=cluster.agreement.comparisons)
         links = (packets for link, packets in cluster.links.items() if SERVICES_NODE not in link)
-        deliveries = Counter(each.deliveries for packets in links for each in packets)
+        deliveries = Counter(packet.deliveries for packets in links for packet in packets)
         counts.update(lost=deliveries[0], copied=deliveries[2], overtaken=cluster.overtaken)
         counts.update(
             recoveries=len(cluster.recoveries), sent=deliveries.total(), abandoned=int(bool(cluster.broken_off))
@@ -65,7 +65,7 @@ class Tally(Struct):
 
 
 def evidence_of(plan: Plan, tally: Tally, doubts: Sequence[Remark]) -> Evidence:
-    """Every type of request that the workload has must have succeeded, even if the search ended before it made one."""
+    """What a search has seen. A pass needs a success of each type of request, even of one that it never got to make."""
     counts, workload = Counter(tally.counts), plan.settings.workload
     types = [kind for kind in requests_of(plan.settings) if kind != CAS or plan.has_cas or workload == OWN]
     seen = [of_type(kind, tally.succeeded.get(kind, 0), tally.made.get(kind, 0)) for kind in types]

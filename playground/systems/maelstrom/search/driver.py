@@ -1,4 +1,4 @@
-"""What both strategies do with a cluster: make requests, let a group talk, and ask a majority what it knows.
+"""What all strategies do with a cluster: make requests, let a group talk, and ask a majority what it knows.
 
 Nothing here knows an algorithm. The `role` that a server reports only saves steps: it tells when an election is over.
 """
@@ -67,7 +67,7 @@ class Experience:
 
 
 class Driver:
-    """One run. It draws its keys and its mix of requests."""
+    """Drives the cluster of one run for a strategy. It draws the run's keys and its mix of requests."""
 
     def __init__(self, cluster: Cluster, rng: Random, experience: Experience) -> None:
         self.cluster, self.rng, self.names, self._experience = cluster, rng, cluster.names, experience
@@ -112,7 +112,7 @@ class Driver:
             most = min(3, self.cluster.plan.settings.max_txn_length)
             keys = rng.sample(self.keys, min(most, len(self.keys)))
             keys = keys if kind or self.chance(0.5) else rng.choices(self.keys, k=rng.randint(1, most))
-            parts = tuple((kind or rng.choice((READ, WRITE)), each, self._unique()) for each in keys)
+            parts = tuple((kind or rng.choice((READ, WRITE)), part_key, self._unique()) for part_key in keys)
         request = Request(
             kind or rng.choice(self._kinds), rng.choice(self.keys) if key is None else key, self._unique(), parts or ()
         )
@@ -126,9 +126,9 @@ class Driver:
 
     def around(self, node: str, size: int, *preferred: Collection[str]) -> list[str]:
         """A random group of this size that begins with the server. Those in the first of `preferred` come next."""
-        others = [each for each in self.names if each != node]
+        others = [name for name in self.names if name != node]
         self.rng.shuffle(others)
-        return [node, *sorted(others, key=lambda each: [each not in group for group in preferred])[: size - 1]]
+        return [node, *sorted(others, key=lambda name: [name not in group for group in preferred])[: size - 1]]
 
     def talk(self, group: Collection[str], hops: int = QUIET, until_leads: str = "") -> None:
         """Deliver what is sent within the group, and to and from services. The rest is lost, or comes later."""
@@ -146,13 +146,13 @@ class Driver:
                         cluster.deliver(packet)
 
     def deliver(self, packet: Packet) -> None:
-        """The links of the services lose nothing, so there the packets before this one arrive first."""
+        """Deliver the packet. The links of the services lose nothing, so there the earlier packets arrive first."""
         if SERVICES_NODE not in (packet.source, packet.target):
             self.cluster.deliver(packet)
             return
-        for each in self.cluster.links[packet.source, packet.target][: packet.place + 1]:
-            if not each.deliveries:
-                self.cluster.deliver(each)
+        for earlier in self.cluster.links[packet.source, packet.target][: packet.place + 1]:
+            if not earlier.deliveries:
+                self.cluster.deliver(earlier)
 
     def time_out(self, node: str) -> bool:
         """Let the first timer of the server run out."""
@@ -160,7 +160,10 @@ class Driver:
         return bool(timers) and self.fire(node, min(timers, key=timers.__getitem__))
 
     def fire(self, node: str, name: str) -> bool:
-        """A program is woken until it does something. That is tried ever more rarely if it only waits for input."""
+        """Let this timer run out. Returns False if that is impossible, or has no effect on a program.
+
+        A program is woken until it does something. That is tried ever more rarely if it only waits for input.
+        """
         cluster, experience = self.cluster, self._experience
         if name != WAKE:
             return cluster.fire(node, name)
@@ -188,7 +191,7 @@ class Driver:
         self.cluster.restart(node, self.rng.randrange(unsynced) if unsynced else 0)
 
     def change_members(self) -> None:
-        """One that has left often comes back. Most servers hear of it at once, and the others later."""
+        """Let a server leave, or more often come back. Most servers hear of it at once, and the others later."""
         cluster, rng = self.cluster, self.rng
         former = [name for name in self.names if name not in cluster.shared.members]
         self.changes -= 1
@@ -196,9 +199,13 @@ class Driver:
         share = rng.choice((0.5, 0.8, 1))
         for name in rng.sample(self.names, len(self.names)):
             if self.chance(share):
-                for _ in range(PATIENCE):
-                    if NEWS not in cluster.hosts[name].timers or cluster.fire(name, NEWS) or not self.time_out(name):
-                        break
+                self._tell_members(name)
+
+    def _tell_members(self, node: str) -> None:
+        """Fire the server's timer `NEWS`. Its timers keep their order, so earlier ones may have to run out first."""
+        for _ in range(PATIENCE):
+            if NEWS not in self.cluster.hosts[node].timers or self.cluster.fire(node, NEWS) or not self.time_out(node):
+                return
 
     def _choose_gap(self, share: float, gaps: range) -> int | None:
         return self.rng.choice(gaps) if self.chance(share) else None
@@ -206,9 +213,11 @@ class Driver:
     # ------------------------------------------------------------ taking over
 
     def leads(self, node: str) -> bool | None:
-        """None if the server does not say."""
+        """Whether the server reports that it leads; None if it reports no role that we know."""
         role = self.cluster.hosts[node].server.status.role
-        return True if role in LEADING else False if role in NOT_LEADING else None
+        if role in LEADING:
+            return True
+        return False if role in NOT_LEADING else None
 
     def learn_news(self, node: str, informed: Sequence[str]) -> None:
         """A former leader reaches one of these servers, which may tell it that it has been deposed."""
@@ -245,7 +254,10 @@ class Driver:
         return bool(self.leads(node))
 
     def _takes_requests(self, node: str, group: Sequence[str]) -> bool:
-        """The election is broken off as soon as it is won, so that the group does not hear what the winner does."""
+        """Let the group talk until a server that reports no role accepts a request. Returns whether it does.
+
+        The election is broken off as soon as it is won, so that the group does not hear what the winner does.
+        """
         for _ in range(QUIET // 2):
             self.talk(group, 2 if self._has_leaders else self._election)
             if not self._probes and self.chance(0.5):
@@ -265,27 +277,31 @@ class Driver:
     def ignorant(self) -> list[str]:
         """The servers whose disks lack the value that clients have last seen stored; none if that is not known."""
         value, hosts = self.cluster.clients.newest, self.cluster.hosts.values()
-        if value is None or not any(each.has_data for each in hosts):
+        if value is None or not any(host.has_data for host in hosts):
             return []
         text = str(value)
-        found = [each.name for each in hosts if not any(text in record for record in _texts(each.disk))]
+        found = [host.name for host in hosts if not any(text in record for record in _texts(host.disk))]
         return found if len(found) < len(hosts) else []
 
     def audit_if_suspicious(self) -> None:
         """Audit if a majority seems not to have what clients have seen. Each value is audited once."""
-        if self.cluster.clients.newest != self._audited and len(ignorant := self.ignorant()) >= self.majority:
+        if self.cluster.clients.newest == self._audited:
+            return
+        ignorant = self.ignorant()
+        if len(ignorant) >= self.majority:
             self.audit(len(ignorant))
             self._audited = self.cluster.clients.newest
 
     def audit(self, candidates: int, preferred: Collection[str] = (), first: str = "") -> None:
         """Let a majority go on without the others, and read everything through it. If it cannot, all servers do.
 
-        It has the ignorant servers, and then the preferred. So many of them try to take over, beginning with `first`.
+        The majority is made of the ignorant servers, and then of the `preferred`. Up to `candidates` of them try to
+        take over, beginning with `first`.
         """
         if self.workload in CONVERGENT or not self._types:
             return
         self.loss, self.copies, self._election, self._probes = 0, 0, QUIET, True
-        for node in [each for each in self.names if self.cluster.hosts[each].is_stalled]:
+        for node in [name for name in self.names if self.cluster.hosts[name].is_stalled]:
             self.restart(node)
         ignorant = self.ignorant()
         first = first or self.rng.choice(ignorant or sorted(preferred) or self.names)
@@ -304,22 +320,25 @@ class Driver:
         return self.take_over(node, group) and self._read_everything(node, group)
 
     def _read_everything(self, node: str, group: Sequence[str]) -> bool:
-        """A lost write may only show in what the next one gets. And those outside may not know that they are behind."""
+        """Read every key through `node`. Returns whether all reads were served."""
         if not all(self.is_served(node, group, READ, key) for key in self._keys_to_read()):
             return False
+        # A lost write may only show in what the next one gets. And those outside may not know that they are behind.
         if (self.workload != "lin-kv" or self.chance(0.5)) and self.is_served(node, group, WRITE):
-            self.read_at(each for each in self.names if each not in group)
+            self.read_at(name for name in self.names if name not in group)
             if self.workload != "lin-kv":
                 self.is_served(node, group, READ)
         return True
 
     def _keys_to_read(self) -> Sequence[int]:
-        """A transaction reads all at once."""
+        """The keys that need a request each. One transaction reads them all."""
         return self.keys[:1] if self.workload.startswith("txn") else self.keys
 
     def read_at(self, nodes: Iterable[str], key: int | None = None) -> None:
         """Ask each of these servers, which hears nobody else."""
-        for node in nodes if self.workload == "lin-kv" else ():
+        if self.workload != "lin-kv":
+            return
+        for node in nodes:
             if self.leads(node) is not False or self.chance(0.2):
                 self.ask(node, READ, key)
 
@@ -340,5 +359,5 @@ def _is_refused(caller: Caller | None) -> bool:
 
 
 def _texts(disk: Image) -> Iterator[str]:
-    records = chain(disk.cells.values(), *(each.records for each in disk.journals.values()))
-    return (each.text for each in records if isinstance(each, Stored))
+    records = chain(disk.cells.values(), *(journal.records for journal in disk.journals.values()))
+    return (record.text for record in records if isinstance(record, Stored))

@@ -40,7 +40,7 @@ class Guests:
 
 
 def guests_of(node: str, source: str | None) -> Guests:
-    """`source` is the text of a class, and None for the command of a program."""
+    """The guests of a user's code. `source` is the text of a class, and None for the command of a program."""
     return _Programs(node) if source is None else _Classes(SharedCode(node, source))
 
 
@@ -116,7 +116,9 @@ class SharedCode(Code):
         return kind
 
     def was_tainted(self) -> bool:
-        if not self._is_shared or self._loaded is None or self._globals == self._describe() != "":
+        if not self._is_shared or self._loaded is None:
+            return False
+        if self._globals and self._globals == self._describe():
             return False
         self._is_shared = False
         return True
@@ -128,8 +130,10 @@ class SharedCode(Code):
 
     def _variables(self) -> Iterator[object]:
         for module in self.modules:
-            kinds = (each for each in vars(module).values() if isinstance(each, type) and not issubclass(each, Enum))
-            for owner in (module, *(each for each in kinds if each.__module__ == module.__name__)):
+            kinds = (
+                member for member in vars(module).values() if isinstance(member, type) and not issubclass(member, Enum)
+            )
+            for owner in (module, *(kind for kind in kinds if kind.__module__ == module.__name__)):
                 for name, value in vars(owner).items():
                     if isinstance(value, FunctionType):
                         yield value.__defaults__
@@ -138,7 +142,7 @@ class SharedCode(Code):
 
 
 def _is_definition(value: object) -> bool:
-    """What `typing` and `__future__` export, and the fields of classes with slots, hold no state either."""
+    """Whether the value holds no state: a class, function, module or slot, or an export of `typing` or `__future__`."""
     kind = type(value)
     is_of_the_language = kind.__module__ in ("typing", "types", "__future__") and kind.__name__ != "SimpleNamespace"
     return isinstance(value, DEFINITIONS) or is_of_the_language or hasattr(kind, "__set__")

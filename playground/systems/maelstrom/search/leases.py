@@ -11,7 +11,7 @@ from playground.systems.maelstrom.search.driver import QUIET, Driver
 
 
 class Leases:
-    """One run. It needs a node that survives the loss of messages."""
+    """Plays one run of this strategy. It needs a node that survives the loss of messages."""
 
     def __init__(self, driver: Driver) -> None:
         self._driver, self._cluster = driver, driver.cluster
@@ -40,14 +40,17 @@ class Leases:
             self._ask_the_deposed([name for name in driver.names if name not in voters], key)
 
     def _renew(self, group: list[str], times: int) -> None:
-        """Meanwhile the rival hears nothing, and its timers become due. The last replies may stay under way."""
+        """Let the leader renew its lease with this group, so many `times`. The last replies may stay under way.
+
+        Meanwhile the rival hears nothing, and its timers become due.
+        """
         for left in reversed(range(times)):
             self._driver.time_out(self._leader)
             self._driver.talk(group, 1 if not left and self._driver.chance(0.4) else QUIET)
         self._cluster.fresh.clear()
 
     def _ask_the_deposed(self, unaware: list[str], key: int) -> None:
-        """At once, after the replies that were under way, and after those who know no better have answered again."""
+        """Read at the old leader: at once, after the replies under way, and after the `unaware` have answered again."""
         driver, cluster, leader = self._driver, self._cluster, self._leader
         driver.read_at((leader,), key)
         for name in driver.names:

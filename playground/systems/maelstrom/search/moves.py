@@ -13,8 +13,11 @@ WOKEN = "woken"
 
 
 class Move(Record, frozen=True):
-    """`other` is the sender of a message, the name of a timer, a client, or `POWER_LOSS`. `number` is the place of a
-    message on its link, or else the step's `amount`."""
+    """One step, for the simulator to repeat.
+
+    `other` is the sender of a message, the name of a timer, a client, or `POWER_LOSS`. `number` is the place of a
+    message on its link, or else the step's `amount`.
+    """
 
     at: int
     kind: str
@@ -25,7 +28,7 @@ class Move(Record, frozen=True):
 
 
 def moves_of(cluster: Cluster) -> tuple[Move, ...]:
-    """Up to the end of the faults. The simulator has its own way to let servers recover."""
+    """The moves of a run up to the end of its faults. The simulator has its own way to let servers recover."""
     moves = [*map(_move, cluster.steps), *(Move(at, WOKEN, node, WAKE) for at, node in cluster.wakes)]
     moves.sort(key=lambda move: move.at)
     return tuple(moves[: next((count for count, move in enumerate(moves, 1) if move.kind == CALM), None)])

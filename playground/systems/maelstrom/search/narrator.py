@@ -50,7 +50,7 @@ class Scene:
 
 
 class Narrator:
-    """Give `observe` to a cluster. `shows_keys` says whether the run's requests have several keys."""
+    """Collects the scenes of a cluster whose onlooker is `observe`. It `shows_keys` if the requests have several."""
 
     def __init__(self, requests: Mapping[str, Rpc], shows_keys: bool) -> None:
         self.writer = Writer(requests, shows_keys)
@@ -102,7 +102,7 @@ class Narrator:
         return scenes[-1]
 
     def scenes(self, steps: Sequence[Step]) -> list[Scene]:
-        """Without the wake-ups of programs that have done nothing and printed nothing, unless the run ends with one."""
+        """The scenes of these steps. A wake-up without any effect or output has none, unless it is the last step."""
         found = (scene for step in steps for scene in self._scenes.get(step.at) or [Scene(step, step.node, step.at)])
         return [scene for scene in found if scene.printed or not scene.step.is_idle or scene.step is steps[-1]]
 

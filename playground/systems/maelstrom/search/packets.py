@@ -11,7 +11,7 @@ from playground.systems.maelstrom.settings import SERVICES_NODE
 
 
 class Packets:
-    """One run."""
+    """Plays one run of this strategy, with the rates of faults that it draws at the start."""
 
     def __init__(self, driver: Driver) -> None:
         self._driver, self._cluster, self._rng = driver, driver.cluster, driver.rng
@@ -48,9 +48,9 @@ class Packets:
             driver.audit(2)
 
     def _strike(self) -> bool:
-        """Perhaps inject a fault of a server. A stalled disk only matters if the power fails soon."""
+        """Perhaps inject a fault of a server, and say whether. A stalled disk only matters if the power fails soon."""
         driver, rng = self._driver, self._rng
-        stalled = [each.name for each in self._cluster.hosts.values() if each.is_fenced] if self._stalls else []
+        stalled = [host.name for host in self._cluster.hosts.values() if host.is_fenced] if self._stalls else []
         if stalled and driver.chance(0.3):
             driver.restart(rng.choice(stalled))
         elif driver.chance(self._restarts):
@@ -73,6 +73,7 @@ class Packets:
         if driver.chance(self._asks / self._burst**2):
             self._ask()
         elif late and driver.chance((self._holds + self._copies + self._cuts) / 3):
+            # Mostly one of the packets that were held back last.
             driver.deliver(late.pop(-1 - min(int(rng.expovariate(0.2)), len(late) - 1)))
         elif driver.chance(self._hurry) and driver.time_out(rng.choice(driver.names)):
             pass
@@ -82,9 +83,9 @@ class Packets:
             self._ask()
 
     def _ask(self) -> None:
-        """A leader is asked more often, because the others may only refuse."""
+        """Make a burst of requests. A leader is asked more often, because the others may only refuse."""
         driver = self._driver
-        leaders = [each for each in driver.names if driver.leads(each)] if driver.chance(0.6) else []
+        leaders = [name for name in driver.names if driver.leads(name)] if driver.chance(0.6) else []
         for _ in range(self._burst):
             driver.ask(self._rng.choice(leaders or driver.names))
 
@@ -93,7 +94,9 @@ class Packets:
         driver, fresh = self._driver, self._cluster.fresh
         while fresh:
             chosen = self._rng.choice(fresh) if driver.chance(self._shuffles) else fresh[0]
-            packet = next(each for each in fresh if each.source == chosen.source and each.target == chosen.target)
+            packet = next(
+                waiting for waiting in fresh if waiting.source == chosen.source and waiting.target == chosen.target
+            )
             fresh.remove(packet)
             is_cut = (packet.source in self._cut_off) != (packet.target in self._cut_off)
             is_reliable = not driver.allows.loses or SERVICES_NODE in (packet.source, packet.target)
@@ -106,7 +109,7 @@ class Packets:
                 self._late.append(packet)
 
     def _fire_next(self) -> bool:
-        """As time would, with a random length for each timer."""
+        """Fire the timer that runs out first when each gets a random length, as in a real run."""
         timers = (
             (timer.earliest + self._rng.random() * (timer.latest - timer.earliest + 1), host.name, name)
             for host in self._cluster.hosts.values()

@@ -34,7 +34,7 @@ class Tolerance(Record, frozen=True):
     def of(cls, kinds: Collection[str]) -> Tolerance:
         """What these kinds of random faults amount to."""
         groups = (LOSING, DELAYING, ("reorder",), ("duplicate",), PAUSING, RESTARTING, ("power-loss",))
-        return cls(*(any(each in kinds for each in group) for group in groups))
+        return cls(*(any(kind in kinds for kind in group) for group in groups))
 
 
 class Plan(Record, frozen=True):

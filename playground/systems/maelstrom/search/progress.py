@@ -29,8 +29,10 @@ AGE = 600 * SECOND
 
 
 class Progress:
-    """The calm part of one run. `patience` is how long a request may take to succeed (us), besides the servers' own
-    timers. Its methods raise `Broken`."""
+    """The calm part of one run. Its methods raise `Broken`.
+
+    `patience` is how long a request may take to succeed (us), besides the servers' own timers.
+    """
 
     def __init__(self, cluster: Cluster, experience: Experience, patience: int) -> None:
         self._cluster, self._experience, self._patience = cluster, experience, patience
@@ -72,7 +74,8 @@ class Progress:
         self._last_step = place + LONGEST_WAIT
         if not self._pass(self._deadline(), lambda: not unmet()) and self._is_long(cluster.now - began):
             cluster.mark_calm(place, began)
-            raise Stuck(unmet()[0].check, Finding(unmet()[0].sentence, began))
+            violation = unmet()[0]
+            raise Stuck(violation.check, Finding(violation.sentence, began, exception=violation.exception))
 
     def _deadline(self) -> int:
         return self._cluster.now + self._patience + allowance(self._cluster.longest_timer)
@@ -81,7 +84,7 @@ class Progress:
         return waited >= min(self._patience, SHORTEST_WAIT) + allowance(self._cluster.longest_timer)
 
     def _demand_everything(self) -> bool:
-        """Returns False if there is nothing to demand, or the servers are too busy to tell."""
+        """Raise `Stuck` unless all `_demands` are served. Returns False if there are none, or it cannot tell."""
         cluster, demands, slowest = self._cluster, self._demands(), 0
         if not demands:
             return False
@@ -89,7 +92,7 @@ class Progress:
         for kind, key in demands:
             began = cluster.now
             is_served, waited = self._serve(kind, key), cluster.now - began
-            if not is_served and not self._is_long(waited):
+            if not is_served and not self._is_long(waited):  # Busy servers have used up the steps.
                 return False
             if not is_served:
                 cluster.mark_calm(place, calm_since)
@@ -108,11 +111,11 @@ class Progress:
         if self._workload == OWN:
             return worked
         if self._workload == "election":
-            return [("", 0)] * self._experience.has_leaders
+            return [("", 0)] if self._experience.has_leaders else []
         if self._workload == "kafka":  # Which request about offsets a client makes depends on its earlier polls.
             return [(kind, key) for kind, key in worked if kind != CAS]
         if self._workload == "lock":
-            return [(WRITE, 0)] * (WRITE in self._experience.worked)
+            return [(WRITE, 0)] if WRITE in self._experience.worked else []
         if READ in self._experience.worked and all(kind != READ for kind, _ in worked):
             return [(READ, worked[0][1] if worked else 0), *worked]
         return worked
@@ -152,9 +155,10 @@ class Progress:
         return next((name for name in members if hosts[name].server.status.role in LEADING), None)
 
     def _release_locks(self, is_impatient: bool) -> None:
-        """A client that has waited for long does not know whether it holds the lock, so it releases it too."""
+        """Let each client release the lock that it may hold. One that gives up waiting cannot know, so it does too."""
         for caller in [*self._clients.callers.values()]:
-            if caller.may_hold_lock if caller.call is None else is_impatient:
+            releases = caller.may_hold_lock if caller.call is None else is_impatient
+            if releases:
                 self._cluster.ask(caller.server, Request(READ, 0, 0, is_impatient=is_impatient))
                 self._pass(self._cluster.now, lambda: False)
 
@@ -179,7 +183,7 @@ class Progress:
                 return False
 
     def _due_time(self, node: str, name: str, timer: Timer) -> int:
-        """A random length for each timer, because servers may need that to break a tie."""
+        """When the timer runs out. Its length is drawn once, at random: servers may need that to break a tie."""
         if name == WAKE:
             return timer.earliest + self._cluster.lateness(node, 0.25)
         if (node, name, timer) not in self._due:

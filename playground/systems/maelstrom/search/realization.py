@@ -29,7 +29,7 @@ from playground.systems.maelstrom.settings import SERVICES_NODE
 from playground.systems.maelstrom.specs import hosted
 
 LATENCY = STEP // 10
-"""That of clients (us). A request and its reply fit between two steps."""
+"""The latency of the clients' links (us). A request and its reply fit between two steps."""
 
 
 def realized(spec: Spec, plan: Plan, setting: Setting, moves: Sequence[Move]) -> Run:
@@ -45,17 +45,16 @@ def is_stuck(run: Run) -> bool:
 
 
 def _cluster(spec: Spec, plan: Plan, setting: Setting, moves: Sequence[Move]) -> Spec:
-    """Only what the moves need: no workload, no targets, and no time that a step does not account for."""
+    """A cluster with only what the moves need: no workload, no targets, and no time that no step accounts for."""
     settings = replace(plan.settings, init=setting.init, attributes=plan.settings.mode == "class")
     service = replace(hosted(spec), settings=settings, client=CLIENT, special=(), members=())
-    callers = max((NAMES.index(each.other) + 1 for each in moves if each.kind == ASK), default=1)
+    callers = max((NAMES.index(move.other) + 1 for move in moves if move.kind == ASK), default=1)
     losses, draws = Counter[str](), []
-    for each in moves:
-        losses[each.node] += _loses_power(each)
-        if _loses_power(each) and each.number:
-            draws.append(
-                Draw("keep", Occasion(plan.service, each.node, "", POWER_LOSS, losses[each.node]), each.number)
-            )
+    for move in moves:
+        losses[move.node] += _loses_power(move)
+        if _loses_power(move) and move.number:
+            occasion = Occasion(plan.service, move.node, "", POWER_LOSS, losses[move.node])
+            draws.append(Draw("keep", occasion, move.number))  # This power loss spares so many writes.
     return Spec(
         nodes=setting.nodes,
         clients=(*NAMES[:callers], SERVICES_NODE),
@@ -73,7 +72,7 @@ def _loses_power(move: Move) -> bool:
 
 
 class Stage:
-    """The moves in one run of the simulator."""
+    """Carries out the moves in one run of the simulator."""
 
     def __init__(self, run: Run, plan: Plan, moves: Sequence[Move]) -> None:
         self._run, self._plan, self._moves = run, plan, moves
@@ -82,7 +81,7 @@ class Stage:
         self._end = (moves[-1].at if moves else 0) + STEP
         self._numbers: dict[tuple[str, str], list[int]] = {}
         """By link: the numbers of all its packets so far."""
-        self._wanted = Counter((each.other, each.node, each.number) for each in moves if each.kind == DELIVER)
+        self._wanted = Counter((move.other, move.node, move.number) for move in moves if move.kind == DELIVER)
         self._stalled: set[str] = set()
 
     def play(self) -> None:
@@ -96,7 +95,7 @@ class Stage:
         return self._go_to(self._end - 1, self._end - 1)
 
     def _go_to(self, at: int, spared: int) -> None:
-        """No timer runs out by itself up to the time `spared`. One that is due is postponed to the end of the run."""
+        """Advance to `at`. Only moves fire timers, so one that is due by `spared` is put off to the end of the run."""
         world = self._run.session.world
         self._director.wait(min(at - world.now, LATENCY))  # A request arrives, and its turn may set timers.
         for packet in world.held:
@@ -118,7 +117,7 @@ class Stage:
         elif move.kind in (FIRE, WOKEN):
             director.fire(node, move.other)
         elif move.kind == ASK and move.call is not None:
-            words = tuple(each for each in astuple(move.call) if each is not None)
+            words = tuple(word for word in astuple(move.call) if word is not None)
             director.do(Ask(PluginRequest("rpc", words), move.other, self._plan.service))
         elif move.kind == MEMBERS:
             director.do(f"{self._plan.service}: {ADD if move.number else REMOVE} {node}")

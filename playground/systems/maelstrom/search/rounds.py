@@ -27,7 +27,10 @@ class Round(NamedTuple):
 
 
 class Theme(NamedTuple):
-    """The last round of the `script` is repeated as needed. A run draws one number from each of the other fields."""
+    """A kind of run, which aims at one family of bugs.
+
+    The last round of the `script` is repeated as needed. A run draws one number from each of the other fields.
+    """
 
     script: tuple[Round, ...]
     rounds: tuple[int, ...]
@@ -79,7 +82,7 @@ ECHOES = Theme(
 
 
 class Rounds:
-    """One run. It needs a node that survives the loss of messages."""
+    """Plays one run of this strategy. It needs a node that survives the loss of messages."""
 
     def __init__(self, driver: Driver) -> None:
         self._driver, self._cluster, self._rng = driver, driver.cluster, driver.rng
@@ -108,7 +111,8 @@ class Rounds:
         driver, rng, script = self._driver, self._rng, self._theme.script
         if driver.needs_a_leader() and driver.chance(0.8):
             self._first_phase = 0
-        for number in range(count := rng.choice(self._theme.rounds)):
+        count = rng.choice(self._theme.rounds)
+        for number in range(count):
             actor, choices = self._actor(number), script[min(number, len(script) - 1)]
             if self._goes_on_unaware(actor):
                 self._act(actor, Round((ALL, ALL, ALL, MINORITY, MAJORITY), FEW))
@@ -125,30 +129,30 @@ class Rounds:
         return self._rivals[number % 2] if is_rival else self._rng.choice(self._driver.names)
 
     def _outside(self, *groups: Collection[str]) -> list[str]:
-        return [each for each in self._driver.names if not any(each in group for group in groups)]
+        return [name for name in self._driver.names if not any(name in group for group in groups)]
 
     def _goes_on_unaware(self, actor: str) -> bool:
         has_acted = self._driver.leads(actor) is not False and actor in self._actors
         return has_acted and self._driver.chance(self._unaware)
 
     def _take_over(self, actor: str) -> bool:
-        """Mostly with those that have missed the last round, or may have forgotten it."""
+        """Let the actor win a majority, mostly of servers that have missed the last round or may have forgotten it.
+
+        Returns whether the round goes on. Sometimes it does although the actor has not won.
+        """
         driver = self._driver
         driver.loss = 0
         if actor in self._actors:
-            driver.learn_news(actor, [each for each in self._voters if each != actor])
+            driver.learn_news(actor, [voter for voter in self._voters if voter != actor])
         for _ in range(2):
-            preferred = (
-                self._restarted
-                if self._restarted and not self._spared and driver.chance(0.7)
-                else self._outside(self._audience)
-            )
+            prefers_restarted = self._restarted and not self._spared and driver.chance(0.7)
+            preferred = self._restarted if prefers_restarted else self._outside(self._audience)
             size = driver.majority - driver.chance(driver.copies / 2)  # A copy must not count as another vote.
             voters = driver.around(actor, size, preferred if driver.chance(0.85) else ())
             self._stall(voters)
             stragglers = partial(self._stragglers, actor, self._cluster.now)
             has_taken_over = driver.take_over(actor, voters, stragglers if driver.chance(0.2) else None)
-            self._restart(each for each in voters if self._cluster.hosts[each].is_stalled)
+            self._restart(voter for voter in voters if self._cluster.hosts[voter].is_stalled)
             stragglers()
             if has_taken_over or driver.leads(actor):
                 self._voters = voters
@@ -183,14 +187,14 @@ class Rounds:
         self._end_round()
 
     def _ask_former_actors(self, actor: str) -> None:
-        """They may still believe in their own copies."""
-        for each in dict.fromkeys(self._actors):
-            if each != actor and self._driver.leads(each) is not False:
-                self._stragglers(each, self._cluster.now, self._driver.rng.choice((0, 0.5)))
-                self._driver.read_at((each,))
+        """Read at the actors of earlier rounds, which may still answer from their own copies."""
+        for former in dict.fromkeys(self._actors):
+            if former != actor and self._driver.leads(former) is not False:
+                self._stragglers(former, self._cluster.now, self._driver.rng.choice((0, 0.5)))
+                self._driver.read_at((former,))
 
     def _choose_audience(self, actor: str, size: int) -> list[str]:
-        """It prefers the rival, or those that have not voted, or those that have just restarted."""
+        """Who hears the actor: by preference its rival, those that have not voted, or those that have restarted."""
         rivals, bystanders = self._rivals, self._outside(self._rivals, self._voters)
         preferences: list[Sequence[Collection[str]]] = [(bystanders, self._outside(rivals)), (self._outside(rivals),)]
         if self._theme is AMNESIA:
@@ -202,13 +206,13 @@ class Rounds:
 
     def _end_round(self) -> None:
         driver = self._driver
-        for each in self._audience:
+        for listener in self._audience:
             if driver.chance(self._echoes):
-                self._echo(each)
-        concerned = (each for each in dict.fromkeys((*self._audience, *self._voters)) if each not in self._spared)
-        self._restarted = [each for each in concerned if driver.chance(self._restarts)]
+                self._echo(listener)
+        concerned = (name for name in dict.fromkeys((*self._audience, *self._voters)) if name not in self._spared)
+        self._restarted = [name for name in concerned if driver.chance(self._restarts)]
         self._restart(self._restarted)
-        self._restart(each for each in self._audience if self._cluster.hosts[each].is_stalled)
+        self._restart(listener for listener in self._audience if self._cluster.hosts[listener].is_stalled)
         if driver.changes and driver.chance(0.5):
             driver.change_members()
         driver.audit_if_suspicious()
@@ -218,24 +222,28 @@ class Rounds:
             self._cluster.stall(self._rng.choice(group))
 
     def _restart(self, nodes: Iterable[str]) -> None:
-        for each in nodes:
-            self._driver.restart(each)
+        for node in nodes:
+            self._driver.restart(node)
 
     def _old_packets(self, source: str, target: str, before: int) -> list[Packet]:
         packets = self._cluster.links.get((source, target), ())
-        return [each for each in packets if each.sent_at < before and self._cluster.can_deliver(each)]
+        return [packet for packet in packets if packet.sent_at < before and self._cluster.can_deliver(packet)]
 
     def _stragglers(self, actor: str, before: int, share: float = 0.8) -> None:
         """The last message of each type from each server arrives, late or a second time."""
-        for source in (*self._driver.names, SERVICES_NODE) if self._has_stragglers else ():
-            last = {each.message.type_name: each for each in self._old_packets(source, actor, before)}
-            for each in last.values():
+        if not self._has_stragglers:
+            return
+        for source in (*self._driver.names, SERVICES_NODE):
+            last = {packet.message.type_name: packet for packet in self._old_packets(source, actor, before)}
+            for packet in last.values():
                 if self._driver.chance(share):
-                    self._cluster.deliver(each)
+                    self._cluster.deliver(packet)
 
     def _echo(self, node: str) -> None:
         """A few random messages arrive, late or a second time."""
-        packets = [each for source in self._driver.names for each in self._old_packets(source, node, self._cluster.now)]
-        for each in self._rng.sample(packets, min(len(packets), self._rng.randint(1, 4))):
-            self._cluster.deliver(each)
+        packets = [
+            packet for source in self._driver.names for packet in self._old_packets(source, node, self._cluster.now)
+        ]
+        for packet in self._rng.sample(packets, min(len(packets), self._rng.randint(1, 4))):
+            self._cluster.deliver(packet)
             self._driver.audit_if_suspicious()

@@ -60,14 +60,20 @@ def search(
     jobs: int,
     checks_progress: bool,
 ) -> Generator[Searched]:
-    """See `search_node`. Yields the result so far after each batch."""
+    """Search the scenario's node for a failure, and yield the result so far after each batch.
+
+    `search_node` explains the arguments.
+    """
     node = simulated_node(scenario.spec)
     if not node:
         raise BadInput("only Python code in virtual time can be searched; for other programs, use playground sweep")
     code = CODE[node] if class_file(scenario.spec) else None
     sources = code.sources if code else PROGRAMS[node].sources
     plan = replace(plan_for(scenario, sources, faults, sizes), checks_progress=checks_progress)
-    size, shrinking = OF_A_PROGRAM if code is None else IN_A_SANDBOX if node in CONFINED else OF_A_CLASS
+    if code is None:
+        size, shrinking = OF_A_PROGRAM
+    else:
+        size, shrinking = IN_A_SANDBOX if node in CONFINED else OF_A_CLASS
     tasks = (
         Task(plan, f"{seed}/{done}", min(size, steps - done), shrinking, has_long_run=number % LONG_RUNS == 0)
         for number, done in enumerate(range(0, max(1, steps), size))
@@ -98,7 +104,7 @@ class Findings:
         self._doubts: list[Remark] = []
 
     def take(self, result: Result | str) -> None:
-        """A text says why a batch has no result."""
+        """Add the result of a batch, or the text that says why it has none."""
         if isinstance(result, str):
             self._doubts.append(Remark("search-ended", result, "look for what takes your code so much memory or time"))
             return
@@ -155,7 +161,7 @@ class Findings:
         return self._tally.effort + self._tally.shrinking
 
     def are_final(self, shrinking: int) -> bool:
-        """The longer the story of a failure, the longer the search goes on for a shorter one."""
+        """Whether the search can stop. The longer the story of a failure, the longer it looks for a shorter one."""
         if self._failure is None:
             return len(self._doubts) >= MOST_DOUBTS
         excess = min(self._failure.steps / READABLE - 1, MOST_EXCESS)
@@ -167,19 +173,19 @@ class Findings:
 
 
 def plan_for(scenario: Scenario, sources: Iterable[str], faults: str | None, sizes: tuple[int, ...]) -> Plan:
-    """Raises BadInput if there is no such fault."""
+    """What a search of this scenario may do. Raises BadInput if `faults` names an unknown one."""
     spec, service = scenario.spec, hosted(scenario.spec).name
     listed = scenario.chaos.kinds if scenario.chaos else ()
     unset = {name: getattr(MaelstromSettings(), name) for name in TARGETS}
     settings = replace(settings_of(spec), **unset, duplicates="never")
     init = msgspec.json.decode(settings.init)
-    reads_it = scenario.name.endswith(".py") and any(re.search("[\"']max_log[\"']", each) for each in sources)
-    small = [encode(init | {"max_log": each}) for each in SMALL_LOGS if reads_it or "max_log" in init]
+    reads_it = scenario.name.endswith(".py") and any(re.search("[\"']max_log[\"']", source) for source in sources)
+    small = [encode(init | {"max_log": length}) for length in SMALL_LOGS if reads_it or "max_log" in init]
     return Plan(
         service=service,
         settings=settings,
         tolerance=Tolerance.of(listed if faults is None else kinds_named(spec, faults.split("+"))),
-        clusters=tuple(tuple(f"n{each}" for each in range(size)) for size in sizes) or (spec.members(service),),
+        clusters=tuple(tuple(f"n{number}" for number in range(size)) for size in sizes) or (spec.members(service),),
         inits=(*[settings.init] * max(1, len(small)), *small),
         has_cas=bool(getattr(spec.work(service), "cas", 1)),
         settle=scenario.expect.settle + settings.recovery,
@@ -199,8 +205,11 @@ def _spread(node: str, source: str | None, tasks: Iterator[Task], jobs: int) -> 
 
 
 def _confined(code: Code, tasks: Iterable[Task]) -> Generator[Result | str]:
-    """Each batch has a process of its own. The stranger's code can make it say anything, so its failures are confirmed
-    like all others, by servers that are confined too."""
+    """Run each batch in a sandbox of its own.
+
+    The stranger's code can make a batch say anything, so its failures are confirmed like all others, by servers that
+    are confined too.
+    """
     from playground.systems.maelstrom.guests.sandbox import Sandbox
 
     with closing(Sandbox(code, kind=Searcher)) as sandbox:

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from playground.checks.histories.history import Operation
 from playground.checks.verdict import Finding
-from playground.systems.maelstrom.search.clients import CAS, FIRST_VALUE, READ, WRITE
+from playground.systems.maelstrom.search.clients import CAS, FIRST_VALUE, READ, WRITE, Request
 from playground.systems.maelstrom.search.cluster import (
     ASK,
     CALM,
@@ -51,7 +51,7 @@ Attempt = Callable[[Setting, list[Step]], tuple[Cluster, Broken | None]]
 
 def chosen(steps: Sequence[Step]) -> list[Step]:
     """The steps before the faults end. The others follow from them."""
-    return [*steps[: next((place for place, each in enumerate(steps) if each.kind == CALM), None)]]
+    return [*steps[: next((place for place, step in enumerate(steps) if step.kind == CALM), None)]]
 
 
 def repeat(cluster: Cluster, steps: Sequence[Step]) -> None:
@@ -66,7 +66,7 @@ def repeat(cluster: Cluster, steps: Sequence[Step]) -> None:
         if keeps_times and step.kind not in (STALL, WAIT):
             cluster.now = max(cluster.now, step.at - STEP)
         _take(cluster, step, 0 if keeps_times and step.kind == FIRE else step.amount)
-    cluster.next_id = max((each.id for each in steps), default=0) + 1
+    cluster.next_id = max((step.id for step in steps), default=0) + 1
 
 
 def _take(cluster: Cluster, step: Step, delay: int) -> None:
@@ -88,17 +88,20 @@ def _take(cluster: Cluster, step: Step, delay: int) -> None:
 
 
 def _counterpart(cluster: Cluster, old: Packet) -> Packet | None:
-    """If the step that sent it is gone, the newest of its type that has not arrived will do."""
+    """The packet of this run that stands for one of an earlier run; None if there is none.
+
+    If the step that sent it is gone, the newest of its type will do, unless that has arrived.
+    """
     link = cluster.links.get((old.source, old.target), ())
-    alike = [each for each in link if each.message.type_name == old.message.type_name]
-    same = [each for each in alike if each.cause == old.cause]
+    alike = [packet for packet in link if packet.message.type_name == old.message.type_name]
+    same = [packet for packet in alike if packet.cause == old.cause]
     if not same:
         return alike[-1] if alike and not alike[-1].deliveries else None
-    return min(same, key=lambda each: (each.message != old.message, each.deliveries))
+    return min(same, key=lambda packet: (packet.message != old.message, packet.deliveries))
 
 
 class Shrinker:
-    """Call `shrink` once."""
+    """Shrinks one failure by trying variants of its steps. Call `shrink` once."""
 
     def __init__(self, failing: Failing, attempt: Attempt, effort: int) -> None:
         self.best, self._attempt = failing, attempt
@@ -138,13 +141,14 @@ class Shrinker:
     def _remove_families(self) -> None:
         """Remove a step with everything that its messages set off, or all steps of one server."""
         for node in self.best.setting.nodes:
-            self._try([each for each in self.best.steps if each.node != node])
-        for first in [each.id for each in reversed(self.best.steps)]:
+            self._try([step for step in self.best.steps if step.node != node])
+        for first in [step.id for step in reversed(self.best.steps)]:
             gone = {first}
-            for each in self.best.steps:
-                if each.packet is not None and each.packet.cause in gone:
-                    gone.add(each.id)
-            if len(rest := [each for each in self.best.steps if each.id not in gone]) < len(self.best.steps):
+            for step in self.best.steps:
+                if step.packet is not None and step.packet.cause in gone:
+                    gone.add(step.id)
+            rest = [step for step in self.best.steps if step.id not in gone]
+            if len(rest) < len(self.best.steps):
                 self._try(rest)
 
     def _skip_idle_wakes(self) -> None:
@@ -166,17 +170,20 @@ class Shrinker:
         plain = self._attempt(self.best.setting, [])[0].plan.inits[0]
         if self.best.setting.init != plain:
             self._try(self.best.steps, replace(self.best.setting, init=plain), slack=1)
-        for number in [each.id for each in self.best.steps if each.kind == ASK]:
-            while any(self._try(each, slack=1) for each in _with_simpler_request(self.best.steps, number)):
+        for number in [step.id for step in self.best.steps if step.kind == ASK]:
+            while any(self._try(steps, slack=1) for steps in _with_simpler_request(self.best.steps, number)):
                 pass
 
     def _tidy(self) -> None:
         """Let each message arrive as early as it can: after the step that sent it, and after its elder siblings."""
         self.effort = max(self.effort, self._tidying)
-        for number in [each.id for each in self.best.steps if each.kind == DELIVER]:
+        for number in [step.id for step in self.best.steps if step.kind == DELIVER]:
             steps = self.best.steps
-            place = next((place for place, each in enumerate(steps) if each.id == number), None)
-            if place is not None and (target := _natural_place(steps, place)) < place:
+            place = next((place for place, step in enumerate(steps) if step.id == number), None)
+            if place is None:
+                continue
+            target = _natural_place(steps, place)
+            if target < place:
                 self._try([*steps[:target], steps[place], *steps[target:place], *steps[place + 1 :]], slack=1)
 
 
@@ -204,12 +211,18 @@ def _halves(length: int) -> Iterator[int]:
 
 
 def _with_simpler_request(steps: list[Step], number: int) -> Iterator[list[Step]]:
+    """Variants in which the step with this id has a write for its `cas`, or a transaction with one part less."""
     for place, step in enumerate(steps):
-        if step.id == number and (request := step.request) is not None:
-            parts = request.parts if len(request.parts) > 1 else ()
-            requests = [request._replace(parts=parts[:gone] + parts[gone + 1 :]) for gone in range(len(parts))]
-            for each in [request._replace(kind=WRITE)] if request.kind == CAS and not request.parts else requests:
-                yield [*steps[:place], replace(step, request=each), *steps[place + 1 :]]
+        if step.id == number and step.request is not None:
+            for simpler in _simpler_requests(step.request):
+                yield [*steps[:place], replace(step, request=simpler), *steps[place + 1 :]]
+
+
+def _simpler_requests(request: Request) -> list[Request]:
+    parts = request.parts
+    if len(parts) > 1:
+        return [request._replace(parts=parts[:gone] + parts[gone + 1 :]) for gone in range(len(parts))]
+    return [request._replace(kind=WRITE)] if request.kind == CAS and not parts else []
 
 
 def _renumbered(steps: list[Step]) -> list[Step]:
@@ -230,7 +243,7 @@ def _natural_place(steps: list[Step], place: int) -> int:
     assert packet is not None, "It is a delivery."
     later = (
         other
-        for other, each in enumerate(steps[:place])
-        if each.at > packet.sent_at and (each.packet is None or each.packet.sent_at > packet.sent_at)
+        for other, step in enumerate(steps[:place])
+        if step.at > packet.sent_at and (step.packet is None or step.packet.sent_at > packet.sent_at)
     )
     return next(later, place)

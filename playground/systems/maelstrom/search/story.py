@@ -52,6 +52,8 @@ MOST_PRINTED = 4
 """Lines under one entry of a folded story."""
 CONTINUATION = re.compile(r"""(\w+: )?[\s{}\[\]()'"]""")
 """The beginning of a line that is a piece of a value, perhaps after the name of its server."""
+ANSWERS = "ANSWERS"
+"""Begins each effect that is an answer to a client."""
 BEGINNING, END = 8, 40
 """A folded story has at most so many entries before and after the middle that it leaves out."""
 
@@ -72,8 +74,9 @@ class Entry:
     printed: list[str]
 
     def lines(self) -> Iterator[str]:
-        """Without what was printed."""
-        return wrapped(f"{self.first if self.first == self.last else f'{self.first}-{self.last}':>6}  ", self.clauses())
+        """The entry behind the numbers of its scenes, without what was printed."""
+        numbers = str(self.first) if self.first == self.last else f"{self.first}-{self.last}"
+        return wrapped(f"{numbers:>6}  ", self.clauses())
 
     def clauses(self) -> list[str]:
         head = f"{listed(self.nodes)} {self.what}".strip()
@@ -81,7 +84,7 @@ class Entry:
             head = f"{listed(self.nodes)} get{'s' * (len(self.nodes) == 1)} {self.what} from {listed(self.sources)}"
         lost = ", ".join(f"{kind} to {' '.join(targets)}" for kind, targets in self.lost.items())
         parts = [*self.effects, *([f"LOST: {lost}"] if lost else [])]
-        clauses = [f"{head}{self.mark and f' {self.mark}'}{':' * bool(parts)}", *(f"{each}," for each in parts[:-1])]
+        clauses = [f"{head}{self.mark and f' {self.mark}'}{':' * bool(parts)}", *(f"{part}," for part in parts[:-1])]
         return [*clauses, *parts[-1:]]
 
 
@@ -102,7 +105,9 @@ def quoted(printed: Sequence[str], folds: bool) -> Iterator[str]:
 def wrapped(opening: str, clauses: Sequence[str]) -> Iterator[str]:
     """Lines break between clauses, and within one only if it is too long for a line."""
     indent = f"{MARGIN}    "
-    pieces = (word for each in clauses for word in (each.split(" ") if len(each) > WIDTH - len(indent) else (each,)))
+    pieces = (
+        word for clause in clauses for word in (clause.split(" ") if len(clause) > WIDTH - len(indent) else (clause,))
+    )
     line = ""
     for piece in pieces:
         if line and len(line) + 1 + len(piece) > WIDTH:
@@ -118,17 +123,17 @@ class Story:
     def __init__(self, cluster: Cluster, narrator: Narrator, broken: Broken) -> None:
         self._cluster, self._narrator, self._writer = cluster, narrator, narrator.writer
         self._check, self._finding, self._cause = broken.check, broken.finding, broken.cause
-        self._calm = next((each for each in cluster.steps if each.kind == CALM), None)
-        steps = [each for each in cluster.steps if self._calm is None or each.at <= self._calm.at]
+        self._calm = next((step for step in cluster.steps if step.kind == CALM), None)
+        steps = [step for step in cluster.steps if self._calm is None or step.at <= self._calm.at]
         self._scenes = narrator.scenes(steps)
         self._operations = cluster.clients.history.operations
-        self._asks = {each.at: each for each in cluster.steps if each.kind == ASK}
-        self._shows_saves = any(each.kind == RESTART for each in steps)
+        self._asks = {step.at: step for step in cluster.steps if step.kind == ASK}
+        self._shows_saves = any(step.kind == RESTART for step in steps)
         self._shows_time = any(scene.step.timer == WAKE or _is_a_time(scene.after) for scene in self._scenes)
         self._entries = [self._entry(number, scene) for number, scene in enumerate(self._scenes, 1)]
 
     def lines(self, folds: bool) -> list[str]:
-        """Each has 100 columns at most."""
+        """The story in lines of at most `WIDTH` columns. If it `folds`, a long one is shortened."""
         entries, found = self._joined(self._entries), []
         for node, boot in self._narrator.boots.items():
             if boot.printed and not (folds and entries):
@@ -160,8 +165,17 @@ class Story:
         latest = dict(self._narrator.boots)
         for scene, entry in zip(self._scenes, self._entries, strict=True):
             step, packet = scene.step, None if scene.to_itself else scene.step.packet
-            state = latest[scene.node] = latest[scene.node] if step.kind in (STALL, MEMBERS) else scene
+            if step.kind not in (STALL, MEMBERS):  # These steps have no turn, so their scenes have no attributes.
+                latest[scene.node] = scene
+            state = latest[scene.node]
+            if scene.to_itself:
+                source, sent_in = scene.node, entry.first - 1
+            elif packet:
+                source, sent_in = packet.source, self._number(packet.sent_at)
+            else:
+                source, sent_in = step.client, 0
             message = scene.to_itself or (packet and packet.message)
+            request_or_timer = step.call.request if step.call else step.timer
             lost = [*self._never_delivered(entry.first, scene)]
             yield ToldStep(
                 number=entry.first,
@@ -169,11 +183,11 @@ class Story:
                 kind=DELIVER if scene.to_itself else step.kind,
                 node=scene.node,
                 text=" ".join(entry.clauses()),
-                source=scene.node if scene.to_itself else packet.source if packet else step.client,
-                message_type=message.type_name if message else step.call.request if step.call else step.timer,
+                source=source,
+                message_type=message.type_name if message else request_or_timer,
                 what=entry.what,
                 mark=self._mark(entry.first, packet) if packet else "",
-                sent_in=self._number(packet.sent_at) if packet else entry.first - 1 if scene.to_itself else 0,
+                sent_in=sent_in,
                 changes=tuple(changes(scene.before, scene.after, with_old=step.kind == RESTART)),
                 printed=tuple(scene.printed),
                 sent=tuple((send.target, _type_of(send), "lost" * (send in lost)) for send in scene.sent),
@@ -184,7 +198,7 @@ class Story:
             )
 
     def _number(self, at: int) -> int:
-        """That of the first scene of the step at this time; 0 for the boots. All after the faults is one step."""
+        """The number of the first scene of the step at this time; 0 for the boots. All after the faults is one step."""
         if not self._scenes or at < self._cluster.steps[0].at:
             return 0
         return min(bisect_left(self._scenes, at, key=attrgetter("until")) + 1, len(self._scenes))
@@ -192,10 +206,8 @@ class Story:
     # ------------------------------------------------------------ single steps
 
     def _entry(self, number: int, scene: Scene) -> Entry:
-        step, entry = (
-            scene.step,
-            Entry(number, number, [scene.node], "", [], "", self._effects(scene), {}, scene.printed),
-        )
+        step = scene.step
+        entry = Entry(number, number, [scene.node], "", [], "", self._effects(scene), {}, scene.printed)
         if scene.to_itself is not None:
             entry.what, entry.sources = self._message(scene.to_itself), ["itself"]
         elif step.packet is not None:
@@ -203,7 +215,8 @@ class Story:
             entry.nodes, entry.what = [message.dest or scene.node], self._message(message)
             entry.sources = [message.src if step.packet.source == SERVICES_NODE else step.packet.source]
             if mark := self._mark(number, step.packet):
-                sent = f"step {cause}" if (cause := self._number(step.packet.sent_at)) else "the start"
+                sent_in = self._number(step.packet.sent_at)
+                sent = f"step {sent_in}" if sent_in else "the start"
                 entry.mark = f"AGAIN (a copy from {sent})" if mark == "copy" else f"LATE (from {sent})"
         elif step.kind == ASK:
             entry.what, entry.sources = self._request(step), [step.client]
@@ -214,8 +227,8 @@ class Story:
         for send in self._never_delivered(number, scene):
             entry.lost.setdefault(_type_of(send), []).append(send.target)
         entry.lost = {
-            kind: ["all"] if len({*each}) == len(self._cluster.names) - 1 > 1 else each
-            for kind, each in entry.lost.items()
+            kind: ["all"] if len({*targets}) == len(self._cluster.names) - 1 > 1 else targets
+            for kind, targets in entry.lost.items()
         }
         return entry
 
@@ -247,80 +260,80 @@ class Story:
         return result_of(operation, self._cluster.plan.settings.workload)
 
     def _mark(self, number: int, packet: Packet) -> str:
-        """A message is late if another has overtaken it, or a timeout, a request or a restart came meanwhile."""
+        """`copy`, `late` or nothing, for the packet that arrives in this scene.
+
+        It is late if another has overtaken it, or a timeout, a request or a restart came meanwhile.
+        """
         since = self._scenes[self._number(packet.sent_at) : number - 1]
         between = [scene.step for scene in since if scene.step.at > packet.sent_at]
-        if any(each.packet is packet for each in between):
+        if any(step.packet is packet for step in between):
             return "copy"
         link = self._cluster.links[packet.source, packet.target]
-        is_overtaken = any(each.packet in link[packet.place :] for each in between)
-        is_late = is_overtaken or any(each.kind in (FIRE, WAIT, RESTART, ASK, MEMBERS) for each in between)
+        is_overtaken = any(step.packet in link[packet.place :] for step in between)
+        is_late = is_overtaken or any(step.kind in (FIRE, WAIT, RESTART, ASK, MEMBERS) for step in between)
         return "late" if is_late else ""
 
     def _effects(self, scene: Scene) -> list[str]:
         found = changes(scene.before, scene.after, with_old=scene.step.kind == RESTART)
         if scene.saved and self._shows_saves:
             found.append(f"saves {listed([*dict.fromkeys(scene.saved)])}{' (not synced)' * scene.is_stalled}")
-        for each in scene.sent:
-            if each.target in self._cluster.clients.callers and each.target != SERVICES_NODE:
+        for send in scene.sent:
+            if send.target in self._cluster.clients.callers and send.target != SERVICES_NODE:
                 answered = (one for one in self._operations if scene.covers(one.ended_at))
-                found += [f"ANSWERS {one.client}: {self._result(one)}" for one in answered if one.client == each.target]
+                found += [
+                    f"{ANSWERS} {send.target}: {self._result(one)}" for one in answered if one.client == send.target
+                ]
         return list(dict.fromkeys(found))
 
     def _never_delivered(self, number: int, scene: Scene) -> Iterator[Send]:
-        """What the last steps send is merely still under way."""
+        """The lost messages of a scene. If only deliveries follow it, its messages are merely still under way."""
         if all(later.step.kind == DELIVER for later in islice(self._scenes, number, None)):
             return
         for send in scene.sent:
             link = self._cluster.links.get((scene.node, send.target), ())
-            packet = next((each for each in link if each.message is send.message and scene.covers(each.sent_at)), None)
+            packet = next(
+                (packet for packet in link if packet.message is send.message and scene.covers(packet.sent_at)), None
+            )
             if packet is not None and not packet.deliveries and SERVICES_NODE not in (packet.source, packet.target):
                 yield send
 
     # ------------------------------------------------------------ folding
 
     def _joined(self, entries: list[Entry]) -> list[Entry]:
-        """Several servers get the same message and do the same, or one gets the same from several."""
+        """Join neighbours in which several servers get the same and do the same, or one gets the same from several."""
         found: list[Entry] = []
-        for each in entries:
+        for entry in entries:
             last = found[-1] if found else None
-            if (
-                last is None
-                or not each.sources
-                or last.printed
-                or each.printed
-                or (last.what, last.mark) != (each.what, each.mark)
-            ):
-                found.append(each)
-            elif last.sources == each.sources and last.effects == each.effects and each.nodes[0] not in last.nodes:
-                found[-1] = replace(last, last=each.last, nodes=last.nodes + each.nodes, lost=_lost((last, each)))
-            elif last.nodes == each.nodes and each.sources[0] not in last.sources and not self._answers(last):
-                effects = self._net(last.first, each.last)[self._scenes[each.last - 1].node]
-                sources = last.sources + each.sources
-                found[-1] = replace(last, last=each.last, sources=sources, effects=effects, lost=_lost((last, each)))
+            if last is None or not _are_alike(last, entry):
+                found.append(entry)
+            elif last.sources == entry.sources and last.effects == entry.effects and entry.nodes[0] not in last.nodes:
+                found[-1] = replace(last, last=entry.last, nodes=last.nodes + entry.nodes, lost=_lost((last, entry)))
+            elif last.nodes == entry.nodes and entry.sources[0] not in last.sources and not _answers_in(last.effects):
+                effects = self._net(last.first, entry.last)[self._scenes[entry.last - 1].node]
+                sources = last.sources + entry.sources
+                found[-1] = replace(last, last=entry.last, sources=sources, effects=effects, lost=_lost((last, entry)))
             else:
-                found.append(each)
+                found.append(entry)
         return found
-
-    def _answers(self, entry: Entry) -> bool:
-        return any(each.startswith("ANSWERS") for each in entry.effects)
 
     def _net(self, first: int, last: int) -> dict[str, list[str]]:
         """By server: what these scenes together have done."""
         scenes, found = self._scenes[first - 1 : last], {}
-        for node in dict.fromkeys(each.node for each in scenes):
-            own = [each for each in scenes if each.node == node]
-            whole = replace(own[-1], before=own[0].before, saved=[name for each in own for name in each.saved], sent=[])
-            answers = (text for each in own for text in self._effects(each) if text.startswith("ANSWERS"))
+        for node in dict.fromkeys(scene.node for scene in scenes):
+            own = [scene for scene in scenes if scene.node == node]
+            whole = replace(
+                own[-1], before=own[0].before, saved=[name for scene in own for name in scene.saved], sent=[]
+            )
+            answers = (answer for scene in own for answer in _answers_in(self._effects(scene)))
             found[node] = [*self._effects(whole), *answers]
         return found
 
     def _folded(self, entries: list[Entry]) -> list[Entry]:
-        """Early exchanges are folded first: they set the stage, and the harm is done later."""
+        """Fold exchanges until the story is short. Early ones go first, because the harm is done later."""
         found: list[Entry] = []
         if _height(entries) <= ENOUGH:
             return entries
-        exchanges = self._exchanges([each for each in entries if not self._is_idle(each)] or entries)
+        exchanges = self._exchanges([entry for entry in entries if not self._is_idle(entry)] or entries)
         height = _height(chain(*exchanges))
         for exchange in exchanges:
             if height > ENOUGH and len(exchange) > 2 and exchange[-1] is not entries[-1]:
@@ -328,15 +341,14 @@ class Story:
                 height -= _height(exchange) - _height(found[-1:])
             else:
                 found += exchange
-        return [
-            replace(each, first=last + 1)
-            for each, last in zip(found, (0, *(each.last for each in found)), strict=False)
-        ]
+        # Each entry begins where the one before has ended, so that it covers the idle ones that were dropped.
+        ends = (0, *(entry.last for entry in found))
+        return [replace(entry, first=end + 1) for entry, end in zip(found, ends, strict=False)]
 
     def _is_idle(self, entry: Entry) -> bool:
-        """A timer that does nothing only has to run out because a later one does. It joins the next line.
+        """Whether the entry is a timer that does nothing, or only repeats messages that are lost again.
 
-        So does one that changes nothing, and only repeats messages that are lost again.
+        Such a timer only has to run out because a later one does, so it joins the next line.
         """
         scene = self._scenes[entry.first - 1]
         if scene.step.timer in ("", NEWS) or entry.effects or entry.printed or entry.last == len(self._scenes):
@@ -346,27 +358,28 @@ class Story:
         return not scene.sent or (is_unheard and any(other.lost.keys() == entry.lost.keys() for other in earlier))
 
     def _exchanges(self, entries: list[Entry]) -> list[list[Entry]]:
+        """The entries in groups: a timer or a request, with the messages that follow it and are not late or copies."""
         found: list[list[Entry]] = []
-        for each in entries:
-            scene = self._scenes[each.first - 1]
+        for entry in entries:
+            scene = self._scenes[entry.first - 1]
             origin = self._scenes[found[-1][0].first - 1].step if found else None
             packet = scene.step.packet
             follows = origin is not None and (scene.to_itself or (packet is not None and packet.sent_at >= origin.at))
-            if follows and origin and origin.kind in (FIRE, ASK) and not (each.mark and packet):
-                found[-1].append(each)
+            if follows and origin and origin.kind in (FIRE, ASK) and not (entry.mark and packet):
+                found[-1].append(entry)
             else:
-                found.append([each])
+                found.append([entry])
         return found
 
     def _fold(self, exchange: list[Entry]) -> Entry:
         first, last = exchange[0], exchange[-1]
         net, actor = self._net(first.first, last.last), first.nodes[0]
-        others = [name for name in dict.fromkeys(name for each in exchange for name in each.nodes) if name != actor]
-        kinds = dict.fromkeys(each.what.partition("(")[0] for each in exchange[1:])
+        others = [name for name in dict.fromkeys(name for entry in exchange for name in entry.nodes) if name != actor]
+        kinds = dict.fromkeys(entry.what.partition("(")[0] for entry in exchange[1:])
         how = f"and is elected after talking to {listed(others)}" if "role=leader" in net[actor] and others else ""
         how = how or f"and talks to {listed(others or ['itself'])} ({', '.join(kinds)})"
         effects = net.pop(actor)
-        are_voters = "role=leader" in effects and all({*each} <= {*effects} for each in net.values())
+        are_voters = "role=leader" in effects and all({*changed} <= {*effects} for changed in net.values())
         for same, nodes in groupby((name for name in net if net[name] and not are_voters), key=net.__getitem__):
             effects += [f"on {listed(list(nodes))}: {same[0]}", *same[1:]]
         mark = f"{first.mark} {how}".strip()
@@ -395,7 +408,7 @@ class Story:
         return [*facts, *map(self._fact, (*self._refused_and_seen(proof), *proof)), *self._overdue()]
 
     def _refused_and_seen(self, proof: Sequence[Operation]) -> Iterator[Operation]:
-        """A checker leaves out the requests that have failed. One whose value a client has seen is the cause."""
+        """The failed writes whose values appear in the proof. They are the cause, but a checker leaves them out."""
         seen = {int(number) for part in proof for number in re.findall(r"\d+", f"{part.argument} {part.result}")}
         known = {part.invoked_at for part in proof}
         for operation in self._operations:
@@ -406,12 +419,12 @@ class Story:
                     yield operation
 
     def _last_number(self, at: int) -> int:
-        return sum(each.step.at <= at for each in self._scenes)
+        return sum(scene.step.at <= at for scene in self._scenes)
 
     def _fact(self, operation: Operation) -> Fact:
-        """The checker may have its own copy of the operation, so it is found by its time."""
+        """What became of an operation of the proof. The checker may have copied it, so it is found by its time."""
         step = self._asks[operation.invoked_at or 0]
-        whole = next(each for each in self._operations if each.invoked_at == step.at)
+        whole = next(candidate for candidate in self._operations if candidate.invoked_at == step.at)
         began, asked = self._number(step.at), f"{step.client}'s {self._request(step)} at {step.node}"
         if whole.ended_at is None:
             return Fact(f"Step {began}: {asked} begins, and is never answered.", began, began, step.node)
@@ -426,8 +439,8 @@ class Story:
         return Fact(text, began, ended, step.node)
 
     def _overdue(self) -> Iterator[Fact]:
-        """A server that answers while one of its timers is overdue may have relied on that timer."""
-        ends = [each.ended_at for each in self._finding.evidence if isinstance(each, Operation)]
+        """The timers that were overdue when a server answered. It may have relied on them."""
+        ends = [part.ended_at for part in self._finding.evidence if isinstance(part, Operation)]
         for number, scene in enumerate(self._scenes, 1):
             if scene.step.kind == ASK and scene.step.at in ends and scene.overdue and scene.to_itself is None:
                 timers = f"timer{'s' * (len(scene.overdue) > 1)} {listed(scene.overdue)}"
@@ -436,24 +449,33 @@ class Story:
                 yield Fact(text, number, number, scene.node)
 
 
+def _are_alike(one: Entry, other: Entry) -> bool:
+    """Whether both tell of the same message in the same way, and have no printed lines."""
+    is_same = (one.what, one.mark) == (other.what, other.mark)
+    return is_same and bool(other.sources) and not (one.printed or other.printed)
+
+
+def _answers_in(effects: Iterable[str]) -> list[str]:
+    return [effect for effect in effects if effect.startswith(ANSWERS)]
+
+
 def _height(entries: Iterable[Entry]) -> int:
     return sum(1 for entry in entries for _ in entry.lines())
 
 
 def _abridged(entries: list[Entry]) -> list[Entry]:
-    """A server that stops after hundreds of requests has a story of as many lines."""
+    """Leave out the middle of a long story, such as that of a server that stops after hundreds of requests."""
     middle = entries[BEGINNING:-END]
     if len(middle) < BEGINNING:
         return entries
-    answers = sum(effect.startswith("ANSWERS") for entry in middle for effect in entry.effects)
-    gap = Entry(
-        middle[0].first, middle[-1].last, [], f"(left out, with {counted(answers, 'answer')})", [], "", [], {}, []
-    )
+    answers = sum(len(_answers_in(entry.effects)) for entry in middle)
+    left_out = f"(left out, with {counted(answers, 'answer')})"
+    gap = Entry(middle[0].first, middle[-1].last, [], left_out, [], "", [], {}, [])
     return [*entries[:BEGINNING], gap, *entries[-END:]]
 
 
 def _fate_of_saves(restart: Step) -> str:
-    """Where one name was saved several times, the disk may keep an older value."""
+    """What a power loss keeps and loses. Where one name was saved several times, the disk may keep an older value."""
     names = [*map(name_on_disk, restart.unsynced)]
     kept, lost = ([*dict.fromkeys(part)] for part in (names[: restart.amount], names[restart.amount :]))
     losses = listed([f"the last {name}" if name in kept else name for name in lost])
@@ -472,11 +494,11 @@ def _is_a_time(value: Any) -> bool:
 
 def _lost(entries: Sequence[Entry]) -> dict[str, list[str]]:
     found: dict[str, list[str]] = {}
-    for kind, targets in (pair for each in entries for pair in each.lost.items()):
+    for kind, targets in (pair for entry in entries for pair in entry.lost.items()):
         found[kind] = [*dict.fromkeys((*found.get(kind, ()), *targets))]
     return found
 
 
 def _without_lines(sentence: str) -> str:
-    """Checkers of histories name operations by their lines in a file, and there is none."""
+    """The sentence without the lines of a history's file, by which checkers name operations. There is no such file."""
     return re.sub(r" (by|at|on) line \d+", "", sentence)

@@ -35,7 +35,7 @@ class Tupled(list[Any]):
 
 
 class Writer:
-    """It knows the requests of the workload, because servers put them into their logs and messages."""
+    """Writes a user's values briefly. It knows the workload's requests, which servers put into logs and messages."""
 
     def __init__(self, requests: Mapping[str, Rpc], shows_keys: bool) -> None:
         self._requests, self._shows_keys = requests, shows_keys
@@ -55,9 +55,9 @@ class Writer:
         if not depth or callable(value):
             return Words("…")
         if isinstance(value, set | frozenset):
-            return Words(f"{{{', '.join(sorted(text(self.plain(each, depth - 1)) for each in value))}}}")
+            return Words(f"{{{', '.join(sorted(text(self.plain(item, depth - 1)) for item in value))}}}")
         if isinstance(value, list | tuple | deque):
-            items = [self.plain(each, depth - 1) for each in list(value)[:MOST_ITEMS]]
+            items = [self.plain(item, depth - 1) for item in list(value)[:MOST_ITEMS]]
             return Tupled(items) if isinstance(value, tuple) else items
         if isinstance(value, dict) and {*value} == {"type", "fields", "module"}:  # The record of a machine.
             return self.plain(value["fields"], depth)
@@ -67,7 +67,7 @@ class Writer:
         if fields is None:
             return Words(type(value).__name__)
         pairs = list(fields.items())[:MOST_ITEMS]
-        return {text(self.plain(key, 2)): self.plain(each, depth - 1) for key, each in pairs}
+        return {text(self.plain(key, 2)): self.plain(item, depth - 1) for key, item in pairs}
 
     def request(self, body: Mapping[str, Any]) -> str:
         """`write 101`; empty if this is no client's request."""
@@ -85,14 +85,14 @@ class Writer:
     def message(self, body: Mapping[str, Any]) -> str:
         """`vote(term=1 last=[0, 0])`."""
         fields = body["fields"] if "module" in body and isinstance(body.get("fields"), dict) else body
-        shown = (f"{name}={short(self.plain(each))}" for name, each in fields.items() if name not in ADDRESSING)
+        shown = (f"{name}={short(self.plain(item))}" for name, item in fields.items() if name not in ADDRESSING)
         inside = " ".join(shown)
         return f"{body.get('type', '')}({inside})" if inside else str(body.get("type", "a message"))
 
 
 def transaction(steps: Any) -> str:
     """`[append k1 101, r k2]`."""
-    if not isinstance(steps, list) or not all(isinstance(each, list) and len(each) == 3 for each in steps):
+    if not isinstance(steps, list) or not all(isinstance(step, list) and len(step) == 3 for step in steps):
         return text(steps)
     return text([Words(f"{f} k{key}{'' if value is None else f' {text(value)}'}") for f, key, value in steps])
 
@@ -104,7 +104,7 @@ def text(value: Any) -> str:
     if isinstance(value, list):
         return f"[{', '.join(map(text, value))}]"
     if isinstance(value, dict):
-        return f"{{{', '.join(f'{key}: {text(each)}' for key, each in _grouped(value).items())}}}"
+        return f"{{{', '.join(f'{key}: {text(item)}' for key, item in _grouped(value).items())}}}"
     if isinstance(value, float):
         return f"{round(value, 4):.10g}"
     return '""' if value == "" else str(value)
@@ -112,9 +112,9 @@ def text(value: Any) -> str:
 
 def _grouped(values: dict[str, Any]) -> dict[str, Any]:
     """Servers with the same number share an entry: `{n1 n2: 0}`."""
-    if not all(re.fullmatch(r"n\d+", key) and type(each) is int for key, each in values.items()):
+    if not all(re.fullmatch(r"n\d+", key) and type(item) is int for key, item in values.items()):
         return values
-    return {" ".join(key for key in values if values[key] == each): each for each in values.values()}
+    return {" ".join(key for key in values if values[key] == number): number for number in values.values()}
 
 
 def as_json(value: Any) -> Any:
@@ -140,7 +140,9 @@ def result_of(operation: Operation, workload: str) -> str:
         return transaction(value)
     if operation.f in ("send", "poll"):
         return f"offset {value[0][2][0]}" if operation.f == "send" else short(value[0][1])
-    return "no value" if value is None and operation.f == "get" else "ok" if value is None else short(value)
+    if value is None:
+        return "no value" if operation.f == "get" else "ok"
+    return short(value)
 
 
 def short(value: Any, longest: int = LONGEST) -> str:
@@ -151,11 +153,11 @@ def short(value: Any, longest: int = LONGEST) -> str:
 
 def changes(before: Mapping[str, Any], after: Mapping[str, Any], with_old: bool = False) -> list[str]:
     """`term=2`, `match[n1]=3` or `log+=[…]` for each attribute that differs."""
-    return [each for name, new in after.items() for each in _changes(name, before.get(name, ...), new, with_old)]
+    return [change for name, new in after.items() for change in _changes(name, before.get(name, ...), new, with_old)]
 
 
 def _changes(name: str, old: Any, new: Any, with_old: bool) -> Iterator[str]:
-    """`old` is `...` for a new attribute. Of a long value, only the part that differs is written."""
+    """How one attribute has changed. `old` is `...` for a new one. Of a long value, only what differs is written."""
     if old == new and not (with_old and text(old) != text(new)):
         return
     are_lists = isinstance(old, list) and type(new) is type(old)

@@ -26,10 +26,11 @@ def end(failure: str = "") -> NoReturn:
     SCHEDULER.finish(Exit(failure))
 
 
-def refuse(action: str, where: str = "", remedy: str = "") -> NoReturn:
+def refuse(action: str, where: str = "", remedy: str = "", needs_another_process: bool = False) -> NoReturn:
     """End the run. `action` follows the program's name, as in "starts a subprocess"."""
     output.finish()
-    SCHEDULER.finish(Refuse(f"{action}{where or here()}, which cannot be simulated; {remedy or ALTERNATIVE}"))
+    reason = f"{action}{where or here()}, which cannot be simulated"
+    SCHEDULER.finish(Refuse(reason, remedy or ALTERNATIVE, needs_another_process))
 
 
 def here() -> str:

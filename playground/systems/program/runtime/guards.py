@@ -51,7 +51,7 @@ def refuse_process() -> NoReturn:
     packages = (str(each.f_globals.get("__name__")).partition(".")[0] for each in frames)
     passed = ("playground", "billiard", "multiprocessing", "subprocess", "os")
     caller = next((each for each in packages if each not in passed), "")
-    refuse(PROCESS, remedy=REMEDIES.get(caller, ""))
+    refuse(PROCESS, remedy=REMEDIES.get(caller, ""), needs_another_process=True)
 
 
 if sys.platform == "linux":

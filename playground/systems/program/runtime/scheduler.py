@@ -126,9 +126,7 @@ class Scheduler:
         """
         me = self.current
         if me.real_ident != get_ident():
-            self.finish(
-                Refuse(f"waits in a thread that code in C has started, which cannot be simulated; {ALTERNATIVE}")
-            )
+            self.finish(Refuse("waits in a thread that code in C has started, which cannot be simulated", ALTERNATIVE))
         if timeout is None or timeout > LONGEST_WAIT:
             due = None
         else:

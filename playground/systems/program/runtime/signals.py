@@ -80,7 +80,7 @@ def _kill(pid: int, number: int) -> None:
     if pid == os.getpid() and number:
         _raise(number)
     elif pid != os.getpid() and number:
-        refuse("sends a signal to another process")
+        refuse("sends a signal to another process", needs_another_process=True)
     elif pid != os.getpid():
         raise ProcessLookupError("No such process")  # Signal 0 asks whether the owner of a pid file still lives.
 

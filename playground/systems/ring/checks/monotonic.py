@@ -16,7 +16,7 @@ from playground.checks.verdict import CheckResult
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.ledger import Asking, Written, overlap
-from playground.systems.ring.checks.sentences import found, moment, version
+from playground.systems.ring.checks.sentences import found, moment, values, version
 
 MONOTONIC_READS = "monotonic-reads"
 
@@ -70,7 +70,8 @@ class MonotonicReads:
         settings = self.evidence.settings
         strict = settings.blocking_read_repair and not settings.sloppy_quorum
         if strict and overlap(now.r, before.r, max(now.n, before.n)):
-            self.found.add(MONOTONIC_READS, sentence, (asking.client, before.source, now.source), at=now.at)
+            nodes = asking.client, before.source, now.source
+            self.found.add(MONOTONIC_READS, sentence, nodes, at=now.at, missed=values(missing.version))
 
     def result(self) -> CheckResult:
         """The verdict so far."""

@@ -18,7 +18,7 @@ from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.ledger import Asking, Written, overlap
 from playground.systems.ring.checks.revivals import Revivals
-from playground.systems.ring.checks.sentences import as_hint, found, moment, names, version
+from playground.systems.ring.checks.sentences import as_hint, found, moment, names, values, version
 
 FRESH_READS = "fresh-reads"
 NO_RESURRECTION = "no-resurrection"
@@ -50,11 +50,12 @@ class Reads:
                 self._look_for_a_loss(asking, source, versions, at, written)
             self._look_for_the_dead(asking, source, versions, at, written)
         if missed:
-            nodes, where = (asking.client, source), self._where(missed[0], source, answered)
-            self.found.add(FRESH_READS, _stale(asking, source, versions, missed[0]), nodes, where, at)
-            if strict := [each for each in missed if self._is_strict(asking, each)]:
-                where = self._where(strict[0], source, answered)
-                self.found.add(STRICT_READS, _stale(asking, source, versions, strict[0]), nodes, where, at)
+            strict = [written for written in missed if self._is_strict(asking, written)]
+            for check, writes in ((FRESH_READS, missed), (STRICT_READS, strict)):
+                if writes:
+                    first = writes[0]
+                    sentence, where = _stale(asking, source, versions, first), self._where(first, source, answered)
+                    self.found.add(check, sentence, (asking.client, source), where, at, missed=values(first.version))
 
     def count_if_stale(self, asking: Asking, versions: Versions) -> None:
         """For the screen, a read is stale whether or not its quorum promises a fresh one.
@@ -120,9 +121,8 @@ class Reads:
         for each in versions.siblings:
             if each.dot != by.dot and knows(by.clock, each.dot) and self._is_a_resurrection(versions, by):
                 sentence = f"{asking.client} read {_replaced(each, by)}"
-                self.found.add(
-                    NO_RESURRECTION, sentence, (asking.client, source), self.revivals.cause(each.dot, by), at
-                )
+                nodes, cause = (asking.client, source), self.revivals.cause(each.dot, by)
+                self.found.add(NO_RESURRECTION, sentence, nodes, cause, at, missed=values(by.version))
 
     def _is_a_resurrection(self, versions: Versions, by: Written) -> bool:
         """Whether a replaced version has come back. If the replacement is still stored and the read only missed it, the

@@ -52,6 +52,11 @@ def found(siblings: Iterable[Version]) -> str:
     return " | ".join(value(each.value) for each in siblings if not each.deleted) or "nothing"
 
 
+def values(written: Version) -> tuple[str, ...]:
+    """What a read lacks that has missed this version, for `Finding.missed`."""
+    return () if written.deleted else (str(written.value),)
+
+
 def table(ring: Ring) -> str:
     """The members, `n1 n2 n3`, and any pending change."""
     coming = f" (changing to {_members(ring.coming)})" if ring.coming else ""
