@@ -50,7 +50,7 @@ Microseconds = Annotated[int, "us"]
 
 
 class Torn(Record, frozen=True):
-    """In place of a journal's last record whose checksum does not match, because a power loss cut off the write."""
+    """Stands in for a journal's last record if a power loss cut off its write, so that its checksum does not match."""
 
 
 class Cell(Record, frozen=True):
@@ -237,7 +237,7 @@ class Rule(_Citation):
     """
 
     sentence = ""
-    """It is no third item of the tuple, because plug-ins unpack a rule into its id and its source."""
+    """An attribute and not a third item of the tuple, because plug-ins unpack a rule into its id and its source."""
 
     def __new__(cls, id: str, source: str, sentence: str = "") -> Rule:
         rule = super().__new__(cls, id, source)
@@ -257,7 +257,7 @@ class Rule(_Citation):
         return Rule(self.id, self.source, sentence)
 
     def words(self, /, **values: object) -> Words:
-        """The sentence or clause with its values. It can be a value of a note in turn."""
+        """This rule's sentence or clause with its values. The result can itself be a value in another note."""
         return Words(self, values)
 
     def note(self, cited: Rule | None = None, /, **values: object) -> Note:
@@ -271,13 +271,16 @@ LONGEST_VALUE, SHORTENED_VALUE = 400, 40
 
 @final
 class Words(msgspec.Struct, frozen=True, gc=False):
-    """A rule's sentence with its values, which must be immutable: most are never read, and the others much later."""
+    """A rule's sentence with its values.
+
+    The text is only put together when someone reads it, which may be much later, so the values must be immutable.
+    """
 
     rule: Rule
     values: dict[str, Any]
 
     def __hash__(self) -> int:
-        return hash((self.rule, *(each for each in self.values.values() if type(each) in (int, str))))
+        return hash((self.rule, *(value for value in self.values.values() if type(value) in (int, str))))
 
     def __str__(self) -> str:
         """The short text that scripts read: the one that a release gave to this rule, or else the `predicate`."""
@@ -302,6 +305,7 @@ class Words(msgspec.Struct, frozen=True, gc=False):
 
     def predicate(self) -> str:
         """`votes for n3 in term 1`: the sentence for a place that names the node already."""
+        # Drop the subject `@`, together with a single opening word. After a longer opening it reads "the node".
         before, _, rest = self.rule.sentence.partition("@ ")
         words = Words(self.rule.worded(rest), self.values) if rest and before.count(" ") <= 1 else self
         return words.sentence("the node").removesuffix(".")

@@ -118,7 +118,7 @@ class Agenda:
         """Plan an item for the instant `at`, after those that are planned for it already."""
         self._count = ticket = self._count + 1  # What `ticket` does, without a call for every packet.
         if self._seed is not None:
-            ticket |= self._place(at, item) << 64
+            ticket |= self._place(at, item) << 64  # The high bits decide, so the count only breaks ties.
         heappush(self.timers if type(item) is TimerDue else self.heap, (at, ticket, item))
 
     def ticket(self, at: int, item: Item) -> int:
@@ -163,10 +163,11 @@ class Agenda:
 
     def take_arrivals(self, wanted: Callable[[Arrival], bool]) -> list[Arrival]:
         """Remove the packets under way that are `wanted`, and return them in the order of arrival."""
-        taken = sorted([e for e in self.heap if type(e[2]) is Arrival and wanted(e[2])], key=_order)
+        taken = sorted([entry for entry in self.heap if type(entry[2]) is Arrival and wanted(entry[2])], key=_order)
         if taken:
-            tickets = {e[1] for e in taken}
-            self.heap[:] = [e for e in self.heap if e[1] not in tickets]
+            tickets = {ticket for _, ticket, _ in taken}
+            # In place, because the world's main loop holds this list.
+            self.heap[:] = [entry for entry in self.heap if entry[1] not in tickets]
             heapify(self.heap)
         return [item for _, _, item in taken if isinstance(item, Arrival)]
 
@@ -179,12 +180,12 @@ def is_of_kind(message: Record, kind: str) -> bool:
     """Whether `kind` names the message's type, one that it extends, or a message inside it, as in a segment."""
     if kind in _names_of(type(message)) or type_name(message) == kind:
         return True
-    return any(isinstance(each, Record) and is_of_kind(each, kind) for each in astuple(message))
+    return any(isinstance(part, Record) and is_of_kind(part, kind) for part in astuple(message))
 
 
 @cache
 def _names_of(kind: type) -> frozenset[str]:
-    return frozenset(each.__name__ for each in kind.__mro__)
+    return frozenset(base.__name__ for base in kind.__mro__)
 
 
 def is_between(source: str, target: str, packet: Arrival, kind: str = "") -> bool:

@@ -158,13 +158,13 @@ class PlaygroundApp(App[int]):
         return self.main.is_active and not self.main.reads_keys and isinstance(self.main.focused, Part)
 
     def update_styles(self, node: DOMNode, animate: bool = True) -> None:
-        """Nothing here has a transition, but only with `animate` does Textual skip widgets with unchanged styles."""
+        """Always pass `animate`: nothing here has a transition, but only then does Textual skip unchanged widgets."""
         super().update_styles(node, animate=True)
 
     # ------------------------------------------------------------ another main screen
 
     async def _close_main(self) -> MainScreen:
-        """A thread can have one run at a time, so the old one is closed before the next is made."""
+        """Close the main screen and its run, and return the screen. A thread can have only one open run."""
         while len(self.screen_stack) > 1:
             await self.pop_screen()
         self.main.farewell()  # A lesson saves its progress.
@@ -247,8 +247,7 @@ class PlaygroundApp(App[int]):
     # ------------------------------------------------------------ the end
 
     def _handle_exception(self, error: Exception) -> None:
-        """Textual calls this with an exception of a widget, a timer or a worker. It is reported once the terminal is
-        back.
+        """Keep the exception of a widget, a timer or a worker, to report it once the terminal is restored.
 
         An exception after the app has exited is dropped: a key that was still queued then finds no screen.
         """
@@ -264,7 +263,7 @@ class PlaygroundApp(App[int]):
         self._close_messages_no_wait()
 
     def _on_loop_failed(self, loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
-        """An exception in a callback of the event loop, such as one that runs the world."""
+        """End the app after an exception in a callback of the event loop, such as one that runs the world."""
         if isinstance(error := context.get("exception"), Exception):
             self._handle_exception(error)
 
@@ -277,7 +276,7 @@ class PlaygroundApp(App[int]):
             self._driver.close()
 
     def close(self) -> None:
-        """Give the thread back. Closing twice is fine."""
+        """Close the run, so that this thread can have another. Closing twice is fine."""
         self._until_closed.close()
         self.main.run.close()
 
@@ -480,7 +479,8 @@ def _title(recording: Recording | None, saved_run: Sequence[str]) -> str:
 
 
 def lesson_screen(lesson: Sitting, config: Config) -> MainScreen:
-    """Imported here because loading a lesson's Markdown takes a tenth of a second, and most runs have no lesson."""
+    """The main screen with a lesson beside it."""
+    # Importing the widgets for Markdown takes a tenth of a second, and most runs have no lesson.
     from tui.live.lesson import LessonRun, Taught
     from tui.screens.lesson import LessonScreen
 

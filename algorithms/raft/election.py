@@ -37,7 +37,9 @@ def election_timeout(state: State) -> None:
 def may_campaign(state: State) -> bool:
     """Whether this server votes in a configuration that is committed, or that may yet turn out to be (dissertation
     4.2.2). A wiped server does not believe the configurations that were replaced before it lost its log."""
-    votes = any(is_voter(each, state.name) for each in state.log.configurations_since(state.commit_index))
+    votes = any(
+        is_voter(configuration, state.name) for configuration in state.log.configurations_since(state.commit_index)
+    )
     if votes and state.log.last_index < state.joins_at:
         return False
     return votes

@@ -75,8 +75,11 @@ def check_linearizable(
     first = min(wrong, key=wrong.__getitem__, default=None)
     witness = shortest(by_key[first], *wrong[first], expired, initial) if wrong and explain else None
     names = {key: found[0].key for key, found in by_key.items()}
+    holds: Holds = not wrong
+    if undecided and not wrong:
+        holds = None
     return LinearizabilityResult(
-        False if wrong else None if undecided else True,
+        holds,
         count,
         len(by_key),
         tuple(names[key] for key in wrong),
@@ -134,11 +137,14 @@ class _Rounds:
             self.wrong[key] = search.end_of_prefix, search.visited
 
     def _is_legal_with_fewer(self, operations: list[Operation], steps: int) -> bool:
-        """A cas with an unknown end may have done nothing, so a history that is legal without it is legal with it."""
+        """Whether the history is legal without the cas operations that nobody saw.
+
+        A cas with an unknown end may have done nothing, so a history that is legal without it is legal with it.
+        """
         fewer = _without_unseen_cas(operations)
-        return len(fewer) < len(operations) and bool(
-            Search(Problem(fewer, initial=self.initial), self.expired).run(steps)
-        )
+        if len(fewer) == len(operations):
+            return False
+        return bool(Search(Problem(fewer, initial=self.initial), self.expired).run(steps))
 
 
 def _without_unseen_cas(operations: list[Operation]) -> list[Operation]:
@@ -147,12 +153,14 @@ def _without_unseen_cas(operations: list[Operation]) -> list[Operation]:
     In an outage clients make long chains of them, which the search would try in every combination.
     """
     unseen: dict[Atom, list[Operation]] = {}
-    for each in operations:
-        if each.f == "cas" and each.outcome == "info":
-            unseen.setdefault(arguments(each)[1], []).append(each)
-    seen = [expected(each) for each in operations if each.outcome == "ok" and observes(each)]
-    while seen:
+    for operation in operations:
+        if operation.f == "cas" and operation.outcome == "info":
+            unseen.setdefault(arguments(operation)[1], []).append(operation)
+    seen = [expected(operation) for operation in operations if operation.outcome == "ok" and observes(operation)]
+    while seen:  # A cas whose value was seen did happen, so it has in turn seen the value that it expected.
         seen += map(expected, unseen.pop(seen.pop(), ()))
     return [
-        each for each in operations if (each.f, each.outcome) != ("cas", "info") or arguments(each)[1] not in unseen
+        operation
+        for operation in operations
+        if (operation.f, operation.outcome) != ("cas", "info") or arguments(operation)[1] not in unseen
     ]

@@ -25,7 +25,7 @@ from playground.session.recording import Recording
 from playground.session.session import Session, play_again, replay
 
 SEEDS = range(1, 21)
-"""Those under which a breakpoint is looked for."""
+"""The seeds under which a breakpoint is looked for."""
 TIME = re.compile(r"(?:(\w+)@)?(\d{1,9}(?:\.\d{1,6})?) ?s?")
 
 

@@ -82,13 +82,13 @@ class Run:
         self.given = given
         self._digest = Digest()
         spec = scenario.spec
-        self._services = [_checked_service(spec, each.name, system_of(each.kind)) for each in spec.services]
+        self._services = [_checked_service(spec, service.name, system_of(service.kind)) for service in spec.services]
         self._statistics = Statistics()
         clients = frozenset(spec.clients)
-        histories = (Watch(each.history.observe, each.name, clients) for each in self._services)
-        named = self._services if scenario.compare else []
-        self._tallies = tuple(Tally(each.name, each.kind, spec.clients) for each in named)
-        tallies = (Watch(each.observe, each.service) for each in self._tallies)
+        histories = (Watch(service.history.observe, service.name, clients) for service in self._services)
+        compared = self._services if scenario.compare else []
+        self._tallies = tuple(Tally(service.name, service.kind, spec.clients) for service in compared)
+        tallies = (Watch(tally.observe, tally.service) for tally in self._tallies)
         watching: tuple[Observer | Watch, ...] = (
             self._digest.observe,
             *histories,
@@ -110,9 +110,9 @@ class Run:
     def _attach_checkers(self) -> None:
         """Create the checkers of each service. They observe everything after the boot."""
         world, spec = self.session.world, self.scenario.spec
-        for service, each in zip(spec.services, self._services, strict=True):
-            each.checkers = each.kind.checking.all_checkers(world, service, spec.clients, each.history)
-            for checker in each.checkers:
+        for service, checked in zip(spec.services, self._services, strict=True):
+            checked.checkers = checked.kind.checking.all_checkers(world, service, spec.clients, checked.history)
+            for checker in checked.checkers:
                 if checker.observe is not None:
                     self.session.watch(service.name, checker.observe, getattr(checker, "sees_only_servers", False))
 
@@ -169,12 +169,12 @@ class Run:
     @property
     def operations(self) -> tuple[Operation, ...]:
         """The operations of all clients so far, service by service."""
-        return tuple(operation for each in self._services for operation in each.history.operations)
+        return tuple(operation for service in self._services for operation in service.history.operations)
 
     @property
     def histories(self) -> dict[str, tuple[Operation, ...]]:
         """The operations of all clients so far, by service."""
-        return {each.name: each.history.operations for each in self._services}
+        return {service.name: service.history.operations for service in self._services}
 
     @property
     def recording(self) -> Recording:
@@ -238,9 +238,9 @@ class Run:
 
     def follow(self, interventions: Iterable[Intervention], until: int) -> Iterator[int]:
         """Repeat commands like `replay`, and yield the virtual time at intervals."""
-        for each in interventions:
-            yield from self._go_to(each.at)
-            self.session.repeat(each, "the recording")
+        for command in interventions:
+            yield from self._go_to(command.at)
+            self.session.repeat(command, "the recording")
         yield from self._go_to(until)
 
     def settle(self) -> Iterator[int]:
@@ -251,14 +251,18 @@ class Run:
         self._liveness = with_core(liveness, self._script.schedule, self.histories)
 
     def _recorded_until(self, until: int) -> Iterator[Intervention]:
-        """The recorded commands that are due by `until`. One counts as repeated only when the next is asked for,
-        because a caller may stop `follow` while it is still on its way to the command."""
+        """The recorded commands that are due by `until`.
+
+        One counts as repeated only when the next is asked for, because a caller may stop `follow` while it is still on
+        its way to the command.
+        """
         commands = self._recorded.interventions if self._recorded else ()
         while self._repeated < len(commands) and commands[self._repeated].at <= until:
             yield commands[self._repeated]
             self._repeated += 1
 
     def _go_to(self, at: int) -> Iterator[int]:
+        """Run until `at`, and let the checkers look at the world on the way."""
         while self._now + LOOK < at:
             self.session.run_until(self._now + LOOK)
             self.look()
@@ -306,7 +310,7 @@ class Run:
             typed=self.scenario.typed,
             given=self.given,
             sections=tuple(filter(None, map(self._section, self._services))),
-            shown=(*(each for each in self._script.shown if GAP not in each.label), *self._compared()),
+            shown=(*(block for block in self._script.shown if GAP not in block.label), *self._compared()),
             files=self.session.remarks(),
             not_done=self._script.not_done(),
             warnings=(*self.session.remarks(warnings=True), *client_warnings(self.session)),
@@ -322,28 +326,34 @@ class Run:
         return list(self.session.interventions[: self._last_step[0] if self._liveness else None])
 
     def _sometimes(self) -> tuple[tuple[str, bool], ...]:
-        used = self._script.schedule.used_its_budget
-        checkers = (checker for each in self._services for checker in each.checkers)
-        hoped = (pair for each in checkers for pair in getattr(each, "sometimes", {}).items())
-        return (*self._script.sometimes.items(), *hoped, *([] if used is None else [(AT_THE_BUDGET, used)]))
+        """What the steps, the checkers and the random faults hope to see in some runs, and whether this one had it."""
+        hopes = list(self._script.sometimes.items())
+        for service in self._services:
+            for checker in service.checkers:
+                hopes += getattr(checker, "sometimes", {}).items()
+        if (used := self._script.schedule.used_its_budget) is not None:
+            hopes.append((AT_THE_BUDGET, used))
+        return tuple(hopes)
 
     def is_broken(self, check: str) -> bool:
         """Whether a check of `checks_of` fails on what has happened so far. Only its own checker is asked."""
-        service, _, name = check.rpartition(":")
-        checkers = (one for each in self._services if service in ("", each.name) for one in each.checkers)
-        results = (each for one in checkers if name in one.names for each in one.results(self.session.world, never))
-        return any(each.name == name and each.verdict == "fail" for each in results)
+        owner, _, name = check.rpartition(":")
+        services = (service for service in self._services if owner in ("", service.name))
+        checkers = (checker for service in services for checker in service.checkers if name in checker.names)
+        results = (result for checker in checkers for result in checker.results(self.session.world, never))
+        return any(result.name == name and result.verdict == "fail" for result in results)
 
     def _section(self, service: CheckedService) -> Section | None:
         return service.kind.inspection.section(self.session.world, service.name, self.session.ledgers.get(service.name))
 
     def _leaders(self) -> tuple[LeaderTerm, ...]:
         """The leaders of the first service whose servers have roles."""
-        timeline = next(
-            (self.session.timelines[each.name] for each in self._services if each.kind.inspection.roles), None
-        )
-        elected = timeline.elected if timeline is not None and timeline.kind.lists_leaders else ()
-        return tuple(LeaderTerm(each.since, each.term, each.node) for each in elected)
+        service = next((service for service in self._services if service.kind.inspection.roles), None)
+        if service is None:
+            return ()
+        timeline = self.session.timelines[service.name]
+        elected = timeline.elected if timeline.kind.lists_leaders else ()
+        return tuple(LeaderTerm(leadership.since, leadership.term, leadership.node) for leadership in elected)
 
     def _compared(self) -> tuple[ReportBlock, ...]:
         if not self._tallies:
@@ -355,19 +365,19 @@ class Run:
         return patience_on(self.scenario.spec.network.latency)
 
     def _histories(self) -> list[tuple[tuple[Operation, ...], System]]:
-        return [(each.history.operations, each.kind) for each in self._services]
+        return [(service.history.operations, service.kind) for service in self._services]
 
     def _stats(self) -> Stats:
         histories, world = self._histories(), self.session.world
-        outage = max(longest_outage(*each, self._patience, world) for each in histories)
-        wait = max(longest_wait(*each, world) for each in histories)
+        outage = max(longest_outage(operations, system, self._patience, world) for operations, system in histories)
+        wait = max(longest_wait(operations, system, world) for operations, system in histories)
         return self._statistics.stats(world.messages, self.operations, outage, self._leaders(), wait)
 
     def _verdicts(self, expired: Callable[[], bool]) -> Iterator[CheckResult]:
         """The results of the checkers, under the names in `check_names`."""
         kinds = {service.name: service.kind.name for service in self._services}
-        checkers = ((service.name, each) for service in self._services for each in service.checkers)
-        found = ((name, check) for name, each in checkers for check in each.results(self.session.world, expired))
+        checkers = ((service.name, checker) for service in self._services for checker in service.checkers)
+        found = ((name, check) for name, checker in checkers for check in checker.results(self.session.world, expired))
         for name, (service, check) in zip(check_names(self.scenario.spec), found, strict=False):
             assert name.endswith(check.name), f"The checker of {name} has reported {check.name}."
             rule = f"{kinds[service]}.{check.name}"
@@ -375,7 +385,7 @@ class Run:
 
     def _steps(self) -> CheckResult:
         claims = self._script.checked_claims()
-        wrong = [each for each in claims if not each.held]
+        wrong = [claim for claim in claims if not claim.held]
         if wrong:
             detail, findings = failed_steps(wrong, self.scenario.where)
             return CheckResult(STEPS, "fail", detail, findings, rule=STEPS, promise="all expected conditions come true")
@@ -392,13 +402,16 @@ def _exhaust(instants: Iterator[int]) -> None:
 
 
 def _seed_of(source: Source, seed: int | str | None) -> int | str:
-    return seed if seed is not None else 1 if isinstance(source, Spec) else source.seed
+    if seed is not None:
+        return seed
+    return 1 if isinstance(source, Spec) else source.seed
 
 
 def _checked_service(spec: Spec, name: str, kind: System) -> CheckedService:
     history = HistoryRecorder(name, spec.clients, kind.requests.reading)
-    presets = (each for each in spec.presets if spec.service_of(each).name == name)
-    for _, _, command in dict.fromkeys(entry for each in presets for entry in each.entries()):
+    # Clients may read what the disks held at the start. Several disks can hold one entry, which counts once.
+    presets = (preset for preset in spec.presets if spec.service_of(preset).name == name)
+    for _, _, command in dict.fromkeys(entry for preset in presets for entry in preset.entries()):
         if command is not None:
             history.assume(command)
     return CheckedService(name, kind, history)
@@ -436,7 +449,7 @@ def allowed_to_fail(scenario: Scenario) -> tuple[str, ...]:
     Where a guarantee is shown to fail, so may the steps of its proof. Under unfair faults, so may liveness.
     """
     expect, chaos = scenario.expect, scenario.chaos
-    invariants = [each for each in checks_of(scenario.spec) if each.endswith(INVARIANTS) and expect.fails]
+    invariants = [check for check in checks_of(scenario.spec) if check.endswith(INVARIANTS) and expect.fails]
     return (*expect.may_fail, *invariants, *([LIVENESS] if chaos and chaos.unfair else []))
 
 
@@ -452,9 +465,9 @@ def refuse_unknown_checks(scenario: Scenario) -> None:
 
 def _refuse_useless_input(scenario: Scenario, given: str) -> None:
     """Raise BadInput if the scenario uses no input file, or if this file cannot be used."""
-    readers = [each for line in scenario.lines for each in readers_of_input(line.step)]
+    readers = [reader for line in scenario.lines for reader in readers_of_input(line.step)]
     if not readers:
         raise BadInput(f'{scenario.name} puts no file anywhere; --input is for scenarios with "file put input"')
-    for each in readers:
-        if each.check_input is not None:
-            each.check_input(given)
+    for reader in readers:
+        if reader.check_input is not None:
+            reader.check_input(given)

@@ -79,7 +79,7 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
     """Whether the report has a table that compares all services."""
     typed: str = ""
     swarm_draw: SwarmDraw | None = field(default=None, name="climate")
-    """What `under` has drawn."""
+    """The settings and kinds of faults that a seed has drawn; None until `under` has been called."""
     is_edited: bool = False
     """Whether it has other settings than those for which its labels and reasons were written."""
 
@@ -110,7 +110,7 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
         if not profile_of(self.chaos).draws_a_cluster:
             settings, spec = draw_for_programs(self.chaos, self.spec, seed)
             return self if settings is None else replace(self, spec=spec, swarm_draw=settings)
-        swarm_draw, spec = draw(self.chaos, self.spec, " ".join(write_step(each.step) for each in self.lines), seed)
+        swarm_draw, spec = draw(self.chaos, self.spec, " ".join(write_step(line.step) for line in self.lines), seed)
         return replace(self, spec=spec, swarm_draw=swarm_draw)
 
     def fault_schedule(self, seed: int | str) -> Iterable[Line]:
@@ -148,7 +148,7 @@ def load(name: str) -> Scenario:
 
 
 def _find(name: str) -> Scenario:
-    """A test of a built-in lab is called by its path among the labs."""
+    """The scenario that a name stands for: a lab's test by its path, a built-in one, a system's first, or a file."""
     if re.fullmatch(r"[\w-]+(/[\w-]+)+", name) and os.path.isfile(test := LABS / f"{name}{SUFFIX}"):
         return _in_lab(replace(read_scenario(read_text(test), name, test.name), typed=name), name.rpartition("/")[0])
     if name in built_in():
@@ -198,7 +198,7 @@ def read_scenario(source: str, name: str, where: str) -> Scenario:
     if root.has("workload"):
         spec = with_workloads(spec, root.table("workload"))
     lines = tuple(_lines(root, spec))
-    _refuse_draws_of_strangers(root, spec, lines)
+    _refuse_draws_of_unknown_nodes(root, spec, lines)
     chaos = _chaos_of(root, spec) if root.has("chaos") else None
     expect = _expectations(root.table("expect"), checks_of(spec), time_to_settle(spec, SETTLE))
     compare = root.flag("compare", False)
@@ -215,9 +215,9 @@ def _lines(root: Table, spec: Spec) -> Iterator[Line]:
         yield Line(number, step)
 
 
-def _refuse_draws_of_strangers(root: Table, spec: Spec, lines: tuple[Line, ...]) -> None:
+def _refuse_draws_of_unknown_nodes(root: Table, spec: Spec, lines: tuple[Line, ...]) -> None:
     known = (*spec.nodes, *spec.clients, *(name for line in lines for name in introduced(line.step)))
-    for name in (name for each in spec.draws for name in (each.occasion.node, each.occasion.target)):
+    for name in (name for stated in spec.draws for name in (stated.occasion.node, stated.occasion.target)):
         if name and name not in known:
             raise root.table("cluster").wrong("draws", no_such("node", name, known, known))
 
@@ -250,7 +250,7 @@ def read_chaos(table: Table, spec: Spec, usual: Chaos | None = None, has_program
         table.duration("duration", usual.duration),
         table.duration("gap", usual.gap, PERIOD),
         table.duration("longest", usual.longest),
-        tuple(each for each in kinds if each in only and each not in without),
+        tuple(kind for kind in kinds if kind in only and kind not in without),
         UNIFORM,
     )
     if not chaos.kinds:
@@ -261,8 +261,8 @@ def read_chaos(table: Table, spec: Spec, usual: Chaos | None = None, has_program
 def _chaos_of(root: Table, spec: Spec) -> Chaos:
     """The chaos of a scenario. A file that has not asked for a profile keeps every value that it states."""
     table, cluster = root.table("chaos"), root.table("cluster")
-    stated = tuple(each for each in CHOICES if any(each in place.values for place in (root, cluster, table)))
-    is_for_programs = any(each.kind == PROGRAM for each in spec.services)
+    stated = tuple(choice for choice in CHOICES if any(choice in place.values for place in (root, cluster, table)))
+    is_for_programs = any(service.kind == PROGRAM for service in spec.services)
     name = table.one_of("profile", tuple(PROFILES), PROGRAMS if is_for_programs else Chaos().profile)
     profile = PROFILES[name]
     if profile.is_for_programs and not _has_programs(spec):
@@ -277,17 +277,18 @@ def _chaos_of(root: Table, spec: Spec) -> Chaos:
         unfair=table.flag("unfair", False),
     )
     table.finish()
-    aimed = dict.fromkeys(each.kind for each in profile.targets)
+    aimed = dict.fromkeys(target.kind for target in profile.targets)
     if aimed and not {*chaos.kinds} & {*aimed}:
         sentence = f'the profile "{name}" has none of these kinds of fault; it has {", ".join(aimed)}'
         raise table.wrong("only" if table.has("only") else "without", sentence)
     if table.has("profile"):
         return replace(chaos, stated=stated)
-    return replace(chaos, fixed=(*chaos.fixed, *stated, *(("kinds",) if table.has("only") else ())))
+    fixed_kinds = ("kinds",) if table.has("only") else ()
+    return replace(chaos, fixed=(*chaos.fixed, *stated, *fixed_kinds))
 
 
 def _has_programs(spec: Spec) -> bool:
-    return bool(programs_of(spec)) and any(each.kind in HOSTS for each in spec.services)
+    return bool(programs_of(spec)) and any(service.kind in HOSTS for service in spec.services)
 
 
 def _expectations(table: Table, checks: tuple[str, ...], settle: int) -> Expectations:

@@ -95,10 +95,10 @@ class Session:
         added."""
 
     def _keep_ledgers(self) -> None:
-        for each in self.spec.services:
-            ledger = system_of(each.kind).inspection.ledger(self.world, each.name, self.spec.clients)
+        for service in self.spec.services:
+            ledger = system_of(service.kind).inspection.ledger(self.world, service.name, self.spec.clients)
             if ledger is not None:
-                self.ledgers[each.name] = ledger
+                self.ledgers[service.name] = ledger
         self.attach_ledgers()
 
     def attach_ledgers(self) -> None:
@@ -117,7 +117,7 @@ class Session:
         self._rng, self._names = other._rng, other._names
 
     def system(self, service: str) -> System:
-        return system_of(next(each.kind for each in self.spec.services if each.name == service))
+        return system_of(next(listed.kind for listed in self.spec.services if listed.name == service))
 
     def do(self, command: str | Command, where: str = "console", names: Mapping[str, Group] | None = None) -> Done:
         """Carry out a command now. Raises BadInput if it cannot be parsed, or is impossible at the moment.
@@ -125,10 +125,13 @@ class Session:
         `names` has the nodes that the names of `let`, and `it`, denote.
         """
         given = parse(command, where) if isinstance(command, str) else command
-        if isinstance(command, str) and (meant := self._among_nodes(command, names or {})) and meant != given:
-            return self.do(meant, where, names)
+        if isinstance(command, str):
+            meant = self._among_nodes(command, names or {})
+            if meant and meant != given:
+                return self.do(meant, where, names)
+        # The recording keeps the command as it was typed, with the origin of each name that it uses.
         used = {name: group for name, group in (names or {}).items() if bind(given, {name: group}) != given}
-        known = tuple(self._names[each] for each in used.items() if each in self._names)
+        known = tuple(self._names[meaning] for meaning in used.items() if meaning in self._names)
         bound = bind(given, used) if used else given
         typed = command.strip() if isinstance(command, str) else write(given)
         if len(known) < len(used):  # Without its names, only the bound command can be repeated.
@@ -136,11 +139,13 @@ class Session:
         return self._carry_out(bound, typed, known)
 
     def _among_nodes(self, line: str, names: Mapping[str, Group]) -> Command | None:
-        """The line as it reads once it is known that `and` or `the` is no node; None if it has no such reading."""
+        """Parse the line again, knowing the cluster's names: a word such as `and` or `the` is then taken for no node.
+
+        Returns None if the line has no such reading.
+        """
+        services = tuple(service.name for service in self.spec.services)
         try:
-            return parse(
-                line, names=Names((*self.world.names, *names), tuple(each.name for each in self.spec.services))
-            )
+            return parse(line, names=Names((*self.world.names, *names), services))
         except BadInput:
             return None
 
@@ -153,7 +158,10 @@ class Session:
         self._names[name, (Named(node),)] = Name(name, len(self.interventions), self.world.now, write_who(who))
 
     def _carry_out(self, given: Command, typed: str, names: tuple[Name, ...]) -> Done:
-        """The command is recorded first, so that the recording reproduces any exception that it causes in a machine."""
+        """Resolve, record and perform a command.
+
+        It is recorded before it is performed, so that the recording reproduces an exception that it causes.
+        """
         self.world.run_until(self.world.now)
         resolved = self._resolved(given)
         if isinstance(resolved, Ask):
@@ -175,14 +183,14 @@ class Session:
         return Done(text, nodes=nodes)
 
     def _resolved(self, command: Command) -> Command:
-        """Only streams that were used are kept: most commands choose nothing, and their texts can be long."""
+        """The command with nodes in place of its selectors, chosen with the random stream of its text."""
         text = write(command)
         rng = self._rng.get(text) or RandomStream(self.seed, "command", text)
         state = rng.state
         try:
             return resolve(command, self.world, self.spec, rng)
         finally:
-            if rng.state != state:
+            if rng.state != state:  # Most commands choose nothing, and their texts can be long, so keep no others.
                 self._rng[text] = rng
 
     def feed(self, client: str, service: str, event: SocketEvent) -> Done:
@@ -213,8 +221,9 @@ class Session:
         assert ask.client is not None, "A resolved request names its client."
         assert ask.service is not None, "A resolved request names its service."
         row = request_of(type(ask.request))
-        for who in nodes_of(ask.request) if row is not None and row.makes_node else ():
-            self._make_node(who)
+        if row is not None and row.makes_node:
+            for who in nodes_of(ask.request):
+                self._make_node(who)
         command = self.system(ask.service).command_of(ask, self)
         if isinstance(command, Unanswered):
             self.world.tell(ask.client, ask.service, command.message)
@@ -274,8 +283,7 @@ class Session:
         return next(iter(self.system(service).inspection.in_role(self.world, service, "leader")), None)
 
     def fork(self) -> Session:
-        """A copy of the session that continues from the same state with the same random choices. Observers are not
-        copied."""
+        """A copy that continues from the same state with the same random choices, without the observers."""
         other = copy(self)
         other.interventions, other._names = list(self.interventions), dict(self._names)
         other.answers = self.answers.copy()
@@ -285,18 +293,19 @@ class Session:
         return other
 
     def recording(self) -> Recording:
+        """The run so far. A request that did not succeed carries its reason."""
         self.answers.look(self.world)
         reasons = self.answers.reasons()
         told = (
-            msgspec.structs.replace(each, reason=reasons[place]) if place in reasons else each
-            for place, each in enumerate(self.interventions)
+            msgspec.structs.replace(intervention, reason=reasons[place]) if place in reasons else intervention
+            for place, intervention in enumerate(self.interventions)
         )
         return Recording(self.recorded_spec(), self.seed, tuple(told), self.world.now, self.plant)
 
     def recorded_spec(self) -> Spec:
         """The spec with what else the systems need to repeat this run, such as the output of foreign programs."""
         services = tuple(
-            system_of(each.kind).user_code.recorded(self.world, each) or each for each in self.spec.services
+            system_of(service.kind).user_code.recorded(self.world, service) or service for service in self.spec.services
         )
         return msgspec.structs.replace(self.spec, services=services)
 
@@ -313,9 +322,9 @@ def play_again(session: Session, recording: Recording, until: int | None = None)
     """Repeat the recorded commands up to `until`, in a session that is at an earlier moment of the same run."""
     end = recording.until if until is None else until
     done = len(session.interventions)
-    for number, each in enumerate(recording.interventions[done:], done + 1):
-        if each.at > end:
+    for number, intervention in enumerate(recording.interventions[done:], done + 1):
+        if intervention.at > end:
             break
-        session.run_until(each.at)
-        session.repeat(each, f"recording, intervention {number}")
+        session.run_until(intervention.at)
+        session.repeat(intervention, f"recording, intervention {number}")
     session.run_until(end)

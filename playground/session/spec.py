@@ -44,7 +44,7 @@ class ServiceSpec(Record, frozen=True):
     """The nodes that the service begins with; empty for all. The others run a server too, and can be added."""
 
     def client_settings(self, client: str) -> Record:
-        return next((each.settings for each in self.special if each.client == client), self.client)
+        return next((special.settings for special in self.special if special.client == client), self.client)
 
 
 def service_of(kind: str, name: str = "") -> ServiceSpec:
@@ -112,23 +112,23 @@ class Spec(Record, frozen=True):
     quiet: bool = False
     """Whether latencies, random timers and what a power loss spares are fixed instead of drawn from the seed."""
     draws: tuple[Draw, ...] = ()
-    """Single ones of these that come out as stated, whatever the seed."""
+    """Single random choices of those kinds that come out as stated, whatever the seed."""
     protocol_edition: int = editions.FIRST
     """The edition of the wire protocols that the gateways serve."""
 
     def members(self, service: str) -> tuple[str, ...]:
         """The nodes that the service begins with."""
-        return next(each.members for each in self.services if each.name == service) or self.nodes
+        return next(listed.members for listed in self.services if listed.name == service) or self.nodes
 
     def service_of(self, preset: PresetSpec) -> ServiceSpec:
         """The service whose log this is."""
-        return next(each for each in self.services if preset.service in ("", each.name))
+        return next(service for service in self.services if preset.service in ("", service.name))
 
     def work(self, service: str) -> WorkloadSpec | None:
         """The workload of this service."""
         if service == self.services[0].name and self.workload is not None:
             return self.workload
-        return next((each for each in self.workloads if each.service == service), None)
+        return next((workload for workload in self.workloads if workload.service == service), None)
 
 
 def with_gateways(spec: Spec) -> Spec:
@@ -140,6 +140,6 @@ def with_gateways(spec: Spec) -> Spec:
     if spec.gateways:
         return spec
     names = (f"app{number or ''}" for number in range(len(spec.nodes) + len(spec.clients) + 1))
-    name = next(each for each in names if each not in (*spec.nodes, *spec.clients))
+    name = next(candidate for candidate in names if candidate not in (*spec.nodes, *spec.clients))
     # The first client makes the requests of the console and of the settle phase.
     return msgspec.structs.replace(spec, clients=(*(spec.clients or (f"{name}_c1",)), name), gateways=(name,))

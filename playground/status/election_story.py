@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from algorithms.machine import TimerFired
 from nodes.observation import Turn
 from playground.status.elections import ASKING, CANDIDATE, LEADER, ElectionState, spare
+from playground.status.servers import CUT_OFF
 from playground.status.story import Narrator
 from playground.status.values import Health, Status
 from playground.status.words import are_needed, lasting, listed, they
@@ -30,6 +31,7 @@ class ElectionNarrator(Narrator):
     def __init__(self, *given: Any) -> None:
         super().__init__(*given)
         self._leader_told = ("", 0)
+        """The last winner that the story has named, and its term."""
         self._is_led = False
         self._has_quorum = True
         self._rounds: list[int] = []
@@ -37,9 +39,10 @@ class ElectionNarrator(Narrator):
         self._crowned: dict[str, tuple[int, int]] = {}
         """The leaders that have not stepped down: each one's term and time of boot."""
         self._away: dict[str, int | None] = {}
-        """The voters that are missing (None), or back and to catch up to this much of `Voter.committed`."""
+        """By voter: None while it is missing; once it is back, the `Voter.committed` that it must catch up to."""
         self._is_hopeless_told = self._lacks_room = False
         self._members: tuple[tuple[str, ...], tuple[str, ...]] = ((), ())
+        """The voters and the learners that the story has named last."""
         self._machines = self.servers.names
 
     def narrate(self, state: ElectionState, turn: Turn | None) -> None:
@@ -67,7 +70,8 @@ class ElectionNarrator(Narrator):
         if self._is_led or self._leader_told != (leader, everyone[leader].aim):
             return False
         following = [name for name in state.reached(leader) if leader in (name, everyone[name].leader)]
-        self.is_expecting |= (is_early := spare(everyone[leader].to_commit, following) < 0)
+        is_early = spare(everyone[leader].to_commit, following) < 0
+        self.is_expecting |= is_early
         return is_early
 
     def status(self, state: ElectionState) -> Status:
@@ -76,7 +80,10 @@ class ElectionNarrator(Narrator):
         return replace(state.status, sentence=f"{self._shortage(state)}.")
 
     def _shortage(self, state: ElectionState) -> str:
-        """A count among other voters than the story has named last would seem wrong."""
+        """Why nobody can be elected.
+
+        A count of other voters than the story has named last would seem wrong, so such voters are named instead.
+        """
         told, views = self._members[0], {name: own for name, own in state.everyone.items() if self.servers.runs(name)}
         if told and len(state.quorums) == 1 and all(sorted(own.voters) != sorted(told) for own in views.values()):
             for name, own in views.items():
@@ -88,7 +95,7 @@ class ElectionNarrator(Narrator):
         """Say what else a turn with a cue did. It comes before the result, such as that the server has caught up."""
 
     def _tell_step_downs(self, state: ElectionState, turn: Turn | None) -> None:
-        """The reason is what the server itself knows. One that has restarted has decided nothing."""
+        """Tell of each leader that has stepped down, with the reason that it knows. A restart is no stepping down."""
         everyone, noun, node = state.everyone, state.term_noun, self.world.node
         for name, (term, booted_at) in self._crowned.items():
             own = everyone.get(name)
@@ -121,6 +128,7 @@ class ElectionNarrator(Narrator):
         self._rounds = []
 
     def _tell_absent(self, state: ElectionState) -> None:
+        """Tell of voters that the leader has lost, and of those that are back once all of them have caught up."""
         everyone, leader = state.everyone, state.leader
         own, present = everyone[leader], state.reached(leader)
         missing = [name for name in own.voters if name not in present]
@@ -149,42 +157,62 @@ class ElectionNarrator(Narrator):
             self.say(f"The {state.quorum_noun} is lost.", (), Health.DOWN)  # The status has the count.
         elif self._is_led and old in state.voters and old not in eligible:
             trouble = self.servers.trouble(old)
-            cause = f"cut off from the {state.quorum_noun}" if trouble == "cut off" else trouble
+            cause = f"cut off from the {state.quorum_noun}" if trouble == CUT_OFF else trouble
             self.say(f"The leader {old} is {cause}, and writes need a working one.", (old,), Health.DOWN)
         self._is_led, self._has_quorum = False, bool(eligible)
 
     def _tell_campaign(self, state: ElectionState, turn: Turn) -> None:
-        name, leader = turn.node, state.leader
+        name = turn.node
         own, reached = state.everyone[name], state.reached(name)
         if spare(own.to_win, reached) < 0:
-            if self._has_quorum and not self._is_hopeless_told:
-                is_plain = own.to_win == state.quorums[:1]  # Otherwise it counts other voters than the screen does.
-                count = f"only {len(reached)} of {len(own.voters)}" if is_plain else "too few"
-                text = f"{name} wants to lead, but is in touch with {count} {state.voters_noun}, counting itself."
-                self.say(text, (name,), Health.DEGRADED)
-                self._is_hopeless_told = True
-        elif not leader and not self._rounds:
-            silence = self.world.now - self.timer_set.get(name, self.world.now)
-            why = f"has heard no leader for {lasting(silence)}" if silence >= SHORTEST_SILENCE else "times out"
-            why = why if name in self.timer_set else "has heard no leader"
-            calls = "tries to start an election" if own.role == ASKING else "calls an election"
-            if not self._leader_told[0] and own.aim <= 1:
-                self.say(f"{name} calls the first election.", (name,), Health.DEGRADED)
-            elif type(turn.event) is TimerFired:
-                self.say(f"{name} {why} and {calls}.", (name,), Health.DOWN)
-            else:
-                self.say(f"{name} {calls}.", (name,), Health.DEGRADED)
+            self._tell_hopeless(state, name, reached)
+        elif not state.leader and not self._rounds:
+            self._tell_first_round(state, turn)
             self._rounds.append(own.aim)
-        elif not leader and own.aim > self._rounds[-1] and len(self._rounds) < MOST_ROUNDS:
-            again = f"{name} tries {state.term_noun} {own.aim}"
-            is_split = state.is_split(self._rounds[-1], name)
-            split = f"The {state.vote_noun}s of {state.term_noun} {self._rounds[-1]} are split"
-            is_won = any(each.term == self._rounds[-1] for each in self.timeline.elected)
-            text = f"{again}." if is_won else f"{split if is_split else 'Nobody leads yet'}, so {again}."
-            self.say(text, (name,), Health.DOWN)
+        elif not state.leader and own.aim > self._rounds[-1] and len(self._rounds) < MOST_ROUNDS:
+            self._tell_next_round(state, name)
             self._rounds.append(own.aim)
 
+    def _tell_hopeless(self, state: ElectionState, name: str, reached: list[str]) -> None:
+        """Tell of a candidate that reaches too few voters, but only once: it will try again and again."""
+        if not self._has_quorum or self._is_hopeless_told:
+            return
+        own = state.everyone[name]
+        is_plain = own.to_win == state.quorums[:1]  # Otherwise it counts other voters than the screen does.
+        count = f"only {len(reached)} of {len(own.voters)}" if is_plain else "too few"
+        text = f"{name} wants to lead, but is in touch with {count} {state.voters_noun}, counting itself."
+        self.say(text, (name,), Health.DEGRADED)
+        self._is_hopeless_told = True
+
+    def _tell_first_round(self, state: ElectionState, turn: Turn) -> None:
+        name, own = turn.node, state.everyone[turn.node]
+        calls = "tries to start an election" if own.role == ASKING else "calls an election"
+        if not self._leader_told[0] and own.aim <= 1:
+            self.say(f"{name} calls the first election.", (name,), Health.DEGRADED)
+        elif type(turn.event) is TimerFired:
+            self.say(f"{name} {self._why_it_times_out(name)} and {calls}.", (name,), Health.DOWN)
+        else:
+            self.say(f"{name} {calls}.", (name,), Health.DEGRADED)
+
+    def _why_it_times_out(self, name: str) -> str:
+        if name not in self.timer_set:
+            return "has heard no leader"
+        silence = self.world.now - self.timer_set[name]
+        return f"has heard no leader for {lasting(silence)}" if silence >= SHORTEST_SILENCE else "times out"
+
+    def _tell_next_round(self, state: ElectionState, name: str) -> None:
+        last_term = self._rounds[-1]
+        again = f"{name} tries {state.term_noun} {state.everyone[name].aim}"
+        if any(leadership.term == last_term for leadership in self.timeline.elected):
+            text = f"{again}."
+        elif state.is_split(last_term, name):
+            text = f"The {state.vote_noun}s of {state.term_noun} {last_term} are split, so {again}."
+        else:
+            text = f"Nobody leads yet, so {again}."
+        self.say(text, (name,), Health.DOWN)
+
     def _tell_members(self, state: ElectionState) -> None:
+        """Tell of new learners, of a finished change of the voters, and of new machines that are neither."""
         own, leader = state.everyone[state.leader], state.leader
         (voters, learners), now = self._members, self.world.now
         copying = tuple(name for name in own.learners if name in learners or self.servers.talk(leader, name))

@@ -52,7 +52,7 @@ class Voter(NamedTuple):
     @property
     def to_work(self) -> Quorums:
         """What it takes both to win and to commit. Flexible Paxos has two sizes."""
-        return max(self.to_win, self.to_commit, key=lambda each: [needed for _, needed in each])
+        return max(self.to_win, self.to_commit, key=lambda quorums: [needed for _, needed in quorums])
 
 
 def _names_in(quorums: Quorums) -> tuple[str, ...]:
@@ -60,7 +60,7 @@ def _names_in(quorums: Quorums) -> tuple[str, ...]:
 
 
 def spare(quorums: Quorums, present: Sequence[str]) -> int:
-    """How many of `present` a quorum can do without; negative if they are none."""
+    """How many of `present` could fail and still leave a quorum; negative if they are too few already."""
     return min((sum(name in present for name in group) - needed for group, needed in quorums), default=-1)
 
 
@@ -93,9 +93,9 @@ class ElectionState(ServiceState):
         return self.servers.reached(name, self.everyone[name].voters)
 
     def as_leader(self, name: str) -> Leader:
-        """A voter that knows a newer term refuses the leader."""
+        """The leadership of `name`. It works if it reaches a quorum of voters that know no newer term."""
         own, members = self._voter_of(name), self.members
-        loyal = [each for each in self.servers.reached(name, own.voters) if (members[each].term or 0) <= own.aim]
+        loyal = [voter for voter in self.servers.reached(name, own.voters) if (members[voter].term or 0) <= own.aim]
         return Leader(name, own.aim, f"{self.term_noun} {own.aim}", spare(own.to_commit, loyal) >= 0)
 
     @cached_property
@@ -144,6 +144,7 @@ class ElectionState(ServiceState):
         found = []
         for name in self.reached(self.leader):
             own = self.everyone[name]
+            # Having stored the entries is enough, but a voter that was behind must also learn that they are committed.
             has = own.committed if own.stored is None or name in timeline.behind else max(own.stored, own.committed)
             if name != self.leader and has < goal:
                 found.append(name)
@@ -154,7 +155,8 @@ class ElectionState(ServiceState):
         if not self.leaders:
             return f"there is no leader: {self.why_leaderless}" if self.why_leaderless else "there is no leader"
         leader = self.leaders[0].node
-        return f"the leader {leader} has not finished a change of members" if self._voter_of(leader).to_win[1:] else ""
+        is_changing = len(self._voter_of(leader).to_win) > 1
+        return f"the leader {leader} has not finished a change of members" if is_changing else ""
 
     # ------------------------------------------------------------ health
 
@@ -171,17 +173,18 @@ class ElectionState(ServiceState):
 
     @property
     def _electorate(self) -> Servers:
-        """A voter is cut off even if it reaches servers that have no vote."""
+        """The voters alone, so that one counts as cut off even if it reaches servers that have no vote."""
         return Servers(self.world, self.service, [name for name in self.world.names if name not in self.voters])
 
     @cached_property
     def lack_of_room(self) -> str:
         """`n1 has a full disk`, if every quorum in reach needs a server that can save neither an entry nor a vote."""
-        full, hopes = self.servers.full(self.voters), [self.leader] if self.leader else self.eligible
-        if not full or not hopes:
+        full = self.servers.full(self.voters)
+        possible_leaders = [self.leader] if self.leader else self.eligible
+        if not full or not possible_leaders:
             return ""
-        for name in hopes:
-            own, able = self.everyone[name], [each for each in self.reached(name) if each not in full]
+        for name in possible_leaders:
+            own, able = self.everyone[name], [voter for voter in self.reached(name) if voter not in full]
             if spare(own.to_commit if self.leader else own.to_win, able) >= 0:
                 return ""
         return self.servers.full_disks(full)
@@ -191,52 +194,80 @@ class ElectionState(ServiceState):
         return bool(self.lack_of_room)
 
     def _led(self) -> Status:
+        """The status while a leader works. Of several troubles, the first one below is told."""
         own, present = self.everyone[self.leader], self.reached(self.leader)
-        leads = f"{self.leader} leads {self.term_noun} {own.aim}"
         missing = [name for name in own.voters if name not in present]
         if full := self.servers.full_disks(present):
-            return Status(Health.DEGRADED, "disk full", f"{leads}; {full}.")
-        is_known = self.world.now - self.timeline.seat.since >= self.timeline.patience
-        others = (name for name in present if self.everyone[name].role not in (CANDIDATE, LEADER))
-        astray = [name for name in others if is_known and self.everyone[name].leader != self.leader]
-        if names := self.behind or astray:
-            who, what = they(names, "is", "are"), "behind" if self.behind else "not following"
-            headline = f"{who} {what}" if len(f"{who} {what}") <= HEADLINE else f"{len(names)} are {what}"
-            rest = f"; {self._electorate.absence(missing)}" if len(missing) == len(names) == 1 else ""
-            return Status(Health.DEGRADED, headline, f"{leads}; {who} {what}{rest}.", "repair")
+            return Status(Health.DEGRADED, "disk full", f"{self._leads}; {full}.")
+        if self.behind:
+            return self._repairing(self.behind, "behind", missing)
+        if astray := self._not_following(present):
+            return self._repairing(astray, "not following", missing)
         if len(own.to_win) > 1:
             health = Health.DEGRADED if missing else Health.OK
-            return Status(health, "changing members", f"{leads} and changes the members.", "change of members")
-        if not missing and self.servers.runs(old := self.leaders[-1].node) and old != self.leader:
-            return Status(Health.DEGRADED, "stale leader", f"{leads}; {old} still thinks that it leads.")
-        if not missing:
-            inside = (self.leader, *own.voters, *own.learners)
-            if out := [name for name, it in self.members.items() if name not in inside and it.role != "observing"]:
-                rest = they(out, self.outsider, "have no vote")
-                if all(name in self.everyone[name].voters for name in out):  # The picture shows them campaign.
-                    rest = they(out, "has no vote, but thinks it does", "have no vote, but think they do")
-                return Status(Health.OK, "healthy", f"{leads}; {rest}.")
-            rest = f" and reaches all {len(present)} {self.voters_noun}" if len(present) > 1 else " alone"
-            rest = "; a fault disturbs links or servers" if self.servers.are_hindered(present) else rest
-            return Status(Health.OK, "healthy", f"{leads}{rest}.")
-        is_tight = spare(own.to_work, present) <= 0
+            return Status(health, "changing members", f"{self._leads} and changes the members.", "change of members")
+        if missing:
+            return self._led_without(missing, present)
+        oldest = self.leaders[-1].node
+        if oldest != self.leader and self.servers.runs(oldest):
+            return Status(Health.DEGRADED, "stale leader", f"{self._leads}; {oldest} still thinks that it leads.")
+        return Status(Health.OK, "healthy", self._healthy_sentence(present))
+
+    @property
+    def _leads(self) -> str:
+        """`n1 leads term 3`."""
+        return f"{self.leader} leads {self.term_noun} {self.everyone[self.leader].aim}"
+
+    def _not_following(self, present: Sequence[str]) -> list[str]:
+        """The voters among `present` that do not name the leader, although they have had time to hear of it."""
+        if self.world.now - self.timeline.seat.since < self.timeline.patience:
+            return []
+        followers = (name for name in present if self.everyone[name].role not in (CANDIDATE, LEADER))
+        return [name for name in followers if self.everyone[name].leader != self.leader]
+
+    def _repairing(self, names: Sequence[str], trouble: str, missing: Sequence[str]) -> Status:
+        """The status while the leader reaches the voters `names`, and has yet to end their `trouble`."""
+        clause = f"{they(names, 'is', 'are')} {trouble}"
+        headline = clause if len(clause) <= HEADLINE else f"{len(names)} are {trouble}"
+        absence = f"; {self._electorate.absence(missing)}" if len(missing) == len(names) == 1 else ""
+        return Status(Health.DEGRADED, headline, f"{self._leads}; {clause}{absence}.", "repair")
+
+    def _led_without(self, missing: Sequence[str], present: Sequence[str]) -> Status:
+        is_tight = spare(self.everyone[self.leader].to_work, present) <= 0
         headline = f"no spare {self.vote_noun}" if is_tight else self._electorate.short_absence(missing)
-        deposed = [each.node for each in self.leaders if each.node in missing and self.servers.runs(each.node)]
-        rest = f"{deposed[0]} still thinks that it leads" if deposed else self._electorate.absence(missing)
-        return Status(Health.DEGRADED, headline, f"{leads}; {rest}.")
+        deposed = [old.node for old in self.leaders if old.node in missing and self.servers.runs(old.node)]
+        trouble = f"{deposed[0]} still thinks that it leads" if deposed else self._electorate.absence(missing)
+        return Status(Health.DEGRADED, headline, f"{self._leads}; {trouble}.")
+
+    def _healthy_sentence(self, present: Sequence[str]) -> str:
+        own = self.everyone[self.leader]
+        inside = (self.leader, *own.voters, *own.learners)
+        outsiders = [name for name, member in self.members.items() if name not in inside and member.role != "observing"]
+        if outsiders and all(name in self.everyone[name].voters for name in outsiders):  # They are seen to campaign.
+            mistaken = they(outsiders, "has no vote, but thinks it does", "have no vote, but think they do")
+            return f"{self._leads}; {mistaken}."
+        if outsiders:
+            return f"{self._leads}; {they(outsiders, self.outsider, 'have no vote')}."
+        if self.servers.are_hindered(present):
+            return f"{self._leads}; a fault disturbs links or servers."
+        if len(present) > 1:
+            return f"{self._leads} and reaches all {len(present)} {self.voters_noun}."
+        return f"{self._leads} alone."
 
     def _election(self) -> Status:
+        """The status while no leader works, and one could be elected."""
         due, first = self.servers.first_timer(self.timer, self.eligible)
         if name := self._favourite():
             own = self.everyone[name]
             headline = "election, pre-vote" if own.role == ASKING else f"election, {self.term_noun} {own.aim}"
             return Status(Health.DOWN, headline, self._campaign(name), "election", due=due)
         old = self.timeline.seat.last
-        if old in self.members and self.members[old].leads and first and self.servers.hears(first, old):
+        thinks_it_leads = old in self.members and self.members[old].leads
+        if thinks_it_leads and first and self.servers.hears(first, old):
             sentence = f"{old} still leads, but cannot work with a {self.quorum_noun}."
             return Status(Health.DOWN, "leader is cut off", sentence, "election")
         is_lost = old in self.voters and old not in self.eligible
-        still_leads = is_lost and old in self.members and self.members[old].leads  # The picture shows its crown.
+        still_leads = is_lost and thinks_it_leads  # The picture shows its crown.
         title = "The leader" if still_leads else "The old leader"
         cause = f"{title} {self._electorate.absence([old])}" if is_lost else "Nobody leads"
         left = max(0, due - self.world.now)  # No forecast: a heartbeat that is under way may refill the timer.
@@ -260,14 +291,18 @@ class ElectionState(ServiceState):
         `name` may have just gone on to the next term. If another has voted for it, it had voted for itself too.
         """
         everyone = self.everyone
-        choices = {each: everyone[each].choice if everyone[each].term == term else None for each in self.reached(name)}
+        choices = {
+            voter: everyone[voter].choice if everyone[voter].term == term else None for voter in self.reached(name)
+        }
         if name in choices.values():
             choices[name] = name
-        rivals = [each for each in choices if each in choices.values()]
-        hopes = ([each for each, choice in choices.items() if choice in (rival, None)] for rival in rivals)
-        return len(rivals) > 1 and all(spare(everyone[name].to_win, each) < 0 for each in hopes)
+        rivals = [voter for voter in choices if voter in choices.values()]
+        # At best, a rival gets the votes that it has and all those that are still open.
+        best_cases = ([voter for voter, choice in choices.items() if choice in (rival, None)] for rival in rivals)
+        return len(rivals) > 1 and all(spare(everyone[name].to_win, votes) < 0 for votes in best_cases)
 
     def _campaign(self, name: str) -> str:
+        """A sentence on how far this candidate has come."""
         own = self.everyone[name]
         if own.role == ASKING:
             return f"{name} asks whether the others have lost the leader too."
@@ -281,8 +316,8 @@ class ElectionState(ServiceState):
         needs = f"{name} needs {'one' if lacks == 1 else lacks} more {self.vote_noun}{'s' if lacks > 1 else ''}"
         rivals = [
             other
-            for other, each in self.everyone.items()
-            if other != name and (each.role, each.aim) == (CANDIDATE, own.aim) and each.votes
+            for other, voter in self.everyone.items()
+            if other != name and (voter.role, voter.aim) == (CANDIDATE, own.aim) and voter.votes
         ]
         return f"{needs}, and {they(rivals, 'competes', 'compete', 3)} with it." if rivals else f"{needs}."
 
@@ -293,8 +328,10 @@ class ElectionState(ServiceState):
             return "No server is running"
         quorums = next((own.to_work for own in self.everyone.values() if own.to_win == self.quorums), self.quorums)
         counts = [(len(group) - len(self.servers.missing(group)), len(group), needed) for group, needed in quorums]
-        count, total, needed = min(counts, key=lambda each: each[0] - each[2], default=(0, 0, 1))
-        which = "" if len(counts) < 2 else "new " if counts[0] == (count, total, needed) else "old "
+        count, total, needed = worst = min(counts, key=lambda group: group[0] - group[2], default=(0, 0, 1))
+        which = ""
+        if len(counts) > 1:  # The members are changing, and the new ones come first.
+            which = "new " if counts[0] == worst else "old "
         if count >= needed:  # Servers disagree on the members, or the old ones are cut off from the new.
             return f"No voter reaches enough of the {self.voters_noun} that its log names"
         if not count:

@@ -18,7 +18,10 @@ QUIET = 300_000
 
 
 class Episode(Struct):
-    """It ends with its last outcome. One that has none ends when the services have come to rest, or is under way."""
+    """A disturbance and what follows from it, up to its last outcome.
+
+    One without an outcome ends when the services have come to rest, or now if they have not.
+    """
 
     began: int
     ended: int
@@ -26,7 +29,7 @@ class Episode(Struct):
 
 
 class _Event(IntEnum):
-    """In the order in which those of one instant count."""
+    """What can begin or end an episode. Events of the same instant count in this order."""
 
     DISTURBANCE = 0
     BUSY = 1
@@ -57,9 +60,10 @@ def last_episode(story: Iterable[Line], timelines: Mapping[str, Timeline], now: 
 
 
 def _begins_another(episode: Episode, event: _Event, is_apart: bool) -> bool:
-    """An outcome that comes out of the blue is taken for the late result of a fault that has had none."""
+    """Whether the event begins a new episode. `is_apart` says that the services had been at rest for a while."""
     if event is _Event.DISTURBANCE:
         return episode.has_outcome or is_apart
+    # An outcome that comes out of the blue is taken for the late result of a fault that has had none.
     return is_apart and (episode.has_outcome or event is _Event.BUSY)
 
 

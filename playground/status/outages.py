@@ -60,7 +60,7 @@ class Outages:
         if not is_served:
             self._has_given_up |= has_waited
             return range(0)
-        if self._asked == 2 and not has_waited and not self._has_given_up:
+        if self._asked == 2 and not has_waited and not self._has_given_up:  # The very next request was served at once.
             self._unserved = {}
         return self._close(at, has_waited)
 
@@ -94,14 +94,17 @@ class Outages:
         return range(self._since, now if self._open else self._last_end) if self._unserved else range(0)
 
     def _is_forgotten(self, now: int) -> bool:
+        """Whether all clients have stopped asking."""
         return not self._open and now - self._last_end > SILENCE
 
     def _affects_all(self, now: int) -> bool:
-        """A request that has only just begun proves nothing."""
-        return self._is_certain or all(
-            now - self._unserved[client] >= self.patience // 2 if client in self._unserved else now - at > SILENCE
-            for client, at in self._used.items()
-        )
+        """Whether every client that uses the service has gone unserved for a while."""
+        return self._is_certain or all(self._is_unserved_or_gone(client, now) for client in self._used)
+
+    def _is_unserved_or_gone(self, client: str, now: int) -> bool:
+        if client in self._unserved:  # A request that has only just begun proves nothing.
+            return now - self._unserved[client] >= self.patience // 2
+        return now - self._used[client] > SILENCE
 
     def _close(self, at: int, has_waited: bool) -> range:
         is_long = bool(self._unserved) and at - self._since >= self.patience

@@ -28,7 +28,10 @@ OK, SLOW, FAILED = 1, 2, 3
 
 
 class Requests:
-    """Give `observe` the turns of the service's clients. Only requests that a history has count for outages."""
+    """Counts the requests of a service's clients, whose turns go to `observe`.
+
+    Only the requests that a history records count for outages.
+    """
 
     def __init__(self, reading: Reading, kind: type[ServiceState], patience: int, harm: Harm | None = None) -> None:
         self._reading, self._kind = reading, kind
@@ -61,23 +64,30 @@ class Requests:
         for effect in turn.effects:
             if type(effect) is Invoke:
                 self._begin(turn, effect.request_id, effect.command)
-            elif type(effect) is Answer and (opened := self._open.pop((turn.node, effect.request_id), None)):
-                (began, command), result = opened, effect.result
-                outcome, value = self._reading.outcome(command, result)
-                if self._stale.end((turn.node, effect.request_id), outcome, value):
-                    self.harm.read_stale(turn.node)
-                self._end(turn.node, began, turn.at, self._is_served(outcome, result))
-            elif type(effect) is Answer and (asked := self.lengthy.pop((turn.node, effect.request_id), None)):
-                outcome = {Failed: "fail", Unknown: "info"}.get(type(effect.result), "ok")
-                if self._reading.call(asked) is not None:
-                    outcome, _ = self._reading.outcome(asked, effect.result)
-                self._count(turn.at, OK if self._is_served(outcome, effect.result) else FAILED)
+            elif type(effect) is Answer:
+                self._take_answer(turn, effect)
+
+    def _take_answer(self, turn: Turn, answer: Answer) -> None:
+        key, result = (turn.node, answer.request_id), answer.result
+        if key in self._open:
+            began, command = self._open.pop(key)
+            outcome, value = self._reading.outcome(command, result)
+            if self._stale.end(key, outcome, value):
+                self.harm.read_stale(turn.node)
+            self._end(turn.node, began, turn.at, self._is_served(outcome, result))
+        elif key in self.lengthy:
+            command = self.lengthy.pop(key)
+            if self._reading.call(command) is not None:
+                outcome, _ = self._reading.outcome(command, result)
+            else:
+                outcome = {Failed: "fail", Unknown: "info"}.get(type(result), "ok")
+            self._count(turn.at, OK if self._is_served(outcome, result) else FAILED)
 
     def _is_served(self, outcome: str, result: Record) -> bool:
         return self._kind.is_served(outcome, result.reason if type(result) is Failed else "")
 
     def abandon(self, client: str, at: int) -> None:
-        """The client is gone or paused. The service is not to blame for its open requests."""
+        """Forget the open requests of a client that is gone or paused. The service is not to blame for them."""
         for key in [key for key in self._open if key[0] == client]:
             self.outages.end(client, self._open.pop(key)[0], at, False)
             self._stale.end(key, "info")
@@ -107,9 +117,10 @@ class Requests:
             self.succeeded, self.last_served, self.last_client = self.succeeded + 1, began, client
             if outage or at != self._served_at:  # One turn can answer a whole batch.
                 self.last_outage, self._served_at = len(outage), at
+            self._count(at, SLOW if is_slow else OK)
         else:
             self._failed[client], self.last_failed = at, max(self.last_failed, began)
-        self._count(at, FAILED if not is_served else SLOW if is_slow else OK)
+            self._count(at, FAILED)
 
     def _count(self, at: int, place: int) -> None:
         start, buckets = at - at % BUCKET, self._buckets
@@ -141,7 +152,7 @@ class Requests:
 
     def tally(self, now: int, since: int) -> str:
         """How many of the requests that have ended lately, or are still open, were served."""
-        since += -since % BUCKET
+        since += -since % BUCKET  # Up to the start of a bucket, so that the sentence is exact.
         ended = list(takewhile(lambda bucket: bucket[0] >= since, reversed(self._buckets)))
         served = sum(bucket[OK] + bucket[SLOW] for bucket in ended)
         total = served + sum(bucket[FAILED] for bucket in ended) + len(self._open)
@@ -151,18 +162,19 @@ class Requests:
         return f"{served:,} of {counted(total, 'request')} {verb} served in the last {lasting(now - since)}."
 
     def served(self, now: int, slices: int, width: int) -> tuple[RequestCounts, ...]:
-        """See `Monitor.served`."""
+        """The requests in each of the last `slices` stretches of `width` (us), oldest first."""
         first = now // width - slices + 1
         counts = [[0, 0, 0, 0] for _ in range(slices)]
         for at, ok, slow, failed in reversed(self._buckets):
             if at // width < first:
                 break
-            each = counts[at // width - first]
-            each[:3] = each[0] + ok, each[1] + slow, each[2] + failed
+            in_slice = counts[at // width - first]
+            in_slice[:3] = in_slice[0] + ok, in_slice[1] + slow, in_slice[2] + failed
+        # A slow request also counts as waiting in every slice at whose end it was open.
         overdue = [(began, now + width) for began, _ in self._open.values() if now - began >= self.outages.patience]
         for began, ended in (*overdue, *reversed(self._waits)):
             if ended // width <= first:
                 break
             for place in range(max(first, began // width), ended // width):
                 counts[place - first][3] += 1
-        return tuple(RequestCounts(*each) for each in counts)
+        return tuple(RequestCounts(*in_slice) for in_slice in counts)

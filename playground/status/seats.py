@@ -25,11 +25,12 @@ class Seat:
         self.longest_gap = 0
         """The longest time from one leader to the next. The wait for the first does not count."""
         self.why = ""
+        """What prevents an election while the seat is vacant; empty if nothing does."""
         self._vacant = 0
         self._longest = Vacancy(0, 0, "")
 
     def give(self, leader: str, at: int) -> None:
-        """From `at` on this server leads, or nobody."""
+        """Note that this server leads from `at` on; an empty name means that nobody does."""
         if leader == self.leader:
             return
         self._vacant, self._longest = self.time_vacant(at), self.longest_vacancy(at)

@@ -13,7 +13,7 @@ from playground.status.words import listed, they
 SMALL = 32
 """In a cluster of more servers, it takes too long to examine every link at each look."""
 
-CUT_OFF, SPLIT = "cut off", "network is split"
+CUT_OFF, PARTLY_CUT_OFF, SPLIT = "cut off", "partly cut off", "network is split"
 
 
 def hindrance(node: Node) -> str:
@@ -68,7 +68,8 @@ class Servers:
 
     def gap(self, name: str, *others: str) -> str:
         """Why they cannot `talk`: `c1 cannot reach n2 and n3`, or `c1 cannot hear n2` if its messages do arrive."""
-        return f"{name} cannot {'hear' if all(self.hears(each, name) for each in others) else 'reach'} {listed(others)}"
+        is_heard = all(self.hears(other, name) for other in others)
+        return f"{name} cannot {'hear' if is_heard else 'reach'} {listed(others)}"
 
     def sides(self, among: Sequence[str]) -> list[list[str]]:
         """The nodes of `among` that run, in groups that can `talk` directly or through each other; largest first."""
@@ -76,9 +77,10 @@ class Servers:
         while left:
             side = [left.pop(0)]
             for name in side:  # The list grows while it is walked.
-                if left and (near := dict.fromkeys(self.reached(name, left))):
+                near = dict.fromkeys(self.reached(name, left)) if left else {}
+                if near:
                     side += near
-                    left = [each for each in left if each not in near]
+                    left = [other for other in left if other not in near]
             found.append(list(filter(set(side).__contains__, among)))
         return sorted(found, key=len, reverse=True)
 
@@ -96,8 +98,10 @@ class Servers:
 
     def cuts(self, among: Sequence[str]) -> list[tuple[str, str]]:
         """Listener and speaker of each link that is cut, in one direction; none if the cluster is large."""
+        if len(among) > SMALL:
+            return []
         found: dict[frozenset[str], tuple[str, str]] = {}
-        for speaker in among if len(among) <= SMALL else ():
+        for speaker in among:
             for listener in among:
                 if not self.world.network.carries(speaker, listener):
                     found.setdefault(frozenset((listener, speaker)), (listener, speaker))
@@ -105,15 +109,21 @@ class Servers:
 
     def broken_link(self, among: Sequence[str]) -> str:
         """`n4 cannot hear n1`, or `talk to` if mutual, for the first of the `cuts` and those that share an end."""
-        for listener, speaker in self.cuts(among):
-            deaf = [name for name in among if self.runs(name) and not self.hears(name, speaker)]
-            unheard = [name for name in among if self.runs(name) and not self.hears(listener, name)]
-            ends = (deaf, [speaker]) if len(deaf) > len(unheard) else ([listener], unheard)
-            if deaf and unheard and not any(self.hears(one, other) for one in deaf for other in unheard):
-                ends = deaf, unheard
-            is_mutual = not any(self.hears(other, one) for one in ends[0] for other in ends[1])
-            return f" cannot {'talk to' if is_mutual else 'hear'} ".join(listed(each or [speaker]) for each in ends)
-        return ""
+        cuts = self.cuts(among)
+        if not cuts:
+            return ""
+        listener, speaker = cuts[0]
+        deaf = [name for name in among if self.runs(name) and not self.hears(name, speaker)]
+        unheard = [name for name in among if self.runs(name) and not self.hears(listener, name)]
+        # Name both groups if no link between them works, and otherwise only the larger one.
+        if deaf and unheard and not any(self.hears(one, other) for one in deaf for other in unheard):
+            listeners, speakers = deaf, unheard
+        elif len(deaf) > len(unheard):
+            listeners, speakers = deaf, [speaker]
+        else:
+            listeners, speakers = [listener], unheard
+        is_mutual = not any(self.hears(other, one) for one in listeners for other in speakers)
+        return f"{listed(listeners)} cannot {'talk to' if is_mutual else 'hear'} {listed(speakers or [speaker])}"
 
     def short_cuts(self, among: Sequence[str]) -> str:
         """A headline. It has no count, since the screen also draws the cuts of clients and of dead nodes."""
@@ -125,12 +135,13 @@ class Servers:
 
     def full_disks(self, among: Iterable[str]) -> str:
         """`n1 has a full disk`, for those that are `full`; empty if none is."""
-        return they(full, "has a full disk", "have full disks") if (full := self.full(among)) else ""
+        full = self.full(among)
+        return they(full, "has a full disk", "have full disks") if full else ""
 
     def are_hindered(self, among: Sequence[str]) -> bool:
         """Whether a fault can make answers between these nodes late or lose them, even if all can `talk`."""
         links = (link for name in among for link in self.world.network.links_from[name].values())
-        is_disturbed = any(each.is_disturbed and each.target in among for each in links)
+        is_disturbed = any(link.is_disturbed and link.target in among for link in links)
         return is_disturbed or any(hindrance(self.world.node(name)) for name in among)
 
     def weak_links(self) -> str:
@@ -144,22 +155,24 @@ class Servers:
     def first_timer(self, timer: str, among: Iterable[str]) -> tuple[int, str]:
         """When this timer runs out first on one of these servers, and on which; (0, "") if it is set on none."""
         timers = ((self.world.timer(name, self.service, timer), name) for name in among)
-        return min(((each.due, name) for each, name in timers if each is not None), default=(0, ""))
+        return min(((running.due, name) for running, name in timers if running is not None), default=(0, ""))
 
     def trouble(self, name: str) -> str:
         """Why a server is missing: `down`, `stopped` while its machine is up, `paused` or `cut off`."""
         node = self.world.nodes.get(name)
         if node is None or not node.up:
             return "down"
-        return "stopped" if self.service not in node.machines else "paused" if node.paused else CUT_OFF
+        if self.service not in node.machines:
+            return "stopped"
+        return "paused" if node.paused else CUT_OFF
 
     def absence(self, names: Sequence[str]) -> str:
         """`n3 is down`, `n3 and n5 are cut off`, or `n3 and n5 are out of reach` if the causes differ.
 
-        Half of the servers or more are no more cut off than the rest: `n2 and n3 are cut off from n1`.
+        If they are half of the running servers or more, the others are named too: `n2 and n3 are cut off from n1`.
         """
         trouble, rest = self._common_trouble(names, "out of reach"), self._outnumbered(names)
-        whence = f" from {listed(rest, 3)}" if rest and trouble.endswith(CUT_OFF) else ""
+        whence = f" from {listed(rest, 3)}" if rest and trouble in (CUT_OFF, PARTLY_CUT_OFF) else ""
         return f"{they(names, 'is', 'are', 3)} {trouble}{whence}"
 
     def short_absence(self, names: Sequence[str]) -> str:
@@ -178,10 +191,11 @@ class Servers:
         return rest if 2 * len(rest) <= len(running) else []
 
     def _common_trouble(self, names: Sequence[str], mixed: str) -> str:
+        """The `trouble` that all these servers share, or `mixed` if theirs differ."""
         troubles = {self.trouble(name) for name in names}
         if troubles != {CUT_OFF}:
             return troubles.pop() if len(troubles) == 1 else mixed
         largest = next(iter(self.sides(self.names)), [])
         rest = self._outnumbered(names) or [name for name in largest if name not in names]
-        troubles = {f"partly {CUT_OFF}" if self.reached(name, rest) else CUT_OFF for name in names}
+        troubles = {PARTLY_CUT_OFF if self.reached(name, rest) else CUT_OFF for name in names}
         return troubles.pop() if len(troubles) == 1 else mixed

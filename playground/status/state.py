@@ -49,7 +49,9 @@ class Leader(NamedTuple):
 
 
 class ServiceState:
-    """Serves any system whose views have a field `role`. A subclass overrides what it knows better.
+    """The members, leaders, progress and health of a service at one moment.
+
+    The defaults fit any system whose views have a field `role`. A subclass overrides what it knows better.
 
     A state only reads, computes each answer when it is first asked for, and is valid until the world goes on. What it
     needs to know of the past is in `timeline`.
@@ -103,7 +105,7 @@ class ServiceState:
 
     @classmethod
     def members_in(cls, world: World, service: str) -> dict[str, Member]:
-        """Each `member`, for those who have a world and no session."""
+        """The `member` of each server by name, for callers that have a world and no session."""
         found = {}
         for name, node in world.nodes.items():
             if service in node.machines and (member := cls.member(node.machines[service])) is not None:
@@ -120,17 +122,17 @@ class ServiceState:
     def members(self) -> dict[str, Member]:
         """The servers whose machines exist, also those that are paused."""
         found, clients = self.members_in(self.world, self.service), self.servers.clients
-        return {name: each for name, each in found.items() if name not in clients}
+        return {name: member for name, member in found.items() if name not in clients}
 
     def in_role(self, role: str) -> tuple[str, ...]:
-        """What `ROLE(SERVICE)` means."""
+        """The servers that a selector such as `leader(raft)` stands for, newest term first."""
         return self.with_role(self.members, role)
 
     @cached_property
     def leaders(self) -> tuple[Leader, ...]:
         """All who think that they lead, newest first. The others have been replaced, and may not know it yet."""
         found = (self.as_leader(name) for name, member in self.members.items() if member.leads)
-        return tuple(sorted(found, key=lambda each: (each.term, each.node), reverse=True))
+        return tuple(sorted(found, key=lambda leader: (leader.term, leader.node), reverse=True))
 
     def as_leader(self, name: str) -> Leader:
         """The leadership of a member that `leads`."""
@@ -140,7 +142,7 @@ class ServiceState:
     @cached_property
     def leader(self) -> str:
         """The newest leader that works; empty if there is none."""
-        return next((each.node for each in self.leaders if each.works), "")
+        return next((leader.node for leader in self.leaders if leader.works), "")
 
     @property
     def why_leaderless(self) -> str:

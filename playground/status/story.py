@@ -57,7 +57,7 @@ class Narrator:
         return True
 
     def say(self, text: str, nodes: Sequence[str] = (), health: Health = Health.OK, is_outcome: bool = False) -> None:
-        """Add a sentence to the story. See `Line`."""
+        """Add a sentence to the story. `Line` explains the arguments."""
         if is_outcome:
             self.last_outcome = self.world.now
         self._tell(Line(self.world.now, self.service, text, tuple(nodes), health, is_outcome))

@@ -36,17 +36,18 @@ class Leadership(msgspec.Struct, frozen=True):
 
 
 class Timeline:
-    """Takes a state whenever something has happened that can change the leaders: a fault, or a server's `mark`.
+    """The leaderships, progress and health of one service over time. A session pickles it with its world.
 
-    A session keeps one for each service, and pickles it with its world. Progress and health change too often for that.
-    They are known only at the instants at which a monitor calls `sample` and the `note_` methods. `spec` is the
-    service's `ServiceSpec`, and `patience` the time after which a request is slow.
+    It takes a state whenever the leaders may have changed: after a fault, and after a turn that changes a server's
+    `mark`. Progress and health change too often for that. They are known only at the instants at which a monitor calls
+    `sample` and the `note_` methods. `spec` is the service's `ServiceSpec`, and `patience` the time after which a
+    request is slow.
     """
 
     def __init__(self, kind: type[ServiceState], servers: Servers, spec: Any, patience: int = PATIENCE) -> None:
         self.kind, self.servers, self.spec, self.patience = kind, servers, spec, patience
         self.leaderships: deque[Leadership] = deque(maxlen=MAX_LEADERSHIPS)
-        """One lasts until its server steps down, goes down or is replaced, even while it cannot commit."""
+        """A leadership lasts until its server steps down, goes down or is replaced, even while it cannot commit."""
         self.elected: list[Leadership] = []
         """The first leadership of each term."""
         self.seat = Seat(servers.world.now)
@@ -79,8 +80,8 @@ class Timeline:
     @staticmethod
     def of(world: World, service: str) -> Timeline:
         """The timeline that observes this service. Raises KeyError if the world is no session's."""
-        owners = (getattr(each, "__self__", None) for each in world.observers)
-        return {each.servers.service: each for each in owners if isinstance(each, Timeline)}[service]
+        owners = (getattr(observer, "__self__", None) for observer in world.observers)
+        return {owner.servers.service: owner for owner in owners if isinstance(owner, Timeline)}[service]
 
     # ------------------------------------------------------------ leaders
 
@@ -109,8 +110,9 @@ class Timeline:
             self.take()
 
     def _disturb(self, seen: Observation) -> None:
-        """A fault is reported before it has an effect, so the state is taken after the command or the next turn.
+        """Note a fault or a crash.
 
+        A fault is reported before it has an effect, so the state is taken after the command or the next turn.
         A crash ends a leadership at once, since there may be no next turn.
         """
         if not self.kind.has_leaders:
@@ -156,9 +158,12 @@ class Timeline:
             self.shards = {shard: self.shards[shard] for shard in shards}
 
     def _follow_leaders(self, state: ServiceState, now: int) -> None:
-        """A leader that was replaced does not take over again just because its successor is gone."""
+        """Begin or end a leadership if the leader has changed.
+
+        A leader that was replaced does not take over again just because its successor is gone; it must also work.
+        """
         newest = (self.elected[-1].term, self.elected[-1].node) if self.elected else (-1, "")
-        found = next((each for each in state.leaders if each.works or (each.term, each.node) >= newest), None)
+        found = next((leader for leader in state.leaders if leader.works or (leader.term, leader.node) >= newest), None)
         if found is None:
             if self.leader:
                 self._end_leadership(now)

@@ -50,7 +50,7 @@ class Status(Record, frozen=True):
     is_starting: bool = False
     """Whether the service is not healthy only because the cluster has just been started."""
     is_uncertain: bool = False
-    """Whether the headline names a lossy or slow link, beside which the service's state says little."""
+    """Whether the headline names a lossy or slow link. The servers' state then says little about the service."""
 
 
 class LineKind(Enum):

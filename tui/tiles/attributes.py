@@ -41,7 +41,7 @@ class Placed(NamedTuple):
 
 
 def draw_attributes(canvas: Canvas, scene: Scene, attributes: Sequence[Attribute]) -> None:
-    """Those that have no room are counted. In a still picture, those that have changed get room first."""
+    """Attributes without room are counted. In a still picture, those that have changed get room first."""
     left, pitch = max(map(len, scene.moment.servers)) + 1, len(rows_of(scene, canvas.height - 1)) + 1
     room, most = canvas.width - left - len("+99"), max(1, canvas.height // pitch)
     chosen: list[int] = []

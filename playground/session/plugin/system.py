@@ -90,9 +90,10 @@ class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKey
 
     @property
     def _own_commands(self) -> Mapping[str, type[Record]]:
-        return (
-            {**self.requests.commands, **SOCKET_COMMANDS, **WIRE_COMMANDS} if self.adapter else self.requests.commands
-        )
+        """The commands by verb. A system that serves real clients also has those for sockets and wire faults."""
+        if self.adapter:
+            return {**self.requests.commands, **SOCKET_COMMANDS, **WIRE_COMMANDS}
+        return self.requests.commands
 
     def refuses(self, ask: Ask, service: str) -> str:
         """Why no service of this kind can ever do what is asked; empty if it can."""
@@ -114,7 +115,7 @@ class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKey
         except (msgspec.ValidationError, ValueError) as error:
             if self.adapter and said.verb in WIRE_COMMANDS:
                 return usage(said.verb)
-            fields = " ".join(each.upper() for each in self._own_commands[said.verb].__struct_fields__)
+            fields = " ".join(field.upper() for field in self._own_commands[said.verb].__struct_fields__)
             return f'"{said.verb}" is said as {said.verb} {fields}'.rstrip() + f" ({error})"
         if isinstance(command, Unanswered) and said.verb in WIRE_COMMANDS:
             return self.load_adapter().vocabulary.why_not(command.message)
@@ -132,8 +133,6 @@ class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKey
 
     def command_of(self, ask: Ask, session: Running) -> Record:
         """The command for the client machine, of a resolved request."""
-        return (
-            self._command(ask.request)
-            if isinstance(ask.request, PluginRequest)
-            else self.requests.request(ask, session)
-        )
+        if isinstance(ask.request, PluginRequest):
+            return self._command(ask.request)
+        return self.requests.request(ask, session)

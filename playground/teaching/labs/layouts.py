@@ -147,7 +147,7 @@ class _Top:
         return name in self.loose and defines_a_node(self.loose[name])
 
     def places(self, layout: str) -> Places:
-        """Those entries whose names an export with this layout has made."""
+        """The entries whose names an export with this layout has made."""
         match layout:
             case "moodle":
                 found = {name: words for name in self.entries if (words := MOODLE.fullmatch(name))}

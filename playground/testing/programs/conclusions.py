@@ -8,7 +8,7 @@ from playground.checks.evidence import Evidence, Remark
 
 
 class Guess(NamedTuple):
-    """If it is wrong, one of these `checks` may fail without any fault; none stands for all."""
+    """An assumption about the programs. If it is wrong, these `checks` (if none: any) may fail without a fault."""
 
     sentence: str
     checks: tuple[str, ...]
@@ -26,10 +26,9 @@ class Conclusions:
         self.sentences.append(sentence)
 
     def guess(self, clause: str, remedy: str, *checks: str) -> None:
-        """`clause` follows "We have guessed"."""
+        """Add a guess. `clause` follows "We have guessed", and `remedy` follows "Otherwise"."""
         self.guesses.append(Guess(f"We have guessed {clause}. Otherwise, {remedy}.", checks))
 
     def notice(self, remark: Remark, forbids_a_pass: bool = False) -> None:
-        self.evidence = self.evidence.plus(
-            Evidence(doubts=(remark,)) if forbids_a_pass else Evidence(remarks=(remark,))
-        )
+        noticed = Evidence(doubts=(remark,)) if forbids_a_pass else Evidence(remarks=(remark,))
+        self.evidence = self.evidence.plus(noticed)

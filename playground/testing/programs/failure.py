@@ -53,18 +53,18 @@ class Failure(NamedTuple):
     """The settings that its seed has drawn."""
     background: Background = Background()
     waited: int = 0
-    """With so much patience it fails too (us); 0 if that was not tried."""
+    """The longer patience with which it fails too (us); 0 if none was tried."""
     stopped_by: str = ""
     """What has ended the shrinking early."""
 
     @property
     def faults(self) -> list[Fault]:
         commands = self.run.interventions
-        return [Fault(*(commands[place] for place in each)) for each in whole_faults(self.run)]
+        return [Fault(*(commands[place] for place in places)) for places in whole_faults(self.run)]
 
 
 def failure_of(scenario: Scenario, seed: int, cause: str = "") -> Failure | None:
-    """None unless the seed fails, for this `cause` if any. Raises RunFailed."""
+    """Play the seed, and return its failure; None if it has none, or none with this `cause`. Raises RunFailed."""
     return _played(scenario, seed, cause, scenario.expect)
 
 

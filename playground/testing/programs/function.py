@@ -44,10 +44,10 @@ def main(file: str, module: str, name: str, arguments: str) -> None:
     for part in name.split("."):
         test = getattr(test() if inspect.isclass(test) else test, part)
     given = ast.literal_eval(unquote(arguments))
-    paths = {key: Path(each[1]) for key, each in given.items() if type(each) is tuple and each[:1] == (PATH,)}
+    paths = {key: Path(value[1]) for key, value in given.items() if type(value) is tuple and value[:1] == (PATH,)}
     if "tmp_path" in paths:
         paths["tmp_path"].mkdir(parents=True, exist_ok=True)
-    if any(each.name == "trio" for each in getattr(test, "pytestmark", ())):
+    if any(mark.name == "trio" for mark in getattr(test, "pytestmark", ())):
         import trio
 
         trio.run(partial(test, **given | paths))

@@ -64,10 +64,9 @@ def call(item: pytest.Function, marker: pytest.Mark) -> None:
         raise pytest.fail.Exception(f"{item.originalname}: {error}", pytrace=False) from None
     for found in search.found[:1]:
         rows = list(failure_rows(found.first, found.smallest, _save(item, as_toml(found.smallest)), plan.guesses))
-        again = (
-            f"pytest {as_argument(item.config.cwd_relative_nodeid(item.nodeid))} --chaos-seed {found.first.run.seed}"
-        )
-        text = "\n".join((*(each.text for each in rows), f"Its seed:   {again}"))
+        test = as_argument(item.config.cwd_relative_nodeid(item.nodeid))
+        again = f"pytest {test} --chaos-seed {found.first.run.seed}"
+        text = "\n".join((*(row.text for row in rows), f"Its seed:   {again}"))
         pytest.fail(text.replace(f"{function.__name__} has failed", f"{item.originalname} has failed"), pytrace=False)
     if search.flaky_seed is not None:
         sentence = f"Seed {search.flaky_seed} has failed once, and then passed."
@@ -82,8 +81,10 @@ def call(item: pytest.Function, marker: pytest.Mark) -> None:
 
 def _profile(given: object) -> str | None:
     known = [name for name, profile in PROFILES.items() if profile.is_for_programs]
-    if given is None or given in known:
-        return None if given is None else str(given)
+    if given is None:
+        return None
+    if given in known:
+        return str(given)
     raise BadInput(f'"profile" must be one of {", ".join(known)}')
 
 
@@ -98,7 +99,7 @@ def _seeds(given: object, option: Any) -> Sequence[int]:
 
 def _setup(item: pytest.Function, marker: pytest.Mark) -> Setup:
     given = {key: _checked(key, value) for key, value in marker.kwargs.items() if key not in OF_THE_SEARCH}
-    if not all(isinstance(each, str | Path) for each in marker.args):
+    if not all(isinstance(program, str | Path) for program in marker.args):
         raise BadInput('name the programs that run beside the test as in simulated("consumer.py")')
     for key in {"server", "scenario"} & {*given}:
         given[key] = _beside(item.path, given[key], is_line=key == "server")
@@ -110,7 +111,7 @@ def _setup(item: pytest.Function, marker: pytest.Mark) -> Setup:
     name = ".".join((*([item.cls.__qualname__] if item.cls else []), item.originalname))
     test = shlex.join(("-m", function.__name__, _shown(item.path), item.module.__name__, name, _arguments(item)))
     setup = Setup(
-        programs=(test, *(_beside(item.path, each) for each in marker.args)),
+        programs=(test, *(_beside(item.path, program) for program in marker.args)),
         names=(NODE,),
         imports_of=(str(item.path),),
         **given,
@@ -123,10 +124,10 @@ def _checked(key: str, value: Any) -> Any:
     if key not in KNOWN:
         raise BadInput(f'simulated has no setting "{key}"{nearest(key, KNOWN) or "; there are " + ", ".join(KNOWN)}')
     if key == "env" and isinstance(value, dict):
-        return tuple(f"{name}={each}" for name, each in value.items())
+        return tuple(f"{name}={text}" for name, text in value.items())
     if key in (*LISTS, "known"):
         found = (value,) if isinstance(value, str) else value
-        if not isinstance(found, list | tuple) or not all(isinstance(each, str) for each in found):
+        if not isinstance(found, list | tuple) or not all(isinstance(item, str) for item in found):
             raise BadInput(f'"{key}" must be a text or a list of texts')
         return tuple(found)
     if key in OTHERS and type(value) is not OTHERS[key]:
@@ -140,17 +141,19 @@ def _beside(file: Path, given: str | Path, is_line: bool = True) -> str:
     if (path := file.parent / given).is_file():
         return shlex.quote(_shown(path)) if is_line else _shown(path)
     script, _, rest = str(given).partition(" ")
-    return f"{shlex.quote(_shown(path))} {rest}" if (path := file.parent / script).is_file() else str(given)
+    path = file.parent / script
+    return f"{shlex.quote(_shown(path))} {rest}" if path.is_file() else str(given)
 
 
 def _shown(path: Path) -> str:
-    return (path.relative_to(here) if path.is_relative_to(here := Path.cwd()) else path).as_posix()
+    here = Path.cwd()
+    return (path.relative_to(here) if path.is_relative_to(here) else path).as_posix()
 
 
 def _arguments(item: pytest.Function) -> str:
     """The values of its fixtures and parameters. They must be plain, because the test runs in another process."""
     found: dict[str, object] = {}
-    for name in (each for each in inspect.signature(item.obj).parameters if each in item.funcargs):
+    for name in (parameter for parameter in inspect.signature(item.obj).parameters if parameter in item.funcargs):
         value = item.funcargs[name]
         if isinstance(value, Path):
             found[name] = function.PATH, TMP_PATH if name == "tmp_path" else os.fspath(value)
@@ -167,7 +170,7 @@ def _arguments(item: pytest.Function) -> str:
 
 
 def _save(item: pytest.Function, toml: str) -> str:
-    """Returns the path, or an empty text if the file cannot be written."""
+    """Save the scenario of a failure. Returns its path, or an empty text if the file cannot be written."""
     config, name = item.config, re.sub(r"\W+", "-", item.name)[:100].strip("-")
     try:
         if config.option.chaos_reports:

@@ -96,7 +96,7 @@ def with_lasting_progress(setup: Setup, run: Rehearsal, said: Conclusions, has_p
 
 
 def notice_few_checks(setup: Setup, said: Conclusions) -> None:
-    """For programs that promise nothing."""
+    """Say how little is checked of programs that promise nothing."""
     also = " or fall silent" if setup.promises.get("talking") else ""
     fact = f"no result was checked, only that the programs do not crash{also}"
     said.notice(Remark("no-promise", fact, _more_to_check(setup)))
@@ -107,7 +107,7 @@ def _more_to_check(setup: Setup) -> str:
 
 
 def _notice_outsiders(setup: Setup, run: Rehearsal, said: Conclusions) -> None:
-    """The others may work well without a server that has a wrong address."""
+    """Forbid a pass if nobody hears a server. Its address may be wrong, and the others may work well without it."""
     servers = setup.peers or run.servers
     links = {(source, node) for node, life in run.lives for source in life.heard if {source, node} <= {*servers}}
     senders = {node for node, life in run.lives if life.has_tried}
@@ -122,5 +122,6 @@ def _gaps(times: list[int]) -> list[int]:
 
 
 def _is_steady(run: Rehearsal, node: str) -> bool:
+    """Whether the program was heard often, and its present silence is at most twice its longest recent one."""
     times = run.talk.get(node, [])
     return len(times) >= STEADY and run.now - times[-1] <= 2 * max(_gaps(times[len(times) // 2 :]))

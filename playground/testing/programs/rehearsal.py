@@ -59,7 +59,7 @@ class Plan(NamedTuple):
 
 
 def plan_of(setup: Setup) -> Plan:
-    """Raises BadInput."""
+    """Rehearse the programs, and complete the setup with what that shows. Raises BadInput."""
     if "{id}" not in setup.record:
         raise BadInput(
             f'a record needs {{id}} where its name goes, as in "order {{id}}", unlike "{brief(setup.record)}"'
@@ -129,20 +129,22 @@ def _with_input(setup: Setup, idle: Rehearsal, said: Conclusions) -> tuple[Setup
 
 
 def _notice_one_server(run: Rehearsal, setup: Setup, said: Conclusions) -> None:
-    """Redlock needs servers that know nothing of each other, and would take one that it reaches thrice for three."""
+    """Forbid a pass if several addresses lead to one service. Redlock would take them for independent servers."""
     for adapter in (system_of(system).load_adapter() for system in setup.systems()):
-        for _, life in run.lives if adapter.route else ():
+        if not adapter.route:
+            continue
+        for _, life in run.lives:
             tried = [address for address in life.addresses if not address.is_bound]
-            near = [f"{it.host}:{it.port}" for it in tried if 0 <= it.port - adapter.port < (setup.nodes or 1)]
+            ports = range(adapter.port, adapter.port + (setup.nodes or 1))
+            near = [f"{address.host}:{address.port}" for address in tried if address.port in ports]
             if len(near) > 1:
                 fact = f"{listed(near)} all lead to one {adapter.protocol}, not to {len(near)} independent ones"
-                said.notice(
-                    Remark("one-server", fact, "a lock over several cannot be tested here"), forbids_a_pass=True
-                )
+                advice = "a lock over several cannot be tested here"
+                said.notice(Remark("one-server", fact, advice), forbids_a_pass=True)
 
 
 def _until_the_end(setup: Setup, run: Rehearsal, said: Conclusions) -> Setup:
-    """The programs that have ended must end in every run, and faults come while they work."""
+    """The setup in which the programs that have ended must end in every run, and faults come while they work."""
     took = max(run.ended.values()) - setup.start
     if not run.has_crashed:
         ended = " and ".join(sorted(run.ended))
@@ -157,7 +159,10 @@ def _until_the_end(setup: Setup, run: Rehearsal, said: Conclusions) -> Setup:
 
 
 def _until_stopped(setup: Setup, has_promises: bool, said: Conclusions) -> Setup:
-    """Most services leave a lost connection to their supervisor. Such a crash would hide what they do to their data."""
+    """The setup for programs that run until they are stopped. If they promise something, a crash restarts them.
+
+    Most services leave a lost connection to their supervisor. Such a crash would hide what they do to their data.
+    """
     if not setup.input and not setup.scenario:
         said.tell(f"No program ends by itself, so each run has {len(setup.window) / SECOND:g} s of faults.")
     return _supervised(setup, said) if has_promises and not setup.promises.get("ends") else setup
@@ -175,7 +180,7 @@ def _is_task_queue(setup: Setup, run: Rehearsal) -> bool:
 
     While that address leads nowhere, a sender has no other server to try. Its crash would hide what happens to jobs.
     """
-    has_one_address = any(system_of(each).load_adapter().route for each in setup.systems())
+    has_one_address = any(system_of(system).load_adapter().route for system in setup.systems())
     has_both = set() < {*run.ended} < {*setup.program_nodes()}
     return has_one_address and has_both and not run.has_crashed and not setup.promises.get("ends")
 
@@ -214,7 +219,7 @@ def _promise_input(run: Rehearsal, promises: dict[str, object], setup: Setup, sa
 
 
 def _unchecked_records(run: Rehearsal, promises: dict[str, object]) -> Iterator[str]:
-    """Half a promise about records checks nothing, and must not look like a pass. Raises BadInput."""
+    """Warn of half a promise about records, which checks nothing. Raises BadInput if an option needs the rest."""
     sees_work = promises.get("processed") or run.has_called("processed")
     sees_input = promises.get("acknowledged") or promises.get("input") or run.has_called("acknowledged")
     for key, option in (("exactly_once", "--exactly-once"), ("in_order", "--in-order")):
@@ -239,13 +244,13 @@ def processed_pattern(lines: list[Printed], record: str) -> tuple[str, str] | No
         return None
     # The run may have stopped in the middle of the work for a record, and another may have been tried twice.
     usual = Counter(map(len, naming.values())).most_common(1)[0][0]
-    naming = {name: each for name, each in naming.items() if len(each) == usual}
-    last = [each[-1] for each in naming.values()]
-    elsewhere = _words(" ".join((record, "record", *(text for each in naming.values() for text in each[:-1]))))
-    telling = [word for word in _words(last[0]) if word not in elsewhere and all(word in _words(each) for each in last)]
-    if not telling or any(len({*re.findall(NAME, each)}) > 1 for each in last):
+    naming = {name: texts for name, texts in naming.items() if len(texts) == usual}
+    last = [texts[-1] for texts in naming.values()]
+    elsewhere = _words(" ".join((record, "record", *(text for texts in naming.values() for text in texts[:-1]))))
+    telling = [word for word in _words(last[0]) if word not in elsewhere and all(word in _words(text) for text in last)]
+    if not telling or any(len({*re.findall(NAME, text)}) > 1 for text in last):
         return NAME, last[0]
-    word = max(telling, key=lambda each: (not each.isupper(), len(each)))  # Not the level of a logger.
+    word = max(telling, key=lambda candidate: (not candidate.isupper(), len(candidate)))  # Not the level of a logger.
     is_before = last[0].index(word) < last[0].index("record-")
     return (f"{word}.*?({NAME})" if is_before else f"({NAME}).*{word}"), last[0]
 
@@ -255,7 +260,7 @@ def _words(text: str) -> list[str]:
 
 
 def _refuse_silent_patterns(run: Rehearsal, setup: Setup, said: Conclusions) -> None:
-    """A pattern with a typing error would make a check pass for ever."""
+    """Raise BadInput for a pattern that no line matches. With a typing error, its check would pass for ever."""
     for key in run.silent_patterns():
         last = next((line.text for line in reversed(run.lines) if line.by_program), "")
         example = f'the last one is "{brief(last, 100)}"' if last else "the programs print nothing"
@@ -272,12 +277,15 @@ def rehearsed(setup: Setup, said: Conclusions) -> tuple[Setup, Rehearsal]:
     may_move = not setup.services and not setup.scenario
     # Several programs without a service mostly meet at localhost, so that is tried first.
     is_crowd = (len(setup.lines) > 1 or bool(setup.servers)) and not setup.scenario and not setup.systems()
-    if is_crowd and (run := Rehearsal(shared := replace(setup, one_host=True))).is_self_contained():
-        return _if_usable(shared, run, said)
+    if is_crowd:
+        shared = replace(setup, one_host=True)
+        run = Rehearsal(shared)
+        if run.is_self_contained():
+            return _if_usable(shared, run, said)
     if may_move and setup.hides_imports():
         setup = replace(setup, services=_used(setup, said))
     if may_move and setup.lossy:
-        setup = replace(setup, services=tuple(_larger(each) or each for each in setup.systems()))
+        setup = replace(setup, services=tuple(_larger(system) or system for system in setup.systems()))
     run = Rehearsal(setup, stops_for=_movable(setup) if may_move else ())
     if may_move and (moved := _moved(setup, run, said)) is not None:
         setup, run = moved, Rehearsal(moved)
@@ -307,21 +315,25 @@ def _larger(system: str) -> str:
 
 
 def _movable(setup: Setup) -> list[str]:
-    return [each for each in setup.systems() if _larger(each) and _is_installed(_larger(each))]
+    return [system for system in setup.systems() if _larger(system) and _is_installed(_larger(system))]
 
 
 def _used(setup: Setup, said: Conclusions) -> tuple[str, ...]:
     """The services that the scripts name or connect to, or else those whose libraries have been imported."""
     named = setup.systems()
-    offered = [each for each in names() if system_of(each).client_libraries and (each in named or _is_installed(each))]
+    offered = [
+        system
+        for system in names()
+        if system_of(system).client_libraries and (system in named or _is_installed(system))
+    ]
     probe = replace(setup, services=tuple(offered), lossy=False, topics=(), input=())
     run = Rehearsal(probe, PROBE, _movable(probe))
     if (moved := _moved(probe, run, said)) is not None:  # What the programs do after that request is still unknown.
         probe, run = moved, Rehearsal(moved, PROBE)
     systems = dict(zip(offered, probe.services, strict=True))
-    used = [each for each in offered if each in named or systems[each] in run.dialled()]
-    imported = [each for each in names() if run.imported() & {*system_of(each).client_libraries}]
-    return tuple(systems.get(each, each) for each in used or imported)
+    used = [system for system in offered if system in named or systems[system] in run.dialled()]
+    imported = [system for system in names() if run.imported() & {*system_of(system).client_libraries}]
+    return tuple(systems.get(system, system) for system in used or imported)
 
 
 def _moved(setup: Setup, run: Rehearsal, said: Conclusions) -> Setup | None:
@@ -330,13 +342,13 @@ def _moved(setup: Setup, run: Rehearsal, said: Conclusions) -> Setup | None:
         if needed := _needed(run, system):
             larger = _larger(system)
             said.tell(f"The programs need {next(iter(needed))}, which {system} lacks, so they get {_word(larger)}.")
-            return replace(setup, services=tuple(larger if each == system else each for each in setup.systems()))
+            return replace(setup, services=tuple(larger if other == system else other for other in setup.systems()))
     return None
 
 
 def _needed(run: Rehearsal, service: str) -> Counter[str]:
     """How often each request was refused. What a client tries while it connects counts only if a crash quotes it."""
-    crashes = " ".join(each.text for each in run.crashes).upper()
+    crashes = " ".join(crash.text for crash in run.crashes).upper()
     return Counter({
         request: count
         for (request, is_optional), count in run.unserved(service).items()
@@ -355,11 +367,11 @@ def refuse_failed_start(run: Rehearsal, said: Conclusions) -> None:
                 raise BadInput(f"without faults, {how} {what}; {remedy}")
             said.tell(f"A program sends {what}, and goes on without it.")
     for crash in run.crashes:
-        if crash.text.startswith(ModuleNotFoundError.__name__):
+        if crash.text.startswith(ModuleNotFoundError.__name__):  # Python's own form: the name, and then the message.
             remedy = f"install its libraries beside the playground, for {sys.executable}"
             raise BadInput(f"{crash.node} cannot start: {brief(crash.text, 200)}; {remedy}")
-    for node, count in Counter(each.node for each in run.crashes).items():
-        last = [each for each in run.crashes if each.node == node][-1]
+    for node, count in Counter(crash.node for crash in run.crashes).items():
+        last = [crash for crash in run.crashes if crash.node == node][-1]
         if count >= REPEATED and node not in run.ended and run.is_recent(last.at):
             sentence = f"without faults, {node} crashes again and again ({counted(count, 'time')})"
             raise BadInput(f"{sentence}, so there is nothing to test: {brief(last.text, 300)}")
@@ -401,6 +413,7 @@ def job_verbs(lines: list[Printed], senders: Collection[str]) -> tuple[Verb, Ver
     for place, line in enumerate(lines):
         for word, name in NAMING.findall(line.text) if line.by_program else ():
             named[line.node in senders][word].append((name, place))
+    # A sender names each job once, and a worker later names the same jobs with a word that no sender uses.
     found = []
     for sent, jobs in named[True].items():
         names = {name for name, _ in jobs}
@@ -419,8 +432,11 @@ def job_verbs(lines: list[Printed], senders: Collection[str]) -> tuple[Verb, Ver
 
 
 def _verb(word: str, texts: list[str]) -> Verb:
-    """Faults bring warnings and tracebacks, in which a line such as `    sent = 0` must not count as a job."""
-    if all(re.match(rf"{word}:? ", each) for each in texts):
+    """The word with the narrowest pattern that fits these lines.
+
+    Faults bring warnings and tracebacks, in which a line such as `    sent = 0` must not count as a job.
+    """
+    if all(re.match(rf"{word}:? ", text) for text in texts):
         return Verb(word, texts[0], "^")
-    is_indented = any(each[0].isspace() for each in texts)
+    is_indented = any(text[0].isspace() for text in texts)
     return Verb(word, texts[0], r"\b" if is_indented else r"^(?!\s).*?\b")

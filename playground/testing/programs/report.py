@@ -56,7 +56,10 @@ class Moment(NamedTuple):
 
 
 def failure_rows(first: Failure, smallest: Failure, path: str, guesses: Sequence[Guess] = ()) -> Iterator[Row]:
-    """`path` is where `as_toml` of the smallest failure was saved; empty if it was not. `guesses` are the plan's."""
+    """The report on one failure.
+
+    `path` is where `as_toml` of the smallest failure was saved; empty if it was not. `guesses` are the plan's.
+    """
     check, faults = smallest.check, smallest.faults
     finding = check.violations[0] if check.violations else None
     verb = "breaks" if check.verdict == "fail" else "leaves undecided"
@@ -69,7 +72,7 @@ def failure_rows(first: Failure, smallest: Failure, path: str, guesses: Sequence
     if faults:
         shrunk = f", of the {len(first.faults)} in that seed" if len(first.faults) > len(faults) else ""
         yield Row(f"It takes {counted(len(faults), 'fault')}{shrunk}:", "heading")
-        yield from (Row(f"  {_seconds(each.begin.at)}  {_fault_words(each, smallest)}", "fault") for each in faults)
+        yield from (Row(f"  {_seconds(fault.begin.at)}  {_fault_words(fault, smallest)}", "fault") for fault in faults)
         if smallest.stopped_by:
             yield Row(f"{smallest.stopped_by} has stopped the shrinking, so fewer faults may do.", "faint")
         yield from _forgetting_rows(smallest)
@@ -101,7 +104,9 @@ def _loss_rows(failure: Failure) -> Iterator[Row]:
         yield Row("")
         if check.holds is False:
             yield Row(f"{service} has lost acknowledged writes, as its settings allow:", "heading")
-            yield from (Row(f"  {_seconds(each.at or 0)}  {visible(each.sentence)}") for each in check.findings[:3])
+            yield from (
+                Row(f"  {_seconds(finding.at or 0)}  {visible(finding.sentence)}") for finding in check.findings[:3]
+            )
             yield Row("  To see only what the programs get wrong, leave out --lossy.", "faint")
         else:
             yield Row(f"{service} has lost nothing that it acknowledged, so the cause is in the programs or a library.")
@@ -134,9 +139,10 @@ def _forgetting_rows(failure: Failure) -> Iterator[Row]:
 
 
 def _crash_rows(failure: Failure) -> Iterator[Row]:
-    """A restart covers a crash, and the timeline may leave it out, as it may a traceback."""
+    """The other crashes and tracebacks of the run. A restart hides them, and the timeline may leave them out."""
     crashes, is_crash = failure.background.crashes, failure.check.name == "no-crash"
-    if (total := sum(times for _, _, times in crashes)) > is_crash:
+    total = sum(times for _, _, times in crashes)
+    if total > (1 if is_crash else 0):  # The crash that fails the check has been told.
         yield Row("")
         yield Row(f"The programs crashed {counted(total, 'time')}:", "heading")
         for node, text, times in crashes[:MOST_CRASHES]:
@@ -149,13 +155,13 @@ def _crash_rows(failure: Failure) -> Iterator[Row]:
 def cause_rows(search: Search) -> Iterator[Row]:
     """The end of a search that has gone on past its failures."""
     groups = search.outcomes.groups
-    failed = sum(each.runs for each in groups.values())
+    failed = sum(group.runs for group in groups.values())
     yield Row(
         f"✗ {failed:,} of {counted(search.tried, 'seed')} failed, for {counted(len(groups), 'cause')}:", "failure"
     )
     for cause, group in groups.items():
         yield Row(f"  {visible(cause)}: {counted(group.runs, 'seed')}, the first is {group.first.seed}")
-    yield from (Row(f"  {each}") for each in (*search.outcomes.known_lines(), *search.outcomes.evidence.lines()))
+    yield from (Row(f"  {line}") for line in (*search.outcomes.known_lines(), *search.outcomes.evidence.lines()))
 
 
 def _seconds(at: int) -> str:
@@ -163,7 +169,7 @@ def _seconds(at: int) -> str:
 
 
 def _short(command: Intervention, failure: Failure) -> str:
-    """A recording spells out the list of all nodes."""
+    """The command as a person would type it. A recording spells out the list of all nodes, and the client."""
     spec = failure.run.spec
     text = command.text.replace(f" -- {' '.join((*spec.nodes, *spec.clients))}", " -- *")
     return re.sub(rf"^{PROGRAM}: (.*) on \w+$", r"\1", text)
@@ -177,13 +183,14 @@ def _fault_words(fault: Fault, failure: Failure) -> str:
 
 
 def _timeline(failure: Failure) -> Iterator[Row]:
+    """The output around each fault and the violation, with tracebacks, first mentions and the last claims to lead."""
     moments = _moments(failure)
-    shown = {place for place, each in enumerate(moments) if each.style}
+    shown = {place for place, moment in enumerate(moments) if moment.style}
     shown |= {near for place in shown for near in range(place - BEFORE, place + AFTER + 1)}
     shown |= _tracebacks(moments) | _mentions(moments)
     claims = {moment[1:3]: place for place, moment in reversed([*enumerate(moments)])}
     shown |= set(sorted(claims[claim] for claim in failure.background.claims if claim in claims)[-MOST_MENTIONS:])
-    width, skipped = max(len(each.node) for each in moments), 0
+    width, skipped = max(len(moment.node) for moment in moments), 0
     for place, (at, node, text, style) in enumerate(moments):
         if place not in shown and not {place - 1, place + 1} <= shown:
             skipped += 1
@@ -197,18 +204,18 @@ def _timeline(failure: Failure) -> Iterator[Row]:
 
 
 def _moments(failure: Failure) -> list[Moment]:
-    """A command and a finding come after everything else of their instant."""
-    moments = [Moment(each.at, each.node, each.text) for each in _without_library_frames(failure.lines)]
-    commands = (command for each in failure.faults for command in each if command is not None)
-    moments += (Moment(each.at, "fault", _short(each, failure), "fault") for each in commands)
-    for each in failure.check.violations[:1]:
-        at = max(each.at for each in moments) if each.at is None else each.at
-        moments.append(Moment(at, "✗", each.sentence, "failure"))
-    return sorted(moments, key=lambda each: each.at)
+    """Output, faults and the violation by time. A fault or a violation comes after the output of its instant."""
+    moments = [Moment(line.at, line.node, line.text) for line in _without_library_frames(failure.lines)]
+    commands = (command for fault in failure.faults for command in fault if command is not None)
+    moments += (Moment(command.at, "fault", _short(command, failure), "fault") for command in commands)
+    for finding in failure.check.violations[:1]:
+        at = max(moment.at for moment in moments) if finding.at is None else finding.at
+        moments.append(Moment(at, "✗", finding.sentence, "failure"))
+    return sorted(moments, key=lambda moment: moment.at)
 
 
 def _without_library_frames(lines: list[Printed]) -> Iterator[Printed]:
-    """In a traceback, the user's own lines would drown among those of libraries."""
+    """The lines without the frames of libraries in tracebacks, among which the user's own would drown."""
     is_hidden = False
     for line in lines:
         if frame := FRAME.match(line.text):
@@ -221,15 +228,15 @@ def _without_library_frames(lines: list[Printed]) -> Iterator[Printed]:
 
 def _mentions(moments: list[Moment]) -> set[int]:
     """The first lines that name the record, or whatever else the violation quotes first."""
-    quoted = next((re.match(r'"([^"]{3,})"', each.text) for each in moments if each.style == "failure"), None)
+    quoted = next((re.match(r'"([^"]{3,})"', moment.text) for moment in moments if moment.style == "failure"), None)
     name = re.compile(rf"(?<!\w){re.escape(quoted[1])}(?!\w)") if quoted else None
-    return set([place for place, each in enumerate(moments) if name and name.search(each.text)][:MOST_MENTIONS])
+    return set([place for place, moment in enumerate(moments) if name and name.search(moment.text)][:MOST_MENTIONS])
 
 
 def _tracebacks(moments: list[Moment]) -> set[int]:
     """The end of what a program has printed at the instant of the violation, which for a crash is its traceback."""
-    instants = {each.at for each in moments if each.style == "failure"}
-    return set([place for place, each in enumerate(moments) if each.at in instants][-LONGEST_TRACEBACK:])
+    instants = {moment.at for moment in moments if moment.style == "failure"}
+    return set([place for place, moment in enumerate(moments) if moment.at in instants][-LONGEST_TRACEBACK:])
 
 
 def as_toml(failure: Failure) -> str:

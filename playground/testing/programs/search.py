@@ -88,7 +88,8 @@ class Search:
                         break
                     self.outcomes.add(result)
                     self.tried += 1
-                    if is_over := (self._has_found_enough and not self._keeps_going) or not goes_on():
+                    is_over = (self._has_found_enough and not self._keeps_going) or not goes_on()
+                    if is_over:
                         break
         for found in self.found:
             if is_minor(found.first.check):
@@ -99,7 +100,7 @@ class Search:
         return self.flaky_seed is not None or not all(is_minor(found.first.check) for found in self.found)
 
     def _examine(self, result: SeedResult, seconds: float, on_failure: Callable[[int], object]) -> None:
-        """Play a seed with a new cause again for the details, also of a crash of the playground."""
+        """If the seed has a new cause, play it again for the details, and shrink it unless it is minor or only late."""
         cause = self.outcomes.cause(result)
         if not cause or cause in self.outcomes.groups:
             return
@@ -136,8 +137,10 @@ class Search:
 
 
 def _refuse_own_failure(failure: Failure) -> None:
-    """No client can break an invariant of a simulated server. Raises RunFailed."""
-    for check in failure.result.checks if programs_of(failure.run.spec) else ():
+    """Raise RunFailed if a simulated server has broken an invariant. No client can cause that, so it is our bug."""
+    if not programs_of(failure.run.spec):
+        return
+    for check in failure.result.checks:
         if check.verdict == "fail" and check.name.rpartition(":")[2] == INVARIANTS:
             sentence = (
                 f"the simulated {check.service} has broken one of its own invariants, which is not your program's fault"
@@ -146,11 +149,11 @@ def _refuse_own_failure(failure: Failure) -> None:
 
 
 def _ranges(seeds: Sequence[int]) -> Iterator[range]:
-    """A sweep takes consecutive seeds."""
+    """The seeds as ranges, because a sweep takes only consecutive ones."""
     if isinstance(seeds, range) and seeds.step == 1:
         yield seeds
     else:
-        yield from (range(each, each + 1) for each in seeds)
+        yield from (range(seed, seed + 1) for seed in seeds)
 
 
 def _may_be_late(failure: Failure) -> bool:

@@ -165,8 +165,8 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
         if self.services:
             return tuple(dict.fromkeys(map(_system, self.services)))
         scripts = map(_script, self.lines)
-        used = {name.partition(".")[0] for each in (*scripts, *self.imports_of) for name in libraries_of(each)}
-        return tuple(each for each in names() if used & {*system_of(each).client_libraries}) if used else ()
+        used = {name.partition(".")[0] for script in (*scripts, *self.imports_of) for name in libraries_of(script)}
+        return tuple(system for system in names() if used & {*system_of(system).client_libraries}) if used else ()
 
     def hides_imports(self) -> bool:
         """Whether only a run can tell which services the programs use, because their scripts do not."""
@@ -185,12 +185,13 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
         for stem, line in zip(stems, self.programs, strict=True):
             is_free = stems.count(stem) == 1 and is_bare(stem) and stem not in (IT, OPERATOR, PROGRAM, *names())
             numbered = (f"{stem}{'_' * stem[-1].isdigit()}{number}" for number in range(1, 2 * len(stems) + 1))
-            found[stem if is_free else next(each for each in numbered if each not in (*found, *stems))] = line
+            node = stem if is_free else next(name for name in numbered if name not in (*found, *stems))
+            found[node] = line
         return found
 
 
 def scenario_of(setup: Setup, with_faults: bool) -> Scenario:
-    """Raises BadInput."""
+    """The scenario that runs the programs, with random faults or without. Raises BadInput."""
     tables = _given_tables(setup) if setup.scenario else _usual_tables(setup)
     cluster, nodes = tables["cluster"], setup.program_nodes()
     on_servers = {node: nodes.pop(node) for node in setup.peers}
@@ -244,7 +245,7 @@ def scenario_of(setup: Setup, with_faults: bool) -> Scenario:
 
 
 def _server_names(cluster: dict[str, Any], wanted: int) -> list[str]:
-    """Raises BadInput unless the cluster has so many servers."""
+    """The names of the cluster's servers. Raises BadInput unless it has as many as `wanted`."""
     given = cluster["nodes"]
     found = [f"n{number}" for number in range(1, given + 1)] if isinstance(given, int) else list(given)
     if len(found) != wanted:
@@ -253,7 +254,7 @@ def _server_names(cluster: dict[str, Any], wanted: int) -> list[str]:
 
 
 def _workload(setup: Setup) -> dict[str, Any]:
-    """Few keys make it likely that a read meets a write that the fault has hit."""
+    """The requests for the `client`. Few keys make it likely that a read meets a write that a fault has hit."""
     times = {"think": write_duration(setup.pace // 2), "start": write_duration(setup.start + setup.warm_up // 2)}
     shares = {function: share * (function in setup.functions) for function, share in SHARES.items()}
     return {"service": PROGRAM, "clients": CLIENTS, "keys": KEYS_OF_CLIENTS, **times, **shares}
@@ -264,26 +265,29 @@ def _usual_tables(setup: Setup) -> dict[str, Any]:
         setup = replace(setup, nodes=len(setup.servers))
     servers = setup.peers or setup.nodes or (NODES if setup.servers else 1)
     cluster: dict[str, Any] = {"nodes": servers, "services": []}
-    adapters = {each: system_of(each).load_adapter() for each in setup.systems()}
-    if setup.lossy and not any(each.lossy for each in adapters.values()):
+    adapters = {system: system_of(system).load_adapter() for system in setup.systems()}
+    if setup.lossy and not any(adapter.lossy for adapter in adapters.values()):
         raise BadInput("--lossy is for redis-server, which this test does not use; add --service redis-server")
     if systems := tuple(adapters):
-        usual = NODES if setup.servers or setup.lossy else max(each.servers for each in adapters.values())
+        usual = NODES if setup.servers or setup.lossy else max(adapter.servers for adapter in adapters.values())
         spec = served_scenario(systems, setup.nodes or usual, (), warn).spec
         cluster = {key: value for key, value in cluster_table(spec).items() if key != "gateways"}
-        for each in systems if len(spec.nodes) >= NODES else ():
-            cluster[each] |= adapters[each].durable
-        for each in systems if setup.lossy else ():
-            cluster[each] |= adapters[each].lossy
+        for system, adapter in adapters.items():
+            if len(spec.nodes) >= NODES:
+                cluster[system] |= adapter.durable
+            if setup.lossy:
+                cluster[system] |= adapter.lossy
     elif setup.topics or setup.input:
         raise BadInput("no program imports a client of Kafka, so there are no topics; add --service kafka")
     window = setup.window
     steps = list(_topic_steps(setup))
-    last = window.start + _arrivals(setup)[-1] if setup.input else setup.start - CREATING if setup.topics else 0
+    last_step = setup.start - CREATING if setup.topics else 0
+    if setup.input:
+        last_step = window.start + _arrivals(setup)[-1]
     chaos = {"profile": DEPLOYMENTS, "start": write_duration(window.start), "duration": write_duration(len(window))}
     return {
         "title": "Random faults",
-        "steps": "\n".join((*steps, f"wait {write_duration(window.stop - last)}")),
+        "steps": "\n".join((*steps, f"wait {write_duration(window.stop - last_step)}")),
         "cluster": cluster | {"clients": [OPERATOR] if systems else []},
         "chaos": chaos | ({"profile": PEERS, "gap": write_duration(setup.pace)} if setup.is_cluster else {}),
     }
@@ -295,7 +299,7 @@ def _given_tables(setup: Setup) -> dict[str, Any]:
             raise BadInput(f"a scenario has its own cluster and steps, so it cannot be given {option} as well")
     path = setup.scenario
     spec = load(path).spec
-    if any(PROGRAM in (each.name, each.kind) for each in spec.services):
+    if any(PROGRAM in (service.name, service.kind) for service in spec.services):
         raise BadInput(f'{visible(path)} has programs of its own; "playground sweep {visible(path)}" tries it')
     tables = read_toml(source_of(path) if path in built_in() else read_text(path), path).values
     return tables | {"cluster": cluster_table(for_real_clients(spec, only_limits=True))}
@@ -324,13 +328,13 @@ def _arrivals(setup: Setup) -> list[int]:
 
 def _system(word: str) -> str:
     """A system that speaks to real clients, by its own name, its protocol's or a client library's."""
-    speaking = [each for each in names() if system_of(each).adapter]
+    speaking = [system for system in names() if system_of(system).adapter]
     if word.lower().replace("-", "_") in speaking or word in speaking:
         return word if word in speaking else word.lower().replace("-", "_")
-    known = {library: each for each in speaking for library in system_of(each).client_libraries}
+    known = {library: system for system in speaking for library in system_of(system).client_libraries}
     if word.lower() not in known:
-        for each in dict.fromkeys(known.values()):
-            known[system_of(each).load_adapter().protocol.lower()] = each
+        for system in dict.fromkeys(known.values()):
+            known[system_of(system).load_adapter().protocol.lower()] = system
     if word.lower() not in known:
         hint = nearest(word, (*speaking, *known)) or f"; there are {', '.join(speaking)}"
         raise BadInput(f'there is no service "{brief(word)}" that a program could connect to{hint}')
@@ -342,7 +346,8 @@ def _words(line: str) -> list[str]:
         words = shlex.split(line)
     except ValueError as error:
         raise BadInput(f'"{brief(line)}" is no command line: {str(error).lower()}') from None
-    words = words[len(words) > 1 and re.fullmatch(r"python[\d.]*", words[0]) is not None :]
+    if len(words) > 1 and re.fullmatch(r"python[\d.]*", words[0]):
+        del words[0]
     if not words or words == ["-m"]:
         raise BadInput('name a Python script, perhaps with its arguments, as in "consumer.py --group g"')
     return words
@@ -358,9 +363,8 @@ def _script(line: str) -> str:
 
 def _told_apart(stems: list[str], lines: tuple[str, ...]) -> list[str]:
     """`raft.py 0` and `raft.py 1` become `raft0` and `raft1`, since their output will speak of 0 and 1."""
-    for column in zip(
-        *(_words(line)[1:] for stem, line in zip(stems, lines, strict=True) if stems.count(stem) > 1), strict=False
-    ):
+    arguments = (_words(line)[1:] for stem, line in zip(stems, lines, strict=True) if stems.count(stem) > 1)
+    for column in zip(*arguments, strict=False):  # The first argument that is short and differs in all of them.
         if len({*column}) == len(column) and all(re.fullmatch(r"\w{1,6}", word, re.ASCII) for word in column):
             words = iter(column)
             named = [f"{stem}_{next(words)}" if stems.count(stem) > 1 else stem for stem in stems]

@@ -19,7 +19,7 @@ class Printed(NamedTuple):
 
 
 class Transcript:
-    """Pass `watch` to a run as an observer."""
+    """Collects the lines of a run that has `watch` as an observer."""
 
     def __init__(self) -> None:
         self.lines: list[Printed] = []
@@ -27,5 +27,5 @@ class Transcript:
 
     def _observe(self, seen: Observation) -> None:
         if type(seen) is Turn:
-            notes = (each for each in seen.effects if type(each) is Note)
-            self.lines += (Printed(seen.at, seen.node, each.text, bool(each.rule)) for each in notes)
+            notes = (effect for effect in seen.effects if type(effect) is Note)
+            self.lines += (Printed(seen.at, seen.node, note.text, bool(note.rule)) for note in notes)

@@ -44,7 +44,7 @@ class Rehearsal:
     """A run without faults, which is not checked."""
 
     def __init__(self, setup: Setup, longest: int = 0, stops_for: Sequence[str] = ()) -> None:
-        """It lasts `longest` (us) at most, if that is given, and ends when a service in `stops_for` lacks a request."""
+        """Play it, for `longest` (us) at most if that is given, or until a service in `stops_for` lacks a request."""
         self._setup, transcript = setup, Transcript()
         self.lines = transcript.lines
         self.ended: dict[str, int] = {}
@@ -77,13 +77,13 @@ class Rehearsal:
         while (now := self.now) < end or (not longest and self._is_worth_waiting()):
             self._run.play_to(now + LOOK)
             self._look()
-            if any(not is_optional for each in stops_for for _, is_optional in self.unserved(each)):
+            if any(not is_optional for service in stops_for for _, is_optional in self.unserved(service)):
                 return
             if setup.one_host and not self.has_services and self._wants_a_service():
                 return
             # A client that has come before its servers were ready tells nothing of those.
             is_early = setup.one_host and not setup.warm_up and self.listeners - {crash.node for crash in self.crashes}
-            if (self.has_crashed and not is_early) or (nodes and all(each in self.ended for each in must_end or nodes)):
+            if (self.has_crashed and not is_early) or (nodes and all(node in self.ended for node in must_end or nodes)):
                 return
             if not must_end and (now > setup.window.stop + QUIET if setup.input else self._waits_for_input(now)):
                 return
@@ -107,12 +107,12 @@ class Rehearsal:
             self.talk.setdefault(node, []).append(now)
 
     def _is_worth_waiting(self) -> bool:
-        """Some programs have timeouts of 40 s, or jobs that are due in minutes. This is asked at every look."""
+        """Whether to go on past the horizon. Some programs have timeouts of 40 s, or jobs that are due in minutes."""
         patience = self._setup.promises.get("patience")
         waited = self.now - self._setup.start
         if waited > max(SLOWEST, read_duration(patience) if patience else 0) or (self._is_spent and not patience):
             return False
-        if waited % HORIZON >= LOOK:
+        if waited % HORIZON >= LOOK:  # This is asked at every look, so the costly part is done only once per horizon.
             return True
         is_cluster = not self.has_services and (len(self.listeners) > 1 or self._setup.client)
         return bool(self.silent_patterns()) or bool(is_cluster and not self._works())
@@ -202,28 +202,30 @@ class Rehearsal:
         return [key for key, pattern in given if pattern and not any(re.search(pattern, text) for text in printed)]
 
     def _waits_for_input(self, now: int) -> bool:
-        """A producer among the programs may be slow to start, so only programs that are alike are not waited for."""
+        """Whether the programs only read topics that nobody writes. If they differ, one may be a slow producer."""
         alike = len({*self._setup.programs}) == 1
         return alike and not self._setup.scenario and now > self._setup.start + QUIET and bool(self.unwritten_topics())
 
     def topics(self) -> list[str]:
         """The topics that exist, also because a program has asked for them."""
         session = self._run.session
-        systems = ((each.name, session.system(each.name)) for each in session.spec.services)
-        return [topic for name, each in systems for topic in each.inspection.completions(self._world, name, "TOPIC")]
+        systems = ((service.name, session.system(service.name)) for service in session.spec.services)
+        return [
+            topic for name, system in systems for topic in system.inspection.completions(self._world, name, "TOPIC")
+        ]
 
     def unwritten_topics(self) -> list[str]:
-        written = {each.key for each in self._run.operations if each.f in ("produce", "transact")}
-        return [each for each in self.topics() if each not in written]
+        written = {operation.key for operation in self._run.operations if operation.f in ("produce", "transact")}
+        return [topic for topic in self.topics() if topic not in written]
 
     def has_called(self, name: str = "") -> bool:
         """Whether a program has called this function of `promises`, or any."""
-        return any(f"{CALL}{name}" in each.text for each in self.lines)
+        return any(f"{CALL}{name}" in line.text for line in self.lines)
 
     def unserved(self, service: str) -> Counter[tuple[str, bool]]:
-        """As `Gateway.unserved`, for all programs."""
-        machines = (self._world.machine(each, service) for each in self._world.names)
-        return sum((each.unserved for each in machines if isinstance(each, Gateway)), Counter())
+        """How often the service has refused each request that it lacks, by its name and whether it is optional."""
+        machines = (self._world.machine(node, service) for node in self._world.names)
+        return sum((machine.unserved for machine in machines if isinstance(machine, Gateway)), Counter())
 
     def instead(self, service: str, request: str) -> str:
         """What to use in place of a request that is not served; empty if nothing is known."""
@@ -233,8 +235,9 @@ class Rehearsal:
 
     def unreal_timeouts(self) -> list[str]:
         """As `Gateway.unreal_timeouts`, for all programs."""
-        machines = (self._world.machine(node, each.name) for node in self._world.names for each in self.services)
-        return [*dict.fromkeys(it for each in machines if isinstance(each, Gateway) for it in each.unreal_timeouts())]
+        machines = (self._world.machine(node, service.name) for node in self._world.names for service in self.services)
+        gateways = (machine for machine in machines if isinstance(machine, Gateway))
+        return [*dict.fromkeys(sentence for gateway in gateways for sentence in gateway.unreal_timeouts())]
 
     def dialled(self) -> set[str]:
         """The services to which a program has tried to connect."""

@@ -125,7 +125,7 @@ class Stage:
 
 
 def _own(timers: Timers) -> Timers:
-    """Those of the server's host have names in parentheses."""
+    """The timers of the user's code. Those of the server's host have names in parentheses."""
     return {name: timer for name, timer in timers.items() if not name.startswith("(")}
 
 

@@ -47,7 +47,7 @@ def _with_servers(canvas: Canvas, scene: Scene, clients: list[str]) -> None:
 
 
 def _member(canvas: Canvas, name: str, role: str, claims: dict[str, str]) -> Member:
-    """Those that have claimed the newest term wear the crown."""
+    """The servers that have claimed the newest term wear the crown."""
     if name not in claims:
         return Member(name, role, ill=role == "failed")
     term = brief(claims[name], 12)
