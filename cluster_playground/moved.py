@@ -429,6 +429,7 @@ MOVED = {
     "tui.live.live:WORK_PER_KEYFRAME": "cluster_playground.retired",
     "tui.systems.maelstrom.display:REQUESTS": "playground.systems.maelstrom.portrait",
     "tui.systems.maelstrom.display:kind": "tui.systems.maelstrom.messages:_kind",
+    "playground.runs.run:run": "playground.runs.measuring:run_scenario",
     "playground.runs.effort": "playground.checks.evidence",
     "playground.runs.effort:Effort": "playground.checks.evidence:Evidence",
     "playground.teaching.labs.submissions": "playground.teaching.labs.archives playground.teaching.labs.layouts",

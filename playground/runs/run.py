@@ -428,16 +428,6 @@ def played_by_itself(spec: Spec, seed: int | str, observers: tuple[Observer, ...
     return Run.of(spec, seed, observers=observers)
 
 
-def run(
-    scenario: Scenario,
-    seed: int | None = None,
-    patience: Callable[[], Callable[[], bool]] = lambda: never,
-    given: str = "",
-) -> RunResult:
-    """The verdicts of the checks alone. `measuring.run_scenario` also demands evidence of a user's code."""
-    return Run(scenario, seed, given).play().result(patience())
-
-
 def check_names(spec: Spec) -> tuple[str, ...]:
     """The names of the checks of a run, in the order of the report."""
     return (*checks_of(spec), LIVENESS, STEPS)

@@ -11,7 +11,7 @@ import pytest
 from helpers.own_nodes import failures
 
 import nodes
-from playground.runs.run import run
+from playground.runs.run import played
 from playground.scenario import load
 
 ROOT = Path(__file__).parents[2]
@@ -80,5 +80,5 @@ def test_a_node_and_a_trio_program_import_their_own_neighbour(tmp_path, name):
     files = {"nodes.py": "def same(value): return value", "server.py": "import nodes\nnodes.same(1)"}
     for file, text in (files | {"echo.py": f"{NODE}    workload = 'echo'\n", "s.toml": SCENARIO}).items():
         (tmp_path / file).write_text(text, encoding="utf-8")
-    assert failures(run(load(str(tmp_path / name)))) == {}
+    assert failures(played(load(str(tmp_path / name))).result()) == {}
     assert sys.modules["nodes"] is nodes

@@ -17,8 +17,9 @@ import pytest
 from helpers.screen.boards import Watched
 from msgspec.structs import replace
 
+from playground.runs.measuring import run_scenario as run
 from playground.runs.predicates import evaluate
-from playground.runs.run import RunResult, run
+from playground.runs.run import RunResult
 from playground.runs.scenario import read_scenario
 from playground.runs.status.monitor import Monitor
 from playground.session.language import complete, names_of, parse_condition

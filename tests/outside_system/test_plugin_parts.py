@@ -13,8 +13,8 @@ from helpers.screen.boards import Watched
 from msgspec.structs import replace
 
 from playground.io.errors import BadInput
+from playground.runs.measuring import run_scenario as run
 from playground.runs.predicates import evaluate
-from playground.runs.run import run
 from playground.runs.scenario import read_scenario
 from playground.runs.status.monitor import Monitor
 from playground.session import recording

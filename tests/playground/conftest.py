@@ -27,7 +27,8 @@ from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.settings import RingSettings
 from nodes.world import World
 from playground.checks.histories.history import Operation
-from playground.runs.run import RunResult, run
+from playground.runs.measuring import run_scenario as run
+from playground.runs.run import RunResult
 from playground.runs.scenario import load
 from playground.session.plugin.system import Ledger
 from playground.session.requests import Answers

@@ -25,7 +25,7 @@ from playground.io import output_file, processes, sandbox
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, as_command, command_words
 from playground.io.terminal import Outlet, say, say_file, say_json
-from playground.runs.run import run
+from playground.runs.measuring import run_scenario as run
 from playground.runs.scenario import load
 from playground.session.own_code import hosting, with_node
 from playground.systems.maelstrom.guests.guest import Input

@@ -17,9 +17,10 @@ from algorithms.raft.settings import RaftSettings
 from nodes.world import MachineFailed
 from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput
+from playground.runs.measuring import run_scenario as run
 from playground.runs.results.report_terminal import print_report
 from playground.runs.results.service_table import COLUMNS, HEADINGS, NARROW_HEADINGS, joined
-from playground.runs.run import Run, RunResult, as_json, check_names, expected, run
+from playground.runs.run import Run, RunResult, as_json, check_names, expected
 from playground.runs.scenario import Scenario, load, read_scenario
 from playground.session.digest import Digest
 from playground.session.session import replay

@@ -9,8 +9,9 @@ import pytest
 from algorithms.kv import Get
 from algorithms.machine import Send, TimerFired
 from nodes.observation import Turn
+from playground.runs.measuring import run_scenario as run
 from playground.runs.results.service_table import COLUMNS, Tally, scoreboard
-from playground.runs.run import as_json, run
+from playground.runs.run import as_json
 from playground.runs.scenario import read_scenario
 from playground.session.plugin.catalogue import names as systems
 from playground.session.plugin.registry import system_of

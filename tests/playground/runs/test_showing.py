@@ -7,8 +7,9 @@ import re
 
 from rich.console import Console
 
+from playground.runs.measuring import run_scenario as run
 from playground.runs.results.report_terminal import print_report
-from playground.runs.run import RunResult, as_json, run
+from playground.runs.run import RunResult, as_json
 from playground.runs.scenario import Scenario, read_scenario
 
 RING = '[cluster]\nservices = ["ring"]\nnodes = ["A", "B", "C"]\n[cluster.ring]\nn = 2\n'

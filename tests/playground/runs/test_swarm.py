@@ -12,7 +12,8 @@ from nodes.observation import Injected
 from playground.io.errors import BadInput
 from playground.runs.chaos.drawing import AT_THE_BUDGET, SwarmDraw
 from playground.runs.chaos.profiles import CHOICES, PROFILES
-from playground.runs.run import Run, run
+from playground.runs.measuring import run_scenario as run
+from playground.runs.run import Run
 from playground.runs.scenario import Scenario, load, read_scenario
 from playground.search.coverage import Corpus, Coverage, reached, under_way
 from playground.search.kill_matrix import median_to_catch

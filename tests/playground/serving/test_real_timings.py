@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from algorithms.units import SECOND
 from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput
-from playground.runs.run import run
+from playground.runs.measuring import run_scenario as run
 from playground.runs.scenario import read_scenario
 from playground.serving.chaos import chaos_for
 from playground.serving.cluster import allowing, served_scenario

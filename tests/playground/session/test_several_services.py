@@ -21,8 +21,9 @@ from algorithms.ring.messages import Ack
 from algorithms.ring.settings import RingSettings
 from playground.checks.histories.lines import write_histories
 from playground.io.errors import BadInput
+from playground.runs.measuring import run_scenario as run
 from playground.runs.predicates import evaluate
-from playground.runs.run import Run, as_json, check_names, run
+from playground.runs.run import Run, as_json, check_names
 from playground.runs.scenario import Scenario, read_scenario
 from playground.session.cluster import open_cluster
 from playground.session.cluster import run as run_cluster
@@ -261,7 +262,7 @@ def test_a_spec_of_nothing_but_rings_can_be_written_down() -> None:
 
 
 SCRIPT = """
-from playground.runs.run import run
+from playground.runs.measuring import run_scenario as run
 from playground.runs.scenario import read_scenario
 import sys
 print(run(read_scenario(sys.argv[1], "t", "t.toml")).digest)

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from algorithms.machine import Rule
-from playground.runs.run import run
+from playground.runs.measuring import run_scenario as run
 from playground.runs.scenario import load
 from playground.session.planted_bugs.mutation import Mutation, planted
 

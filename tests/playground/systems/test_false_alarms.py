@@ -11,7 +11,7 @@ import pytest
 
 from algorithms.machine import Rule
 from nodes.observation import Watch
-from playground.runs.run import run
+from playground.runs.measuring import run_scenario as run
 from playground.runs.scenario import load
 from playground.session.planted_bugs.mutation import Mutation, planted
 from playground.session.session import Session

@@ -17,7 +17,7 @@ from msgspec.structs import replace
 
 from playground.cli.main import _main
 from playground.io.errors import BadInput
-from playground.runs.run import run
+from playground.runs.measuring import run_scenario as run
 from playground.runs.scenario import load
 from playground.session.own_code import hosting, with_node
 from playground.systems.maelstrom.guests.guest import Input

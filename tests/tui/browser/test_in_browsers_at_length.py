@@ -28,7 +28,7 @@ const python = await boot(here + "pyodide/", here + "standard.zip", (await fetch
 python.runPython(`
 import gc; gc.enable()
 from playground.io.errors import BadInput
-from playground.runs.run import run
+from playground.runs.measuring import run_scenario as run
 from playground.runs.scenario import load
 def digest(name, seed):
     try:

@@ -1,6 +1,6 @@
 """Of two coordinators of a transactional id, the checks believe the newer one."""
 
-from playground.runs.run import run
+from playground.runs.measuring import run_scenario as run
 from playground.runs.scenario import read_scenario
 
 SCENARIO = '''

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from nodes.disk import Disk
-from playground.runs.run import run
+from playground.runs.measuring import run_scenario as run
 from playground.runs.scenario import read_scenario
 
 SCENARIO = '''title = "t"

@@ -14,7 +14,8 @@ from helpers.own_nodes import failures, scenario, subclass, verdict
 
 from algorithms.machine import Note
 from nodes.observation import Turn
-from playground.runs.run import Run, run
+from playground.runs.measuring import run_scenario as run
+from playground.runs.run import Run
 from playground.systems.maelstrom.guests.attributes import LEFT_OUT, Copier, Fields, copy_of, value_of
 
 

@@ -13,7 +13,8 @@ from algorithms.maelstrom.examples import EXAMPLES
 from algorithms.maelstrom.protocol import WORKLOADS
 from playground.cli.main import _main
 from playground.io.errors import BadInput
-from playground.runs.run import run
+from playground.runs.measuring import run_scenario as run
+from playground.runs.run import played
 from playground.runs.scenario import load
 from playground.session.digest import Digest
 from playground.session.session import Session
@@ -60,10 +61,8 @@ def test_each_workload_catches_wrong_answers(workload: str, base: str, body: str
 
 
 def test_a_weaker_consistency_allows_more() -> None:
-    assert (
-        run(scenario("txn-rw-register", subclass("Transactions", ALONE), "consistency=read-committed")).verdict
-        == "pass"
-    )
+    alone = scenario("txn-rw-register", subclass("Transactions", ALONE), "consistency=read-committed")
+    assert played(alone).result().verdict == "pass"
 
 
 @pytest.mark.parametrize(

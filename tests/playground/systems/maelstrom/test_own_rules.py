@@ -10,7 +10,8 @@ from helpers.own_nodes import failures, scenario, subclass, verdict
 
 from playground.cli.main import _main
 from playground.io.errors import BadInput
-from playground.runs.run import Run, played, run
+from playground.runs.measuring import run_scenario as run
+from playground.runs.run import Run, played
 from playground.runs.scenario import load
 from playground.search.own_nodes import search_node
 from playground.session.own_code import hosting

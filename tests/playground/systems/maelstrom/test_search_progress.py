@@ -10,7 +10,7 @@ from helpers.own_bugs import source_of
 from helpers.own_nodes import failures, scenario, subclass
 
 from playground.checks.decision import decide
-from playground.runs.run import run
+from playground.runs.measuring import run_scenario as run
 from playground.runs.scenario import load
 from playground.search.own_nodes import Searched, search_node
 from playground.systems.maelstrom.search.clients import WRITE, Request

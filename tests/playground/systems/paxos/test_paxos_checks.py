@@ -19,7 +19,7 @@ from algorithms.paxos.state import Leading, Preparation, Progress, State
 from algorithms.replicated import requests
 from algorithms.replicated.messages import ClientCommand
 from playground.checks.verdict import CheckResult
-from playground.runs.run import run
+from playground.runs.measuring import run_scenario as run
 from playground.runs.scenario import read_scenario
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of

@@ -3,7 +3,7 @@
 import pytest
 from helpers.whole_redis import NOTHING, Cluster
 
-from playground.runs.run import run
+from playground.runs.measuring import run_scenario as run
 from playground.runs.scenario import read_scenario
 
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 
 from algorithms.synod.agents import Proposer
-from playground.runs.run import RunResult, run
+from playground.runs.measuring import run_scenario as run
+from playground.runs.run import RunResult
 from playground.runs.scenario import read_scenario
 
 CHAOS = '''

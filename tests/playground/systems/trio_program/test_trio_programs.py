@@ -13,7 +13,8 @@ import trio
 from algorithms.machine import Note
 from nodes.observation import Observation, Turn
 from playground.io.errors import BadInput
-from playground.runs.run import Run, run
+from playground.runs.measuring import run_scenario as run
+from playground.runs.run import Run
 from playground.runs.scenario import Scenario, read_scenario
 from playground.session import recording
 from playground.session.cluster import open_cluster

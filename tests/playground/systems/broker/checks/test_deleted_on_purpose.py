@@ -7,7 +7,7 @@ from helpers.broker.checked_brokers import USUAL, CheckedBrokers
 from msgspec.structs import replace
 
 from algorithms.broker.topics import TopicPartition
-from playground.runs.run import run
+from playground.runs.measuring import run_scenario as run
 from playground.runs.scenario import read_scenario
 from playground.systems.broker.lookup import leading_replica, record_of
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from playground.runs.run import run
+from playground.runs.measuring import run_scenario as run
 from playground.runs.scenario import read_scenario
 from playground.runs.titles import source_of
 

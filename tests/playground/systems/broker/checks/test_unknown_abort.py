@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from playground.runs.run import run
+from playground.runs.measuring import run_scenario as run
 from playground.runs.scenario import read_scenario
 
 SCENARIO = '''

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from playground.runs.run import run
+from playground.runs.measuring import run_scenario as run
 from playground.runs.scenario import load
 from playground.session.planted_bugs.mutation import Mutation, planted
 
