@@ -35,7 +35,7 @@ class Outcomes:
         self._known = known
         self.evidence = Evidence()
         self.verdicts: set[Verdict] = set()
-        """Those of the runs that have not passed."""
+        """The verdicts of the runs that have not passed."""
         self.virtual_time = 0
         self.groups: dict[str, Group] = {}
         """By cause."""

@@ -22,6 +22,7 @@ from playground.systems.maelstrom.consistency import CONSISTENCY, consistency
 from playground.systems.maelstrom.evidence import has_succeeded, of_peers, of_requests, of_servers
 from playground.systems.maelstrom.local_services import Status
 from playground.systems.maelstrom.report import Ledger, lives, overload, repeated_requests, rounded
+from playground.systems.maelstrom.rules.declared import ASSERTIONS
 from playground.systems.maelstrom.rules.results import results_of
 from playground.systems.maelstrom.server import NO_CRASH, PROTOCOL, Offence, Server
 from playground.systems.program.failures import which_exception
@@ -123,7 +124,7 @@ class Conduct:
         check, sentence = offence.check, offence.sentence.partition("\n")[0]
         if check in self._referee.broken:  # Its sentence names other servers too, so reports add no subject.
             sentence = f"{offence.node} {sentence}"
-        which = which_exception(offence.text) if check == NO_CRASH else ""
+        which = which_exception(offence.text) if check in (NO_CRASH, ASSERTIONS) else ""
         self._findings.add(check, sentence, (offence.node,), which=which, exception=offence.exception)
         self._first_offences.setdefault(check, offence)
 

@@ -104,7 +104,7 @@ def test_a_node_gets_crashes_only_if_it_saves_state_and_lists_no_faults(capsys):
     assert swept("listing.py", f'{PROXY}{COUNTS_BOOTS}    faults = "partition"\n', "--seeds", "3")[0] == 0
     assert swept("saving.py", PROXY + COUNTS_BOOTS, "--seeds", "3", "--with", "faults=partition")[0] == 0
     code, report = swept("saving.py", PROXY + COUNTS_BOOTS, "--seeds", "20", "--until-failure")
-    assert (code, report["causes"][0]["cause"].partition(":")[0]) == (1, "assertions")
+    assert (code, report["causes"][0]["cause"]) == (1, "assertions: saving.py, line 5")
     assert _main(report["causes"][0]["repeat"].split()[1:]) == 1
     assert _main(["run", "saving.py"]) == 0
 
