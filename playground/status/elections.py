@@ -55,6 +55,14 @@ class Voter(NamedTuple):
         return max(self.to_win, self.to_commit, key=lambda quorums: [needed for _, needed in quorums])
 
 
+class _Turnout(NamedTuple):
+    """How many servers of one group can work together, out of how many, and how many must."""
+
+    present: int
+    total: int
+    needed: int
+
+
 def _names_in(quorums: Quorums) -> tuple[str, ...]:
     return tuple(dict.fromkeys(name for group, _ in quorums for name in group))
 
@@ -327,8 +335,11 @@ class ElectionState(ServiceState):
         if not any(map(self.servers.runs, self.members)):
             return "No server is running"
         quorums = next((own.to_work for own in self.everyone.values() if own.to_win == self.quorums), self.quorums)
-        counts = [(len(group) - len(self.servers.missing(group)), len(group), needed) for group, needed in quorums]
-        count, total, needed = worst = min(counts, key=lambda group: group[0] - group[2], default=(0, 0, 1))
+        counts = [
+            _Turnout(len(group) - len(self.servers.missing(group)), len(group), needed) for group, needed in quorums
+        ]
+        worst = min(counts, key=lambda turnout: turnout.present - turnout.needed, default=_Turnout(0, 0, 1))
+        count, total, needed = worst
         which = ""
         if len(counts) > 1:  # The members are changing, and the new ones come first.
             which = "new " if counts[0] == worst else "old "

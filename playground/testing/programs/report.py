@@ -187,12 +187,11 @@ def _timeline(failure: Failure) -> Iterator[Row]:
     moments = _moments(failure)
     shown = {place for place, moment in enumerate(moments) if moment.style}
     shown |= {near for place in shown for near in range(place - BEFORE, place + AFTER + 1)}
-    shown |= _tracebacks(moments) | _mentions(moments)
-    claims = {moment[1:3]: place for place, moment in reversed([*enumerate(moments)])}
-    shown |= set(sorted(claims[claim] for claim in failure.background.claims if claim in claims)[-MOST_MENTIONS:])
+    shown |= _tracebacks(moments) | _mentions(moments) | _claims(moments, failure)
     width, skipped = max(len(moment.node) for moment in moments), 0
     for place, (at, node, text, style) in enumerate(moments):
-        if place not in shown and not {place - 1, place + 1} <= shown:
+        is_between_shown = place - 1 in shown and place + 1 in shown  # "1 line left out" would save nothing.
+        if place not in shown and not is_between_shown:
             skipped += 1
             continue
         if skipped:
@@ -201,6 +200,15 @@ def _timeline(failure: Failure) -> Iterator[Row]:
         yield Row(f"  {_seconds(at)}  {node:<{width}}  {visible(brief(text, LONGEST_LINE))}", style)
     if skipped:
         yield Row(f"  {'':9}  ({counted(skipped, 'line')} left out)", "faint")
+
+
+def _claims(moments: list[Moment], failure: Failure) -> set[int]:
+    """The places at which the programs first make each of their last claims to lead."""
+    first_places: dict[tuple[str, str], int] = {}
+    for place, moment in enumerate(moments):
+        first_places.setdefault((moment.node, moment.text), place)
+    places = sorted(first_places[claim] for claim in failure.background.claims if claim in first_places)
+    return set(places[-MOST_MENTIONS:])
 
 
 def _moments(failure: Failure) -> list[Moment]:
