@@ -76,7 +76,7 @@ async def main():
 asyncio.run(main())
 """
 """Programs for a folder with either release. Each uses the benchmark of that release."""
-TILES = ("-m", "playground"), b"keys", b"term", b"orders"
+TILES = ("-m", "playground"), b"ring", b"term", b"orders"
 QUESTIONS = {"w": "w", "!": "exclamation_mark", "V": "V"}
 SPEEDS = {"at the default speed": (None, 8), "at full speed": (1.0, 12)}
 """Virtual seconds a second (None: the default), and the wanted milliseconds a frame on an ordinary machine."""
