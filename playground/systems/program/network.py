@@ -210,7 +210,8 @@ class Network:
             self.close(Close(number, False))
 
     def _to_gateway(self, message: Record) -> None:
-        self._effects.append(Answer(OUTSIDE, message))
+        # `OUTSIDE` is also the id of a workload's first request, and no request has 0. Older runs keep their digests.
+        self._effects.append(Answer(0 if self._launch.real_connections else OUTSIDE, message))
 
     # ------------------------------------------------------------ what arrives
 
