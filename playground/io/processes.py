@@ -23,6 +23,7 @@ from shutil import rmtree
 from threading import Thread
 from typing import Any, TypeVar
 
+from playground.io.deadline import check_time, forget_deadline
 from playground.io.errors import BadInput
 from playground.io.ranges import MOST_JOBS
 from playground.io.signals import interrupts_held
@@ -139,8 +140,9 @@ def spread(work: Callable[[Task], Done], tasks: Sequence[Task], jobs: int) -> It
 
 
 def result_of(future: Future[Done]) -> Done:
-    """Like `future.result()`, which Ctrl-C does not interrupt on Windows."""
+    """Like `future.result()`, which Ctrl-C does not interrupt on Windows. Raises TimeIsUp."""
     while not future.done():
+        check_time()
         wait([future], PULSE)
     return future.result()
 
@@ -157,6 +159,7 @@ def begin_worker(scratch: str | None = None) -> None:
 
     A worker is ended without notice, so its temporary files go to `scratch`, where the parent removes them.
     """
+    forget_deadline()
     tempfile.tempdir = scratch or tempfile.tempdir
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     Thread(target=_end_with_parent, daemon=True).start()

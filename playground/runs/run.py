@@ -19,6 +19,7 @@ from playground.checks.histories.history import HistoryRecorder, Operation
 from playground.checks.invariants import INVARIANTS
 from playground.checks.search import never
 from playground.checks.verdict import CheckResult
+from playground.io.deadline import check_time
 from playground.io.errors import BadInput, nearest
 from playground.runs.chaos.drawing import AT_THE_BUDGET
 from playground.runs.real_clients import client_warnings
@@ -279,6 +280,7 @@ class Run:
 
     def look(self) -> None:
         """Let the checkers inspect the world. Whoever drives the session itself calls this every `LOOK`."""
+        check_time()
         self._looked_at = self._now
         for service in self._services:
             for checker in service.checkers:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Generator, Mapping
 from contextlib import closing
 from importlib import import_module
+from math import inf
 from typing import NamedTuple
 
 from playground.checks.evidence import Evidence
@@ -36,6 +37,8 @@ class Failure(NamedTuple):
     """The same without the final healing, after which servers must converge or serve. That may take `settle` (us)."""
     settle: int
     told: Told
+    is_hurried: bool = False
+    """Whether a deadline has ended its shrinking."""
 
 
 class Searched(NamedTuple):
@@ -62,6 +65,7 @@ def search_node(
     jobs: int = 1,
     goes_on: Callable[[Searched], bool] = lambda so_far: True,
     checks_progress: bool = True,
+    end: float = inf,
 ) -> Searched:
     """Search the scenario's code until a check fails, for `steps` steps at most. Raises BadInput.
 
@@ -69,13 +73,15 @@ def search_node(
     default they are the scenario's random faults. Without `sizes`, every run has the scenario's servers. `goes_on` is
     asked about once a second. Apart from that, the result depends neither on the computer nor on `jobs`.
 
+    Runs that are under way at the deadline `end` are dropped. The work on a failure may go on until the caller's own.
+
     If the story of a failure is long, the search goes on a while for a shorter one. With `checks_progress`, a cluster
     that stops serving its clients although no fault is left fails `liveness`.
 
     A class that `hosting().confined` has admitted is searched in a sandbox, by one process.
     """
     searching = import_module(f"playground.systems.{OWN_CODE}.search.searching")
-    results: Generator[Searched] = searching.search(scenario, steps, faults, sizes, seed, jobs, checks_progress)
+    results: Generator[Searched] = searching.search(scenario, steps, faults, sizes, seed, jobs, checks_progress, end)
     with closing(results):
         for so_far in results:
             if not goes_on(so_far):

@@ -6,14 +6,18 @@ import json
 import math
 import os
 import shlex
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from functools import partial
+from time import monotonic
 from typing import Any
 
 from rich.text import Text
 
 from playground.cli.habits import STANDARD_OUTPUT, read_seconds
-from playground.debug.reports.cases import junit
+from playground.debug.reports.cases import Suite, junit
 from playground.io.console import Report
+from playground.io.deadline import TimeIsUp, deadline
 from playground.io.errors import BadInput
 from playground.io.escaping import as_command, brief, visible
 from playground.io.output_file import Output, outputs
@@ -22,6 +26,7 @@ from playground.io.ranges import WHOLE
 from playground.io.terminal import say_json, tell
 from playground.search.causes import refuse_empty
 from playground.search.own_nodes import can_search
+from playground.search.sweeps.progress import SweepProgress, span
 from playground.serving.remedies import remedy_for
 from playground.session.language import read_duration
 from playground.session.own_code import NodeOptions
@@ -38,7 +43,8 @@ from playground.testing.programs.setup import PROMISES, RECORD, Setup, stem_of
 SEEDS = 100
 STEPS = 600_000
 SEARCH_TIME, SWEEP_TIME, SHORT_SHRINK_TIME = 18.0, 28.0, 10.0
-"""Real seconds. Unless the user sets a limit, the fast search ends at the first and the sweep at the second."""
+"""Real seconds. Unless the user sets a limit, the fast search ends at the first and the sweep at the second. The work
+on a failure may take the third in addition."""
 STYLES = {"heading": "bold", "failure": "bold red", "fault": "yellow", "faint": "dim", "success": "bold green", "": ""}
 
 OF_A_NODE = ("workload", "steps", "varied", "real_time")
@@ -62,21 +68,39 @@ def test_code(options: dict[str, Any], given: dict[str, list[str]]) -> int:
         setup = _setup(options)
         paths["--to"] = options["to"] or f"{stem_of(setup.lines[0])}-failure.toml"
     files = outputs(paths, options["force"], (*options["programs"], options["scenario"]))
-    limits = _limits(options, kind)
-    plan = plan_for_programs(setup, options["profile"]) if kind == "programs" else _node_plan(options, kind)
-
-    console = Report(stderr=prints_json)
+    limits, began = _limits(options, kind, given), monotonic()
+    console, again = Report(stderr=prints_json), _command(options["programs"], given)
+    try:
+        with _rehearsing(limits):
+            plan = plan_for_programs(setup, options["profile"]) if kind == "programs" else _node_plan(options, kind)
+    except TimeIsUp:
+        unrehearsed = report.Unrehearsed(" ".join(options["programs"]) or "The code", limits)
+        _print(unrehearsed.rows, console)
+        _write(unrehearsed.facts, partial(unrehearsed.suite, again), files, prints_json)
+        return unrehearsed.decision.exit_code
     _print(report.opening_rows(plan.opening), console)
-    examination = Examination(plan, limits).run()
-    again = _command(options["programs"], given)
+    examination = Examination(plan, limits.after(monotonic() - began)).run()
     rows, saved_at = _told(examination, files.get("--to"), options, again)
     _print(rows, console)
-    _write(examination, rows, saved_at, files, prints_json, again)
+    facts, suite = partial(report.facts, examination, saved_at), partial(report.suite, examination, rows, again)
+    _write(facts, suite, files, prints_json)
     if options["pdb"] is not None and not examination.is_interrupted:
         from playground.testing.own_code.debugger import debug
 
         debug(examination, options["pdb"])
     return examination.exit_code
+
+
+@contextmanager
+def _rehearsing(limits: Limits) -> Iterator[None]:
+    """Show progress in the block. Raises TimeIsUp when no time is left for any other run."""
+    progress = SweepProgress(math.inf, math.inf)
+    end = monotonic() + limits.sweep_time if limits.total_time < math.inf else math.inf
+    try:
+        with deadline(end, lambda: progress.show_words(f"Trying it without faults ({span(progress.elapsed)})")):
+            yield
+    finally:
+        progress.hide()
 
 
 # ---------------------------------------------------------------- options
@@ -99,23 +123,29 @@ def _command(programs: Sequence[str], given: dict[str, list[str]]) -> str:
     return visible(f"playground test {as_command((*programs, *words))}")
 
 
-def _limits(options: dict[str, Any], kind: Kind) -> Limits:
-    """Without --time and --seeds, the whole test takes about 40 s."""
+def _limits(options: dict[str, Any], kind: Kind, given: dict[str, list[str]]) -> Limits:
+    """The whole test takes 40 s at most, unless the user asks for a time or for an amount of work."""
     first = 1 if options["seed"] is None else options["seed"]
     seconds = read_seconds(options["time"]) if options["time"] else 0
     is_one_run = options["seed"] is not None and kind == "programs"
     count = options["seeds"] or (ENDLESS if seconds else 1 if is_one_run else SEEDS)
     is_usual = not (seconds or options["seeds"] or options["keep_going"] or is_one_run)
+    sweep_time = seconds or (SWEEP_TIME if is_usual else math.inf)
+    shrink_time = SHORT_SHRINK_TIME if is_usual else SHRINK_TIME
+    for_a_failure = min(max(seconds / 3, SHORT_SHRINK_TIME), 2 * SHRINK_TIME)
+    untimed = _command(options["programs"], {name: words for name, words in given.items() if name != "time"})
     return Limits(
         jobs=options["jobs"] or cores(),
         seed=first,
         steps=options["steps"] or (int(WHOLE.most) if seconds else STEPS),
         search_time=seconds / 2 if seconds else math.inf if options["steps"] else SEARCH_TIME,
         seeds=range(first, first + count),
-        sweep_time=seconds or (SWEEP_TIME if is_usual else math.inf),
-        shrink_time=SHORT_SHRINK_TIME if is_usual else SHRINK_TIME,
+        sweep_time=sweep_time,
+        shrink_time=shrink_time,
         known=options["known"],
         keeps_going=options["keep_going"],
+        total_time=math.inf if options["steps"] and not seconds else sweep_time + for_a_failure,
+        more_time=f"give it more time: {untimed} --time {math.ceil(max(seconds, SWEEP_TIME) / 6)}min",
     )
 
 
@@ -212,21 +242,16 @@ def _hints(found: Found, plan: Plan, knows_restart: bool, again: str) -> Iterato
 
 
 def _write(
-    examination: Examination,
-    rows: list[Row],
-    saved_at: list[str],
-    files: dict[str, Output],
-    prints_json: bool,
-    again: str,
+    facts: Callable[[], dict[str, Any]], suite: Callable[[], Suite], files: dict[str, Output], prints_json: bool
 ) -> None:
     if prints_json or "--json" in files:
-        text = json.dumps(report.facts(examination, saved_at), ensure_ascii=False)
+        text = json.dumps(facts(), ensure_ascii=False)
         if prints_json:
             say_json(text)
         else:
             files["--json"].write(f"{text}\n".encode())
     if "--junit" in files:
-        files["--junit"].write(junit([report.suite(examination, rows, again)]))
+        files["--junit"].write(junit([suite()]))
 
 
 def _print(rows: Sequence[Row], console: Report) -> None:

@@ -8,8 +8,10 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Iterator, Sequence
 from concurrent.futures import FIRST_COMPLETED, CancelledError, Future, wait
+from math import inf
 from typing import Any, NamedTuple
 
+from playground.io.deadline import TimeIsUp, check_time, deadline
 from playground.io.errors import BadInput
 from playground.io.processes import Workers
 from playground.runs.scenario import Scenario
@@ -80,6 +82,7 @@ class Sweep:
 
     def __iter__(self) -> Iterator[list[SeedResult]]:
         while True:
+            check_time()
             while batch := self._next():
                 self._under_way[self._submit(batch)] = batch
             if not self._under_way:
@@ -88,12 +91,25 @@ class Sweep:
             done = [each for each in self._under_way if each.done()]
             yield from map(self._collect, done) if done else ([],)
 
-    def in_order(self) -> Iterator[SeedResult]:
-        """The results of a sweep of one scenario, by their seeds."""
+    def in_order(self, end: float = inf) -> Iterator[SeedResult]:
+        """The results of a sweep of one scenario, by their seeds.
+
+        At the deadline `end` it yields the failures that wait for a lower seed, and raises TimeIsUp. The passes that
+        wait are dropped: the seed that does not end may be the one that shows the bug.
+        """
         (lane,) = self._lanes
         seed, early = lane.seeds.start, dict[int, SeedResult]()
-        for results in self:
-            early |= {each.seed: each for each in results}
+        batches = iter(self)
+        while True:
+            try:
+                with deadline(end):
+                    results = next(batches, None)
+            except TimeIsUp:
+                yield from (early[seed] for seed in sorted(early) if early[seed].verdict != "pass")
+                raise
+            if results is None:
+                return
+            early |= {result.seed: result for result in results}
             while seed in early:
                 yield early.pop(seed)
                 seed += 1

@@ -44,6 +44,7 @@ from algorithms.maelstrom.protocol import (
 )
 from algorithms.units import MS, SECOND
 from playground.checks.evidence import MOST_REMARKS, Remark
+from playground.io.deadline import check_time
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible, visible_lines
 from playground.systems.maelstrom.delivery import Delivery
@@ -404,6 +405,7 @@ class Server:
 
     def _ask_guest(self) -> Output:
         """Give the guest the newest input. One that is new, or has missed turns, first gets the earlier inputs."""
+        check_time()
         node = self._settings.node
         if self.guest is None:
             if node and node not in ADMITTED:

@@ -10,6 +10,7 @@ from typing import Any
 
 from nodes.world import Unsimulable
 from playground.io import fresh
+from playground.io.deadline import check_time
 from playground.io.errors import BadInput
 from playground.session.debugging import DEBUGGING, Debugging
 from playground.systems.program.calls import (
@@ -58,6 +59,7 @@ class Process:
 
     def ask(self, question: Question) -> Result:
         """Let the program run until all its threads wait. Raises Refused."""
+        check_time()
         try:
             self._child = child = self._child or self.start(self._launch)
             self._questions.append(encoded := encode(question))

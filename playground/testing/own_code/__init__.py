@@ -8,6 +8,8 @@
 | verdict | `examination` | Is there enough evidence for a pass? `checks.decision` has the rule. |
 | story | `report`, `saving` | What happened, and how can it be seen again? |
 
+The steps share one budget of real time, and `io.deadline` breaks off whatever outlasts its part.
+
 Start with `examination`. What is special to plain programs is in `testing.programs`. The fast search knows Maelstrom's
 protocol, so it is in the package of that system.
 """

@@ -10,7 +10,7 @@ from algorithms.machine import counted
 from playground.checks.evidence import PEER_MESSAGE, Evidence, Remark, Seen, heard
 from playground.io.escaping import as_argument, visible
 from playground.runs.scenario import Scenario, built_in, load
-from playground.search.own_nodes import SIZES
+from playground.search.own_nodes import SIZES, can_search
 from playground.session.own_code import OPTIONS, Habits, NodeOptions, hosting, node_of, node_options
 from playground.session.plugin.registry import system_of
 from playground.testing.own_code.recognition import IN_WORDS, Kind
@@ -118,7 +118,8 @@ def _suspecting_one_server(plan: Plan, habits: Habits) -> Plan:
 def _opening(plan: Plan, kind: Kind, declared: str) -> tuple[str, str]:
     """What the code is taken for, and the command that states it. `declared` are the code's own changes."""
     spec = plan.scenario.spec
-    sizes = f"{min(plan.sizes)} to {max(plan.sizes)} servers" if plan.sizes else counted(len(spec.nodes), "server")
+    varies = plan.sizes and can_search(plan.scenario)
+    sizes = f"{min(plan.sizes)} to {max(plan.sizes)} servers" if varies else counted(len(spec.nodes), "server")
     clock = "real" if hosting().is_real_time(spec) else "virtual"
     workload = hosting().workload_of(spec)
     latest = dict(zip(_keys(declared, plan.changes), _joined(declared, plan.changes).split(","), strict=True))

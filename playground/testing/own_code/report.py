@@ -7,14 +7,16 @@ from typing import Any
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
-from playground.checks.evidence import Evidence
+from playground.checks.decision import Decision, decide
+from playground.checks.evidence import Evidence, Remark
 from playground.debug.event_report import what_led
 from playground.debug.reports.cases import Case, Suite
+from playground.io.deadline import OUT_OF_TIME
 from playground.io.escaping import as_argument, visible
 from playground.io.wording import listed
 from playground.search.own_nodes import Failure
 from playground.search.sweeps.progress import span
-from playground.testing.own_code.examination import Examination
+from playground.testing.own_code.examination import Examination, Limits
 from playground.testing.programs.report import Row, cause_rows, failure_rows
 from playground.testing.programs.search import Found
 
@@ -22,6 +24,7 @@ LONGEST_PASS = 8
 """Lines, with the opening. A pass has little to teach, and a long one hides what was not tried."""
 WIDTH = 100
 """Columns that a list of faults may fill."""
+NO_RUN = Remark("no-run", "no run has come to its end")
 
 
 def opening_rows(opening: Sequence[str]) -> list[Row]:
@@ -46,6 +49,9 @@ def story_rows(examination: Examination, failure: Failure, unfolded: bool) -> It
     yield Row(f"✗ {visible(examination.plan.name)} fails {failure.check}, in {size}{more}", "failure")
     yield from _question_rows(examination)
     yield from map(Row, story)
+    if failure.is_hurried:
+        advice = examination.limits.more_time
+        yield Row(f"The time limit has stopped the shrinking, so fewer steps may do; {advice}", "faint")
     yield from _remark_rows(examination.evidence)
 
 
@@ -82,8 +88,8 @@ def verdict_rows(examination: Examination, verbose: bool = False, printed: int =
     if decision.outcome == "fail":
         held = (Row(f"  {line}") for line in _hoped_lines(examination))
         return [*_unrepeated_rows(examination), *held, *_remark_rows(evidence)]
-    if examination.searched is None and not examination.sweep.tried:
-        return [Row(f"? {name} is undecided: no run has come to its end.", "fault")]
+    if not evidence.steps and not examination.sweep.tried:
+        return _undecided_rows(name, evidence.doubts[0] if evidence.doubts else NO_RUN)
     tried = _tried(examination)
     if decision.outcome == "pass":
         early = ", until Ctrl-C" if examination.is_interrupted else ""
@@ -99,9 +105,15 @@ def verdict_rows(examination: Examination, verbose: bool = False, printed: int =
     return [*rows, *counts[: None if verbose else max(1, LONGEST_PASS - printed - len(rows))]]
 
 
+def _undecided_rows(name: str, gap: Remark) -> list[Row]:
+    """The verdict when no run has ended."""
+    advice = (Row(f"  {visible(sentence)}") for sentence in Decision("undecided", (gap,)).advice())
+    return [Row(f"? {name} is undecided: {visible(gap.fact)}.", "fault"), *advice]
+
+
 def _tried(examination: Examination) -> str:
     parts = []
-    if examination.searched is not None:
+    if examination.searched is not None and examination.searched.steps:
         parts.append(f"{counted(examination.searched.steps, 'step')} of short random runs")
     if seeds := examination.sweep.tried:
         parts.append(f"{counted(seeds, 'seed')} ({span(examination.sweep.outcomes.virtual_time / SECOND)} simulated)")
@@ -136,6 +148,7 @@ def _unrepeated_rows(examination: Examination) -> Iterator[Row]:
     sweep = examination.sweep
     for condition in sweep.never_true:
         yield Row(f"✗ {visible(condition)} was true in no run.", "failure")
+    yield from _untold_rows(examination)
     if sweep.flaky_seed is not None:
         yield Row(f"✗ Seed {sweep.flaky_seed} has failed once, and then passed.", "failure")
         firsts = (group.first for group in sweep.outcomes.groups.values())
@@ -143,8 +156,16 @@ def _unrepeated_rows(examination: Examination) -> Iterator[Row]:
         yield Row("  The code depends on something besides its seed, such as the real clock or a file that changes.")
 
 
+def _untold_rows(examination: Examination) -> Iterator[Row]:
+    if (result := examination.sweep.untold) is not None:
+        yield Row(f"✗ {visible(examination.plan.name)} fails under seed {result.seed}.", "failure")
+        yield Row(f"  {result.complaint}")
+        yield Row(f"  There was no time to repeat and shrink it; {examination.limits.more_time}")
+
+
 def closing_rows(examination: Examination, again: str) -> Iterator[Row]:
     """What follows the failures of a sweep. `again` is the command that has made it."""
+    yield from _untold_rows(examination)
     if examination.limits.keeps_going:
         yield from (Row(""), *cause_rows(examination.sweep))
     elif examination.plan.programs is not None:
@@ -156,8 +177,8 @@ def closing_rows(examination: Examination, again: str) -> Iterator[Row]:
 
 
 def facts(examination: Examination, paths: Sequence[str]) -> dict[str, Any]:
-    """For JSON. `paths` are the files of the failures, in their order."""
-    failures = zip(_failures(examination), paths, strict=True)
+    """For JSON. `paths` are the files of the failures, in their order; an untold one has none."""
+    failures = zip(_failures(examination), (*paths, ""), strict=False)
     return {
         "code": examination.plan.name,
         **examination.decision.facts(),
@@ -178,11 +199,39 @@ def _failures(examination: Examination) -> Iterator[dict[str, Any]]:
         check, story = found.smallest.check, [row.text for row in seed_rows(examination, found, "")]
         violation = check.violations[0].sentence if check.violations else check.detail
         yield {"check": check.name, "violation": violation, "story": story, "seed": found.first.run.seed}
+    if (result := examination.sweep.untold) is not None:
+        name = result.checks.partition(" ")[0]
+        yield {"check": name, "violation": result.complaint, "story": [], "seed": result.seed}
 
 
 def suite(examination: Examination, rows: Sequence[Row], repeat: str) -> Suite:
     """For JUnit: one case, whose text is the report in `rows`."""
-    decision, name = examination.decision, examination.plan.name
-    case = Case(name, decision.verdict, "\n".join(row.text for row in rows).strip(), repeat, examination.seconds)
+    return _suite(examination.plan.name, examination.decision, rows, repeat, examination.seconds)
+
+
+def _suite(name: str, decision: Decision, rows: Sequence[Row], repeat: str, seconds: float) -> Suite:
+    case = Case(name, decision.verdict, "\n".join(row.text for row in rows).strip(), repeat, seconds)
     failures, errors = (int(decision.outcome == outcome) for outcome in ("fail", "undecided"))
-    return Suite(name, 1, failures, errors, examination.seconds, [case])
+    return Suite(name, 1, failures, errors, seconds, [case])
+
+
+# ---------------------------------------------------------------- no examination
+
+
+class Unrehearsed:
+    """The result, in all three forms, for code whose rehearsal has taken all the time."""
+
+    def __init__(self, name: str, limits: Limits) -> None:
+        self._name, self._seconds = name, limits.sweep_time
+        fact = f"its runs without faults have not ended in {span(self._seconds)}"
+        self._evidence = Evidence(doubts=(Remark(OUT_OF_TIME, fact, limits.more_time),))
+        self.decision = decide((), self._evidence)
+        self.rows = _undecided_rows(visible(name), self.decision.gaps[0])
+
+    def facts(self) -> dict[str, Any]:
+        """The same fields as for an examination."""
+        nothing = {"concluded": [], "interrupted": False, "steps": 0, "seeds": 0, "wall_seconds": self._seconds}
+        return {"code": self._name, **self.decision.facts(), **nothing, "tried": self._evidence.facts(), "failures": []}
+
+    def suite(self, repeat: str) -> Suite:
+        return _suite(self._name, self.decision, self.rows, repeat, self._seconds)

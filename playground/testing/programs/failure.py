@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import time
+from contextlib import suppress
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from nodes.observation import Watch
 from playground.checks.verdict import CheckResult
+from playground.io.deadline import TimeIsUp, deadline, part_way
 from playground.io.errors import BadInput
 from playground.runs.lives import Life, Lives
 from playground.runs.results.run_result import STEPS, RunResult
@@ -21,6 +23,8 @@ from playground.session.plugin.catalogue import PROGRAM
 from playground.session.recording import Intervention, Recording
 from playground.session.spec import Spec
 from playground.testing.programs.transcript import Printed, Transcript
+
+TIME_LIMIT = "The time limit"
 
 
 class Fault(NamedTuple):
@@ -106,9 +110,11 @@ def shrunk(failure: Failure, least_time: int, seconds: float, are_peers: bool = 
         shrinker = Shrinker(failure.run, settle, failure.check.name, expect=failure.expect)
     except BadInput:  # The check is undecided.
         return failure
-    is_late = any(time.monotonic() > end for _ in shrinker.attempts_for_programs(least_time, are_peers))
+    is_late = True
+    with suppress(TimeIsUp), deadline(part_way(0.5)):  # The result has yet to be confirmed.
+        is_late = any(time.monotonic() > end for _ in shrinker.attempts_for_programs(least_time, are_peers))
     smallest = _again(failure, shrinker.best) or failure
-    return smallest._replace(settings=failure.settings, stopped_by="The time limit" if is_late else "")
+    return smallest._replace(settings=failure.settings, stopped_by=TIME_LIMIT if is_late else "")
 
 
 def without_drawn_settings(failure: Failure, usual: Spec) -> Failure:

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
+from math import inf
 
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
 from playground.checks.evidence import Evidence, Remark
 from playground.checks.invariants import INVARIANTS
+from playground.io.deadline import OUT_OF_TIME, TimeIsUp
 from playground.io.errors import BadInput, RunFailed
 from playground.io.processes import processes
 from playground.runs.chaos.profiles import PEERS
@@ -25,7 +28,7 @@ from playground.session.own_code import programs_of
 from playground.session.plugin.catalogue import PROGRAM
 from playground.session.recording import changed
 from playground.session.spec import Spec
-from playground.testing.programs.failure import Failure, failure_of, shrunk, without_drawn_settings
+from playground.testing.programs.failure import TIME_LIMIT, Failure, failure_of, shrunk, without_drawn_settings
 
 SHRINK_TIME = 30.0
 """Real seconds."""
@@ -57,6 +60,8 @@ class Search:
         self.found: list[Found] = []
         self.flaky_seed: int | None = None
         """A seed that has failed, and then passed."""
+        self.untold: SeedResult | None = None
+        """A seed that has failed, and that there was no time to play again for the details."""
 
     @property
     def never_true(self) -> list[str]:
@@ -64,7 +69,7 @@ class Search:
 
     @property
     def has_failed(self) -> bool:
-        return bool(self.found) or self.flaky_seed is not None
+        return bool(self.found) or self.flaky_seed is not None or self.untold is not None
 
     def run(
         self,
@@ -73,24 +78,27 @@ class Search:
         seconds: float = SHRINK_TIME,
         goes_on: Callable[[], bool] = lambda: True,
         on_failure: Callable[[int], object] = lambda seed: None,
+        end: float = inf,
     ) -> None:
         """Find the lowest seed that fails, whatever the number of `jobs`, and shrink it for about `seconds`.
 
-        `goes_on` is asked after each seed. `on_failure` is told a seed before it is shrunk.
+        `goes_on` is asked after each seed. `on_failure` is told a seed before it is shrunk. Seeds that are under
+        way at the deadline `end` do not count. The work on a failure goes on until the caller's deadline.
         """
         is_over = False
-        while self.tried < len(seeds) and not is_over:
-            scenario = self._scenario
-            with processes(min(jobs, len(seeds) - self.tried)) as workers:
-                for result in Sweep([scenario], next(_ranges(seeds[self.tried :])), workers).in_order():
-                    self._examine(result, seconds, on_failure)
-                    if self._scenario is not scenario:  # This seed is tried again, with more patience.
-                        break
-                    self.outcomes.add(result)
-                    self.tried += 1
-                    is_over = (self._has_found_enough and not self._keeps_going) or not goes_on()
-                    if is_over:
-                        break
+        with suppress(TimeIsUp):
+            while self.tried < len(seeds) and not is_over:
+                scenario = self._scenario
+                with processes(min(jobs, len(seeds) - self.tried)) as workers:
+                    for result in Sweep([scenario], next(_ranges(seeds[self.tried :])), workers).in_order(end):
+                        self._examine_in_time(result, seconds, on_failure)
+                        if self._scenario is not scenario:  # This seed is tried again, with more patience.
+                            break
+                        self.outcomes.add(result)
+                        self.tried += 1
+                        is_over = (self._has_found_enough and not self._keeps_going) or not goes_on()
+                        if is_over:
+                            break
         for found in self.found:
             if is_minor(found.first.check):
                 self._shrink(found, seconds, on_failure)
@@ -98,6 +106,18 @@ class Search:
     @property
     def _has_found_enough(self) -> bool:
         return self.flaky_seed is not None or not all(is_minor(found.first.check) for found in self.found)
+
+    def _examine_in_time(self, result: SeedResult, seconds: float, on_failure: Callable[[int], object]) -> None:
+        try:
+            self._examine(result, seconds, on_failure)
+        except TimeIsUp:
+            if result.details.is_undecided or {*result.checks.split()} <= {*DEADLINES}:  # It may only have been late.
+                fact = f"seed {result.seed} has not passed, and there was no time to see whether it is only slow"
+                doubt = Remark(OUT_OF_TIME, f"{fact} ({result.complaint.splitlines()[0]})")
+                self.outcomes.evidence = self.outcomes.evidence.plus(Evidence(doubts=(doubt,)))
+            else:
+                self.untold = self.outcomes.add(result)
+            raise
 
     def _examine(self, result: SeedResult, seconds: float, on_failure: Callable[[int], object]) -> None:
         """If the seed has a new cause, play it again for the details, and shrink it unless it is minor or only late."""
@@ -125,15 +145,21 @@ class Search:
             self._shrink(found, seconds, on_failure)
 
     def _shrink(self, found: Found, seconds: float, on_failure: Callable[[int], object]) -> None:
-        failure, chaos = found.first, self._scenario.chaos
-        on_failure(int(failure.run.seed))
+        on_failure(int(found.first.run.seed))
+        try:
+            found.smallest = self._smallest(found.first, seconds)
+        except TimeIsUp:
+            found.smallest = found.first._replace(stopped_by=TIME_LIMIT)
+
+    def _smallest(self, failure: Failure, seconds: float) -> Failure:
+        chaos = self._scenario.chaos
         least_time = chaos.start + chaos.duration if chaos else failure.run.until
         are_peers = chaos is not None and chaos.profile == PEERS
         smallest = without_drawn_settings(shrunk(failure, least_time, seconds, are_peers), self._scenario.spec)
         if smallest.run != failure.run and _is_only_late(smallest):  # Shrinking has slipped from the bug to a delay.
             patient = failure._replace(run=replace(failure.run, spec=_patient(failure.run.spec)))
             smallest = shrunk(patient, least_time, seconds, are_peers)
-        found.smallest = smallest._replace(waited=LONG_PATIENCE if _may_be_late(smallest) else 0)
+        return smallest._replace(waited=LONG_PATIENCE if _may_be_late(smallest) else 0)
 
 
 def _refuse_own_failure(failure: Failure) -> None:

@@ -1,4 +1,7 @@
-"""A batch is a fixed number of steps from one seed. It needs only its task, so any process gives the same result."""
+"""A batch is a fixed number of steps from one seed. It needs only its task, so any process gives the same result.
+
+Only a task with deadlines depends on the clock.
+"""
 
 from __future__ import annotations
 
@@ -6,6 +9,7 @@ import gc
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager, nullcontext
 from functools import partial
+from math import inf
 from random import Random
 from time import monotonic, process_time
 
@@ -13,6 +17,7 @@ import msgspec
 
 from algorithms.machine import Record
 from algorithms.units import SECOND
+from playground.io.deadline import TimeIsUp, deadline
 from playground.search.told import Told
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output
 from playground.systems.maelstrom.guests.python_class import TURN, Code, EndlessTurn
@@ -52,6 +57,8 @@ class Task(Record, frozen=True):
     """The most turns that it may spend on shrinking."""
     has_long_run: bool
     """Whether half of its steps go to one long run without faults."""
+    ends: tuple[float, float, float] | None = None
+    """The deadlines for its runs, for shrinking, and for telling a failure."""
 
 
 class Lead(Record, frozen=True):
@@ -64,6 +71,7 @@ class Lead(Record, frozen=True):
     story: tuple[str, ...]
     unfolded: tuple[str, ...]
     is_stuck: bool
+    is_hurried: bool
 
 
 class Result(Record, frozen=True):
@@ -73,6 +81,10 @@ class Result(Record, frozen=True):
     """A check that has failed, and passed when the same steps were taken again."""
     refusal: str = ""
     """Why a program cannot stay in virtual time."""
+    is_cut_short: bool = False
+    """Whether a deadline has ended its runs."""
+    untold: str = ""
+    """The sentence of a failure that there was no time to repeat."""
 
 
 class Batch:
@@ -84,21 +96,33 @@ class Batch:
         self._failures: list[Failing] = []
         has_end_rules = any(rule.when == "in_the_end" for rule in declared_in(task.plan.settings).rules)
         self._with_recovery = WITH_RECOVERY[has_end_rules] if has_end_rules or task.plan.checks_progress else 0
-        self._is_over = False
+        self._is_over = self._is_hurried = False
+        self._runs_end, self._shrinking_ends, self._telling_ends = task.ends or (inf, inf, inf)
 
     def search(self) -> Result:
         """Make runs until they have the task's steps, and tell the shortest failure. Safety goes before progress."""
+        try:
+            self._make_runs()
+        except TimeIsUp:
+            if not self._failures:
+                return Result(self._tally, is_cut_short=True)
+        self._failures.sort(key=lambda failing: (isinstance(failing.broken, Stuck), len(failing.steps)))
+        try:
+            with deadline(self._telling_ends):
+                lead = next(filter(None, map(self._told, self._failures)), None)
+        except TimeIsUp:
+            return Result(self._tally, is_cut_short=True, untold=self._failures[0].broken.finding.sentence)
+        if self._failures and lead is None:
+            return Result(self._tally, unrepeated=self._failures[0].broken.check)
+        return Result(self._tally, lead)
+
+    def _make_runs(self) -> None:
         task = self._task
         if task.has_long_run and self._plan.checks_progress:
             self._search_until(task.steps // 2)
             if not self._failures:
                 self._try(lambda cluster: self._progress(cluster).endure(task.steps // 2))
         self._search_until(task.steps)
-        self._failures.sort(key=lambda failing: (isinstance(failing.broken, Stuck), len(failing.steps)))
-        lead = next(filter(None, map(self._told, self._failures)), None)
-        if self._failures and lead is None:
-            return Result(self._tally, unrepeated=self._failures[0].broken.check)
-        return Result(self._tally, lead)
 
     def _search_until(self, effort: int) -> None:
         while self._tally.effort < effort and not self._is_over:
@@ -126,7 +150,8 @@ class Batch:
         """Make one run, and shrink it if it fails."""
         plan, rng = self._plan, self._rng
         setting = Setting(rng.choice(plan.clusters), rng.choice(plan.inits), rng.randrange(1, 1_000))
-        cluster, broken = self._play(setting, drive)
+        with deadline(self._runs_end):
+            cluster, broken = self._play(setting, drive)
         self._tally.count(cluster)
         self._experience.learn(cluster)
         if broken is None:
@@ -147,7 +172,11 @@ class Batch:
         patience = min(SECOND + 2 * self._experience.slowest_recovery, self._plan.settle) if is_stuck else 0
         effort = task.shrinking - tally.shrinking
         shrinker = Shrinker(failing, partial(self._repeat, patience=patience), effort)
-        shortest = shrinker.shrink()
+        try:
+            with deadline(self._shrinking_ends):
+                shortest = shrinker.shrink()
+        except TimeIsUp:
+            shortest, self._is_hurried = shrinker.best, True
         self._failures.append(shortest)
         tally.shrinking += effort - shrinker.effort
         self._with_recovery = 0
@@ -164,7 +193,8 @@ class Batch:
         story = Story(cluster, narrator, broken)
         folded, unfolded = (tuple(story.lines(folds)) for folds in (True, False))
         sentence, is_stuck = broken.finding.sentence, isinstance(broken, Stuck)
-        return Lead(sentence, failing.setting, moves_of(cluster), story.told(), folded, unfolded, is_stuck)
+        moves = moves_of(cluster)
+        return Lead(sentence, failing.setting, moves, story.told(), folded, unfolded, is_stuck, self._is_hurried)
 
     def _repeat(
         self, setting: Setting, steps: list[Step], patience: int, onlooker: Onlooker | None = None

@@ -5,8 +5,10 @@ from __future__ import annotations
 import re
 from collections import deque
 from collections.abc import Generator, Iterable, Iterator
-from contextlib import closing
-from itertools import islice
+from contextlib import closing, suppress
+from itertools import islice, takewhile
+from math import inf
+from time import monotonic
 
 import msgspec
 from msgspec.structs import replace
@@ -14,6 +16,7 @@ from msgspec.structs import replace
 from algorithms.maelstrom.protocol import MALFORMED, encode
 from algorithms.units import SECOND
 from playground.checks.evidence import Evidence, Remark
+from playground.io.deadline import OUT_OF_TIME, TimeIsUp, part_way
 from playground.io.errors import BadInput
 from playground.io.escaping import visible, visible_sentence
 from playground.io.processes import processes, result_of
@@ -47,6 +50,8 @@ MOST_EXCESS = 2
 SMALL_LOGS = (1, 2, 3)
 """Values of `max_log`. A run is over long before a log reaches the usual ones."""
 MOST_DOUBTS = 3
+SHRINKING_ENDS, TELLING_ENDS = 0.35, 0.7
+"""Shares of the time between the end of the runs and the caller's deadline. The simulator gets the rest."""
 LASTING = 2 * SECOND
 TARGETS = ("availability", "messages_per_operation", "median_latency", "max_latency", "disk_bytes")
 
@@ -59,6 +64,7 @@ def search(
     seed: int | str,
     jobs: int,
     checks_progress: bool,
+    end: float,
 ) -> Generator[Searched]:
     """Search the scenario's node for a failure, and yield the result so far after each batch.
 
@@ -74,19 +80,29 @@ def search(
         size, shrinking = OF_A_PROGRAM
     else:
         size, shrinking = IN_A_SANDBOX if node in CONFINED else OF_A_CLASS
+    ends = _ends_of_batches(end)
     tasks = (
-        Task(plan, f"{seed}/{done}", min(size, steps - done), shrinking, has_long_run=number % LONG_RUNS == 0)
-        for number, done in enumerate(range(0, max(1, steps), size))
+        Task(plan, f"{seed}/{done}", min(size, steps - done), shrinking, number % LONG_RUNS == 0, ends)
+        for number, done in takewhile(lambda _: monotonic() < end, enumerate(range(0, max(1, steps), size)))
     )
     findings = Findings(scenario.spec, plan, sources if code else ())
     path, source = (code.path, code.source) if code else (node, None)
     batches = _confined(code, tasks) if code and node in CONFINED else _spread(path, source, tasks, jobs)
-    with closing(batches) as results:
+    with suppress(TimeIsUp), closing(batches) as results:
         for result in results:
             findings.take(result)
             yield findings.so_far()
             if findings.are_final(shrinking):
                 return
+    if ends is not None:
+        yield findings.so_far()  # It may be the first result.
+
+
+def _ends_of_batches(end: float) -> tuple[float, float, float] | None:
+    if end == inf:
+        return None
+    spare = part_way(1) - end
+    return end, end + SHRINKING_ENDS * spare, end + TELLING_ENDS * spare
 
 
 class Findings:
@@ -102,20 +118,33 @@ class Findings:
         self._found_at = 0
         """The turns that had been taken when the first failure was confirmed."""
         self._doubts: list[Remark] = []
+        self._has_gap = False
+        """Whether a batch was cut short. From there on only failures count, since it may have had the long run."""
 
     def take(self, result: Result | str) -> None:
         """Add the result of a batch, or the text that says why it has none."""
         if isinstance(result, str):
             self._doubts.append(Remark("search-ended", result, "look for what takes your code so much memory or time"))
             return
-        self._tally.add(result.tally)
+        self._has_gap |= result.is_cut_short
+        if not self._has_gap:
+            self._tally.add(result.tally)
+        if result.untold:
+            self._doubt_for_lack_of_time(result.untold)
         if result.refusal:
             self._doubts.append(Remark("refused", visible(result.refusal), "add --real-time to sweep it in real time"))
         if result.unrepeated:
             fact = f"{visible(result.unrepeated)} failed, and passed when the same steps were taken again"
             self._doubts.append(unrepeated(fact, self._sources))
         if result.lead and (self._failure is None or len(result.lead.told.steps) < self._failure.steps):
-            self._confirm(result.lead)
+            try:
+                self._confirm(result.lead)
+            except TimeIsUp:
+                self._doubt_for_lack_of_time(result.lead.sentence)
+
+    def _doubt_for_lack_of_time(self, sentence: str) -> None:
+        fact = f"a run has failed, and there was no time to repeat it ({visible_sentence(sentence)})"
+        self._doubts.append(Remark(OUT_OF_TIME, fact))
 
     def _confirm(self, lead: Lead) -> None:
         """The simulator must repeat the moves, and the same check must fail there."""
@@ -154,6 +183,7 @@ class Findings:
             ),
             settle=self._plan.settle,
             told=lead.told,
+            is_hurried=lead.is_hurried,
         )
 
     @property

@@ -1,0 +1,69 @@
+"""Ends work that a command has no more real time for, and lets the command show that it is still at work.
+
+Users' code can make any run take any time. So each of its turns, and each wait for a worker, begins with `check_time`.
+That is a point at which no user's code can catch the exception, and nothing is half done. Outside a `deadline` it does
+nothing, so results that must not depend on the clock do not.
+
+Times are those of `time.monotonic`, which all processes of a computer share.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from dataclasses import dataclass
+from math import inf
+from time import monotonic
+
+TICK = 0.2
+"""The least seconds between two signs of life."""
+OUT_OF_TIME = "out-of-time"
+"""The kind of remark on work that a deadline has ended. The command that has set it supplies the advice."""
+
+
+class TimeIsUp(BaseException):
+    """Raised after a deadline. It is not an `Exception`, since the run has not failed."""
+
+
+@dataclass
+class _Watch:
+    end: float
+    on_tick: Callable[[], object] | None
+    ticks_at: float = 0.0
+
+
+_WATCH: ContextVar[_Watch | None] = ContextVar("deadline", default=None)
+
+
+@contextmanager
+def deadline(end: float, on_tick: Callable[[], object] | None = None) -> Iterator[None]:
+    """Raise `TimeIsUp` in the block after `end`, or an earlier end of an outer block. Until then, call `on_tick`."""
+    outer = _WATCH.get() or _Watch(inf, None)
+    token = _WATCH.set(_Watch(min(end, outer.end), on_tick or outer.on_tick))
+    try:
+        yield
+    finally:
+        _WATCH.reset(token)
+
+
+def check_time() -> None:
+    """Raises TimeIsUp."""
+    if (watch := _WATCH.get()) is None:
+        return
+    if (now := monotonic()) > watch.end:
+        raise TimeIsUp
+    if watch.on_tick is not None and now > watch.ticks_at:
+        watch.ticks_at = now + TICK
+        watch.on_tick()
+
+
+def part_way(share: float) -> float:
+    """When this share of the time that is left will have passed; infinite without a deadline."""
+    now, watch = monotonic(), _WATCH.get()
+    return now + share * (watch.end - now) if watch else inf
+
+
+def forget_deadline() -> None:
+    """For a forked worker, which must neither draw its parent's progress nor keep its parent's time."""
+    _WATCH.set(None)
