@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from itertools import pairwise
 from statistics import median_low
 
@@ -24,6 +25,9 @@ WATCHED = 2_000
 """For so many turns a busy cluster is watched after it has recovered, but for at least one election timeout."""
 ELECTIONS = 4
 """A cluster may need so many times as long to recover as it has needed to start."""
+FIRST_EPHEMERAL = 32_768
+"""A datagram to such a port is a reply."""
+MOST_ADDRESSES = 3
 
 
 def as_cluster(setup: Setup, run: Rehearsal, said: Conclusions) -> Setup:
@@ -115,6 +119,18 @@ def _notice_outsiders(setup: Setup, run: Rehearsal, said: Conclusions) -> None:
         if node not in {source for source, _ in links} and (node in senders or node not in {to for _, to in links}):
             fact = f"without faults, no other program ever hears {node}"
             said.notice(Remark("outsider", fact, "compare their addresses and ports"), forbids_a_pass=True)
+    if not links and len(servers) > 1 and run.talk and (missed := _unanswered(run, servers)):
+        fact = f"without faults, the servers try to reach {listed(missed[:MOST_ADDRESSES])}, and never hear each other"
+        said.notice(Remark("outsider", fact, "compare their addresses and ports"), forbids_a_pass=True)
+
+
+def _unanswered(run: Rehearsal, servers: Sequence[str]) -> list[str]:
+    """The addresses that servers have tried, other than those of their clients."""
+    used = [(node, address) for node, life in run.lives for address in life.addresses]
+    of_clients = {address.port for node, address in used if address.is_bound and node not in servers}
+    tried = (address for node, address in used if node in servers and not address.is_bound)
+    meant = (address for address in tried if address.is_tcp or address.port < FIRST_EPHEMERAL)
+    return sorted({f"{address.host}:{address.port}" for address in meant if address.port not in of_clients})
 
 
 def _gaps(times: list[int]) -> list[int]:
