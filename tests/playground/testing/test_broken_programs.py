@@ -29,6 +29,14 @@ WAYS = {
     "maelstrom test": (*MAELSTROM, "--bin", "node_threads.py"),
 }
 QUICK = ("explore a class", "run a class")
+COSTLY = {
+    "test a program with threads": ("none", "crashes-in-the-background", "stalls-late"),
+    "test a program with tasks": ("none", "half-mute"),
+    "test three terminals": ("none", "mute", "never-connected"),
+    "test a client of Redis": ("none", "crashes-in-the-background"),
+    "explore a program": ("none", "stalls-early"),
+}
+"""Of these ways only the named cells are `slow`, and the others `long`."""
 
 
 @pytest.fixture
@@ -47,19 +55,22 @@ def verdict(tmp_path, monkeypatch, capsys):
     hosting().dismiss()
 
 
-def ways():
-    return [pytest.param(way, marks=() if way in QUICK else pytest.mark.slow) for way in WAYS]
+def marks(way, flaw):
+    if way in QUICK:
+        return ()
+    return pytest.mark.slow if flaw in COSTLY.get(way, (flaw,)) else pytest.mark.long
 
 
-@pytest.mark.parametrize("way", ways())
-@pytest.mark.parametrize("flaw", FLAWS)
+@pytest.mark.parametrize(
+    ("flaw", "way"), [pytest.param(flaw, way, marks=marks(way, flaw)) for flaw in FLAWS for way in WAYS]
+)
 def test_broken_code_gets_no_tick(verdict, way, flaw):
     code, report = verdict(way, flaw)
     assert code in (1, 3), report
     assert not any(line.startswith("✓") for line in report.splitlines()), report
 
 
-@pytest.mark.parametrize("way", ways())
+@pytest.mark.parametrize("way", [pytest.param(way, marks=marks(way, "none")) for way in WAYS])
 def test_unbroken_code_passes(verdict, way):
     code, report = verdict(way, "none")
     assert code == 0, report
