@@ -54,16 +54,16 @@ CORRECTIONS = (
     Correction("0.3.0", ("broker",), "deleted records found by their time"),
     Correction("0.3.0", ("broker",), "topic names that collide"),
     Correction("0.3.0", ("keeper",), "the error for a simulated client's invalid ACL"),
-    Correction("0.5.0", ("redis_server",), "the check of lost writes, for changes that the append-only file lacks"),
-    Correction(
-        "0.5.0", ("broker",), "snapshots of the metadata with a real client's topic settings", real_clients=True
-    ),
     Correction("0.4.0", ("redis_server",), "scripts that reach their limit of memory or steps"),
     Correction("0.4.0", ("ring",), "refused changes of members whose outcome was unknown"),
     Correction("0.4.0", ("raft", "paxos"), "changes of members or of the leader that no server accepted in time"),
     Correction("0.4.0", ("broker",), "the check of a consumer whose fetches are held back, cut or throttled"),
     Correction("0.4.0", ("broker",), "the check of lost writes just after a leader has restarted without its log"),
     Correction("0.4.0", ("ring",), "the check of resurrections while the newer write waits in a hint"),
+    Correction("0.5.0", ("redis_server",), "the check of lost writes, for changes that the append-only file lacks"),
+    Correction("0.5.0", ("broker",), "snapshots of the metadata with a client's topic settings", real_clients=True),
+    Correction("0.5.0", ("maelstrom",), "the checks of unanswered requests, assertions and locks"),
+    Correction("0.5.0", ("program",), "exceptions in threads and tasks, and a put that returns False"),
 )
 
 
