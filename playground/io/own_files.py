@@ -62,7 +62,8 @@ def _shiviz_log(content: mmap.mmap) -> bool:
 
 _UNREAD = msgspec.Raw
 _SHRUNK = _scenario("A small run")
-_RECORDING = _json(type=Literal["Recording"], spec=_UNREAD)
+_FOUND = _json(type=Literal["Recording"], origin=msgspec.defstruct("Origin", [("story", dict)]))
+"""A recording with the story that a search has told. Any other one may be a run that cannot be made again."""
 
 FORMATS: dict[str, tuple[Format, ...]] = {
     "--json": (
@@ -72,8 +73,8 @@ FORMATS: dict[str, tuple[Format, ...]] = {
         _json(sweep=int, scenarios=_UNREAD, runs=_UNREAD),
         _json(code=str, verdict=str, tried=_UNREAD, failures=_UNREAD),
     ),
-    "--save": (_RECORDING, _scenario("A shortest way")),
-    "--to": (_SHRUNK, _RECORDING),
+    "--save": (_json(type=Literal["Recording"], spec=_UNREAD), _scenario("A shortest way")),
+    "--to": (_SHRUNK, _FOUND),
     "--shrink": (_SHRUNK,),
     "--output": (_root("svg", "aria-label", "Space-time diagram"), _shiviz_log, _json(traceEvents=_UNREAD)),
     "--junit": (_root("testsuites", "name", "playground"),),

@@ -89,7 +89,9 @@ def test_the_interval_of_a_median_has_the_ranks_of_the_sign_test(count: int, ran
 def test_keyframes_over_their_budget_are_thinned_out_evenly() -> None:
     session = Session(Spec(), 1)
     session.run_until(SECOND)
-    keyframes = Keyframes(budget=Keyframe(session).size * 9)
+    first = Keyframe(session)
+    session.run_until(2 * SECOND)
+    keyframes = Keyframes(budget=first.size_before(Keyframe(session)) * 9)
     for second in range(2, 42):
         session.run_until(second * SECOND)
         keyframes.add(Keyframe(session))

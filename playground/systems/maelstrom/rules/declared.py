@@ -9,8 +9,8 @@ from typing import Annotated, Literal
 import msgspec
 from msgspec import Meta, Struct
 
+from algorithms.maelstrom.invariants import When
 from algorithms.maelstrom.protocol import MALFORMED, OWN, WORKLOADS, Rpc
-from algorithms.maelstrom.rules import When
 from playground.io.errors import BadInput
 from playground.systems.maelstrom.settings import MaelstromSettings
 

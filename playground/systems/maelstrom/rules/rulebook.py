@@ -11,8 +11,8 @@ from typing import Any, NamedTuple, get_args
 
 import msgspec
 
+from algorithms.maelstrom.invariants import MARK, When
 from algorithms.maelstrom.protocol import ADDRESSING, OWN
-from algorithms.maelstrom.rules import MARK, When
 from playground.checks.models.own import OwnModel, load_model
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import visible, written

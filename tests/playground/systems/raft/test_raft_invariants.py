@@ -463,6 +463,7 @@ def test_a_report_has_one_line_for_each_rule_and_tells_the_first_violation() -> 
             "[Raft 5.3, Figure 3: two logs that have an entry of one index and term agree up to it] (2 in total)",
             (Finding("They differ", 1_500_000, ("n1", "n2")),) * 2,
             promise="Raft 5.3, Figure 3: two logs that have an entry of one index and term agree up to it",
+            total=2,
         )
     ]
 
