@@ -43,7 +43,7 @@ Its first group names the record, the lock or the term.
 )
 @with_option
 @real_time_option
-@click.option("--verbose", "-v", is_flag=True, help="Tell every step of a story, and all that a pass has tried.")
+@click.option("--verbose", "-v", is_flag=True, help="Tell every step of a failure, and all that a pass has tried.")
 @click.option(
     "--pdb",
     is_flag=False,
@@ -59,7 +59,7 @@ Its first group names the record, the lock or the term.
 @click.option(
     "--seed", type=a_seed, metavar="NUMBER", help="Begin with this seed. Alone, it is the only one for plain programs."
 )
-@click.option("--time", metavar="TIME", help="Search for this much real time, such as 5min, and not for 30s.")
+@click.option("--time", metavar="TIME", help="Search for this much real time, such as 5min, and not for 28s.")
 @click.option("--jobs", type=click.IntRange(1, MOST_JOBS), metavar="N", help="Processes; by default one for each core.")
 @click.option("--keep-going", is_flag=True, help="Try all seeds, and report the first failure of each cause.")
 @click.option("--known", multiple=True, metavar="TEXT", help=KNOWN)
