@@ -158,12 +158,16 @@ class Examination:
         return replace(evidence, doubts=tuple(doubts))
 
     def _lack_of_time(self) -> Evidence:
+        """A doubt if neither the fast search nor the sweep has a result, and a remark if one of them has none."""
         has_failed = self.failure is not None or self.sweep.has_failed
-        if self.limits.total_time == math.inf or self.sweep.tried or has_failed or self.is_interrupted:
+        has_steps = self.searched is not None and self.searched.steps > 0
+        is_complete = self.sweep.tried and (has_steps or self.searched is None)
+        if self.limits.total_time == math.inf or is_complete or has_failed or self.is_interrupted:
             return Evidence()
-        if self.searched is None or not self.searched.steps:
+        if not has_steps and not self.sweep.tried:
             return Evidence(doubts=(Remark(OUT_OF_TIME, "no run has come to its end in time"),))
-        remark = Remark(OUT_OF_TIME, "no seed of the sweep has come to its end in time", self.limits.more_time)
+        part = "seed of the sweep" if has_steps else "batch of short random runs"
+        remark = Remark(OUT_OF_TIME, f"no {part} has come to its end in time", self.limits.more_time)
         return Evidence(remarks=(remark,))
 
     @property

@@ -89,7 +89,7 @@ def verdict_rows(examination: Examination, verbose: bool = False, printed: int =
         held = (Row(f"  {line}") for line in _hoped_lines(examination))
         return [*_unrepeated_rows(examination), *held, *_remark_rows(evidence)]
     if not evidence.steps and not examination.sweep.tried:
-        return _undecided_rows(name, evidence.doubts[0] if evidence.doubts else NO_RUN)
+        return _undecided_rows(name, Decision("undecided", evidence.doubts or (NO_RUN,)))
     tried = _tried(examination)
     if decision.outcome == "pass":
         early = ", until Ctrl-C" if examination.is_interrupted else ""
@@ -105,10 +105,10 @@ def verdict_rows(examination: Examination, verbose: bool = False, printed: int =
     return [*rows, *counts[: None if verbose else max(1, LONGEST_PASS - printed - len(rows))]]
 
 
-def _undecided_rows(name: str, gap: Remark) -> list[Row]:
+def _undecided_rows(name: str, decision: Decision) -> list[Row]:
     """The verdict when no run has ended."""
-    advice = (Row(f"  {visible(sentence)}") for sentence in Decision("undecided", (gap,)).advice())
-    return [Row(f"? {name} is undecided: {visible(gap.fact)}.", "fault"), *advice]
+    advice = (Row(f"  {visible(sentence)}") for sentence in decision.advice())
+    return [Row(f"? {name} is undecided: {visible(decision.reason)}.", "fault"), *advice]
 
 
 def _tried(examination: Examination) -> str:
@@ -226,7 +226,7 @@ class Unrehearsed:
         fact = f"its runs without faults have not ended in {span(self._seconds)}"
         self._evidence = Evidence(doubts=(Remark(OUT_OF_TIME, fact, limits.more_time),))
         self.decision = decide((), self._evidence)
-        self.rows = _undecided_rows(visible(name), self.decision.gaps[0])
+        self.rows = _undecided_rows(visible(name), self.decision)
 
     def facts(self) -> dict[str, Any]:
         """The same fields as for an examination."""
