@@ -23,11 +23,11 @@ import algorithms
 SECONDS, MEMORY = 10, 512 * 2**20
 """The processor time and the bytes of one life of one server."""
 LIMITS: dict[int, int] = {}
-"""As `setrlimit` takes them."""
+"""As `setrlimit` takes them, without the processor time."""
 if sys.platform != "win32":
     from resource import RLIMIT_AS, RLIMIT_CORE, RLIMIT_CPU, RLIMIT_FSIZE, setrlimit
 
-    LIMITS = {RLIMIT_CPU: SECONDS, RLIMIT_AS: MEMORY, RLIMIT_FSIZE: 0, RLIMIT_CORE: 0}
+    LIMITS = {RLIMIT_AS: MEMORY, RLIMIT_FSIZE: 0, RLIMIT_CORE: 0}
 
 FORBIDDEN = (
     "os.", "socket.", "subprocess.", "shutil.", "ctypes.", "resource.", "sqlite3.", "_thread.start", "gc.get_",
@@ -70,12 +70,12 @@ TRAP = (FINISH, 0, 0, 0x00030000)  # SECCOMP_RET_TRAP: instead of the call, the 
 ALLOW = (FINISH, 0, 0, 0x7FFF0000)  # SECCOMP_RET_ALLOW
 
 
-def confine(folder: str) -> bool:
+def confine(folder: str, seconds: int = SECONDS) -> bool:
     """Confine this process for good; Python's libraries and the files in `folder` stay readable.
 
     Returns whether the kernel has taken the filter of system calls.
     """
-    _limit_resources()
+    _limit_resources(seconds)
     is_filtered = refuse_system_calls()
     readable = [os.path.realpath(each) for each in (folder, *LIBRARIES)]
 
@@ -92,13 +92,13 @@ def confine(folder: str) -> bool:
     return is_filtered
 
 
-def _limit_resources() -> None:
+def _limit_resources(seconds: int = SECONDS) -> None:
     if sys.platform == "win32":
         from playground.io.windows import limit_this_process
 
-        limit_this_process(SECONDS, MEMORY)
+        limit_this_process(seconds, MEMORY)
     else:
-        for kind, limit in LIMITS.items():
+        for kind, limit in ({RLIMIT_CPU: seconds} | LIMITS).items():
             with suppress(ValueError, OSError):  # It is lower already, or macOS refuses a limit on memory.
                 setrlimit(kind, (limit, limit))
 

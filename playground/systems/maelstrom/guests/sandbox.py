@@ -18,6 +18,7 @@ from collections import deque
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from functools import partial
 from importlib import import_module
 from pathlib import Path
 from pkgutil import resolve_name
@@ -28,11 +29,13 @@ import msgspec
 from algorithms.maelstrom.protocol import MALFORMED
 from playground.io.input_file import MB, read_text
 from playground.io.notices import warn
-from playground.io.sandbox import confine
+from playground.io.sandbox import SECONDS, confine
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output
 from playground.systems.maelstrom.guests.python_class import TURN, TURN_LIMIT, ClassGuest, Code
 
 T = TypeVar("T")
+Life = Callable[[IO[bytes], IO[bytes]], None]
+"""Confines its process, and then answers each line of input."""
 
 PATIENCE = 30.0
 """Real seconds of one turn. Processor time has its own limits; this one is for code that sleeps."""
@@ -51,11 +54,15 @@ SPARES = 2
 
 
 class Sandbox:
-    """Close it to end all its processes. Each life is an object of the class `kind`, which gets the code."""
+    """Close it to end all its processes. Each life is an object of the class `kind`, which gets the code.
 
-    def __init__(self, code: Code, patience: float = PATIENCE, kind: type[Guest] = ClassGuest) -> None:
-        self.patience, self.seconds_left = patience, ALLOWANCE
-        words = code.path, f"{kind.__module__}:{kind.__name__}"
+    All limits on time are multiplied by `slack`, for a kind whose turn does the work of many.
+    """
+
+    def __init__(self, code: Code, patience: float = PATIENCE, kind: type[Guest] = ClassGuest, slack: int = 1) -> None:
+        self.patience, self.allowance = slack * patience, slack * ALLOWANCE
+        self.seconds_left = self.allowance
+        words = code.path, f"{kind.__module__}:{kind.__name__}", str(slack * SECONDS)
         self._processes = _Forked(words) if hasattr(os, "fork") else _Spawned(words)
 
     def guest(self) -> Guest:
@@ -69,7 +76,7 @@ class Sandbox:
 class _Forked:
     """Processes that are forked from one child, each with a socket."""
 
-    def __init__(self, words: tuple[str, str]) -> None:
+    def __init__(self, words: tuple[str, ...]) -> None:
         self._requests, theirs = socket.socketpair()
         with theirs:
             self._process = _python("fork", words, theirs.fileno(), subprocess.DEVNULL)
@@ -93,7 +100,7 @@ class _Forked:
 class _Spawned:
     """Processes that start from nothing, each with a pair of pipes."""
 
-    def __init__(self, words: tuple[str, str]) -> None:
+    def __init__(self, words: tuple[str, ...]) -> None:
         self._words, self._thread = words, ThreadPoolExecutor(1, "sandbox")
         self._spares, self._all = deque[_Pipes](), weakref.WeakSet[_Pipes]()
 
@@ -142,7 +149,7 @@ class _Pipes:
             self._process.kill()
 
 
-def _python(how: str, words: tuple[str, str], stdin: int, stdout: int) -> subprocess.Popen[bytes]:
+def _python(how: str, words: tuple[str, ...], stdin: int, stdout: int) -> subprocess.Popen[bytes]:
     command, nowhere = [sys.executable, "-B", "-P", "-m", __name__, how, *words], subprocess.DEVNULL
     return subprocess.Popen(command, 0, None, stdin, stdout, nowhere, env=_environment(), start_new_session=True)
 
@@ -182,7 +189,8 @@ class _Confined(Guest):
             output = Output(end="ended its process, or was ended for using too much processor time or memory")
         took = time.monotonic() - began
         # Each server of each test would hang just as long again.
-        sandbox.seconds_left -= ALLOWANCE / 3 if output.end and took >= min(sandbox.patience, 0.9 * TURN) else took
+        has_hung = output.end and took >= min(sandbox.patience, 0.9 * TURN)
+        sandbox.seconds_left -= sandbox.allowance / 3 if has_hung else took
         return output
 
     def _hear_report(self) -> None:
@@ -198,7 +206,7 @@ class _Confined(Guest):
 # ---------------------------------------------------------------- in the child
 
 
-def _serve(code: Code, kind: Callable[[Code], Guest]) -> None:
+def _serve(live: Life) -> None:
     """Fork for each connection that arrives on standard input. When that ends, so does the whole group."""
     if sys.platform == "win32":
         raise NotImplementedError
@@ -209,7 +217,7 @@ def _serve(code: Code, kind: Callable[[Code], Guest]) -> None:
             try:
                 requests.close()
                 with open(connections[0], "rb") as inputs, open(connections[0], "wb", closefd=False) as outputs:
-                    _live(code, kind, inputs, outputs)
+                    live(inputs, outputs)
             finally:
                 os._exit(0)
         os.close(connections[0])
@@ -219,21 +227,21 @@ def _serve(code: Code, kind: Callable[[Code], Guest]) -> None:
     os.killpg(0, signal.SIGKILL)
 
 
-def _live_alone(code: Code, kind: Callable[[Code], Guest]) -> None:
+def _live_alone(live: Life) -> None:
     """The standard streams are the connection. They are moved aside, so that the code's own use cannot disturb it."""
     try:
         with open(os.dup(0), "rb") as inputs, open(os.dup(1), "wb") as outputs:
             nowhere = os.open(os.devnull, os.O_RDWR)
             os.dup2(nowhere, 0)
             os.dup2(nowhere, 1)
-            _live(code, kind, inputs, outputs)
+            live(inputs, outputs)
     finally:
         os._exit(0)
 
 
-def _live(code: Code, kind: Callable[[Code], Guest], inputs: IO[bytes], outputs: IO[bytes]) -> None:
+def _live(code: Code, kind: Callable[[Code], Guest], seconds: int, inputs: IO[bytes], outputs: IO[bytes]) -> None:
     TURN_LIMIT.prepare()
-    outputs.write(FILTERED if confine(code.folder) else UNFILTERED)
+    outputs.write(FILTERED if confine(code.folder, seconds) else UNFILTERED)
     outputs.flush()
     guest = kind(code)
     for line in inputs:
@@ -241,13 +249,13 @@ def _live(code: Code, kind: Callable[[Code], Guest], inputs: IO[bytes], outputs:
         outputs.flush()
 
 
-def _main(how: str, path: str, kind: str) -> None:
+def _main(how: str, path: str, kind: str, seconds: str) -> None:
     """A confined process can import none of our modules, and should not look for the code's neighbours in each life."""
     code = Code(path, read_text(path))
     _ = code.imports_random
     if code.has_breakpoint:
         import_module("playground.systems.maelstrom.guests.breakpoints")
-    (_serve if how == "fork" else _live_alone)(code, resolve_name(kind))
+    (_serve if how == "fork" else _live_alone)(partial(_live, code, resolve_name(kind), int(seconds)))
 
 
 if __name__ == "__main__":

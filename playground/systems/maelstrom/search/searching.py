@@ -41,6 +41,8 @@ from playground.systems.maelstrom.specs import hosted, settings_of
 
 OF_A_CLASS, IN_A_SANDBOX, OF_A_PROGRAM = (5_000, 60_000), (5_000, 30_000), (2_000, 12_000)
 """The steps of a batch, and the turns that it may spend on shrinking. A sandbox would end a much longer one."""
+SLACK = 6
+"""A batch in a sandbox gets so many times the time of one server, which is far more than it needs."""
 LONG_RUNS = 8
 """One batch in so many has a long run, beginning with the first."""
 READABLE = 30
@@ -235,18 +237,22 @@ def _spread(node: str, source: str | None, tasks: Iterator[Task], jobs: int) -> 
 
 
 def _confined(code: Code, tasks: Iterable[Task]) -> Generator[Result | str]:
-    """Run each batch in a sandbox of its own.
+    """Run each batch in a sandbox of its own, and once more if it ends without a result.
 
     The stranger's code can make a batch say anything, so its failures are confirmed like all others, by servers that
     are confined too.
     """
     from playground.systems.maelstrom.guests.sandbox import Sandbox
 
-    with closing(Sandbox(code, kind=Searcher)) as sandbox:
+    def result_in(sandbox: Sandbox, task: Task) -> Result | str:
+        output = sandbox.guest().react(Input(encode(task), 0, 0))
+        try:
+            return msgspec.json.decode("".join(output.lines), type=Result)
+        except MALFORMED as error:
+            return f"the search {visible(output.end or f'gave a result that cannot be read ({error})')}"
+
+    with closing(Sandbox(code, kind=Searcher, slack=SLACK)) as sandbox:
         for task in tasks:
-            output = sandbox.guest().react(Input(encode(task), 0, 0))
-            try:
-                result: Result | str = msgspec.json.decode("".join(output.lines), type=Result)
-            except MALFORMED:
-                result = f"the search {visible(output.end) or 'gave no result'}"
-            yield result
+            result = result_in(sandbox, task)
+            # Shrinking takes most of a batch's time. Without it, the same runs come to the same first failure.
+            yield result_in(sandbox, replace(task, shrinking=0)) if isinstance(result, str) else result
