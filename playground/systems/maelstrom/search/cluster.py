@@ -152,16 +152,20 @@ class Host:
         self.unsynced.clear()
 
     def gaps(self, effects: Sequence[Effect]) -> range:
-        """How many unsynced writes a power loss may spare, to leave the disk between two changes of this turn."""
+        """How many unsynced writes a power loss may spare, to tear this turn.
+
+        It then fails between two changes of the disk, or between a message and the change after it.
+        """
+        kinds = [type(effect) for effect in effects if type(effect) is Send or type(effect) in WRITES]
         writes = [effect for effect in effects if type(effect) in WRITES]
-        if len(writes) < 2:
+        if not writes or (len(writes) == 1 and kinds[0] is not Send):
             return range(0)
         changes = [
             count
             for count, write in enumerate(writes, len(self.unsynced) + 1)
             if type(write) is not Save or self.disk.cells.get(("", write.cell)) != write.value
         ]
-        return range(changes[0], changes[-1]) if changes else range(0)
+        return range(changes[0] - (kinds[0] is Send), changes[-1]) if changes else range(0)
 
     def close(self) -> None:
         if self.server.guest is not None:
