@@ -24,6 +24,11 @@ _LEASE = """    heard, append = {}, on_request
 _RENEW = '        self.heard = self.heard | {message["src"]: self.now}\n'
 
 WRONG = {
+    "drops its log for a late snapshot": (
+        "4-snapshot/4-unreliable",
+        "                self.compact(snapshot)\n",
+        "                self.log = []\n                self.compact(snapshot)\n",
+    ),
     "has a fixed timeout": ("1-election/1-first-leader", "0.15, 0.3", "0.2"),
     "sends too few heartbeats": ("1-election/1-first-leader", '"heartbeat", 0.05', '"heartbeat", 5'),
     "counts a vote twice": ("1-election/3-no-majority", "len(set(self.votes))", "len(self.votes)"),

@@ -25,6 +25,7 @@ from playground.runs.script import Claim, named
 from playground.session.language import write_condition
 from playground.session.language.conditions import asks
 from playground.session.language.steps import WaitUntil
+from playground.session.own_code import hosting
 
 COMMENT = re.compile(r"\s*#(?: (fails|hint):)?(.*)")
 MISCONDUCT = ("no-crash", "protocol", "assertions")
@@ -58,10 +59,18 @@ def feedback(running: Run, failed: Sequence[CheckResult], safety: Collection[str
         hint = own.get("hint", "" if comments else story)
     elif check.name in safety:
         # A failed step has most likely met the same mistake, and knows better which rule it is.
-        hint = own.get("hint", story)
+        hint, complaint = own.get("hint", story), _violation(running, check)
     else:
         hint = story if check.name == "targets" or not comments else ""
     return Feedback(f"{check.name}: {complaint}", hint)
+
+
+def _violation(running: Run, check: CheckResult) -> str:
+    """The first finding in words. That of a store of keys needs no drawing of the history."""
+    if not check.findings:
+        return check.printable
+    needs_drawing = hosting().workload_of(running.scenario.spec) != "lin-kv"
+    return "\n".join((check.findings[0].in_words, *(check.printable.split("\n")[1:] if needs_drawing else ())))
 
 
 def _comments(source: str) -> dict[int, dict[str, str]]:

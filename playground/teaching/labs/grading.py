@@ -42,7 +42,7 @@ SAFETY = ("one-leader", "same-store", "consistency")
 UNSAFE_SHARE = 0.4
 """What an unsafe part keeps of its points."""
 STUCK_SHARE = 0.8
-"""What a part keeps that has passed every test, if the search makes its servers stop serving for good."""
+"""What a part keeps that has passed every test, if the search gets its servers stuck for good, or is undecided."""
 PROGRAM_SLOWDOWN = 10
 """A step of a program takes about this many times as long as one of a class, so it gets fewer."""
 SEARCH = "search"
@@ -196,7 +196,10 @@ def _searched(marks: list[Mark], test: Scenario, search: PartSearch, command: st
     decision = decide((), found.evidence)
     is_undecided = decision.outcome == "undecided"
     if is_undecided:
-        outcome = f"The search is undecided, which costs no points: {decision.reason}"
+        outcome = " ".join((f"The search is undecided: {decision.reason}.", *decision.advice()[:1]))
     else:
         outcome = f"Short random runs break nothing in {steps:,} steps"
-    return [mark._replace(searched=f"{decision.mark} {outcome}", is_undecided=is_undecided) for mark in marks]
+    # Full marks say that the search has found nothing, so code must not gain by keeping it from looking.
+    share = STUCK_SHARE if is_undecided and has_passed else 1.0
+    searched = f"{decision.mark} {outcome}"
+    return [mark._replace(searched=searched, is_undecided=is_undecided, share=share) for mark in marks]

@@ -25,32 +25,33 @@ def _by_part(marks: Iterable[Mark]) -> dict[str, list[Mark]]:
 
 
 def _reduction(mark: Mark) -> str:
-    flaw = "unsafe" if mark.share == UNSAFE_SHARE else "liable to get stuck"
+    flaw = "unsafe" if mark.share == UNSAFE_SHARE else "undecided" if mark.is_undecided else "liable to get stuck"
     return f"{flaw}, so its tests earn {mark.share:.0%} of their points"
 
 
 def _explanation(mark: Mark) -> str:
     if not mark.complaint:
-        return f"It passes, but this part is {_reduction(mark)}." if mark.share < 1 else ""
+        why = f"\n{fill(mark.searched, WIDTH)}" if mark.is_undecided else ""
+        return f"It passes, but this part is {_reduction(mark)}.{why}" if mark.share < 1 else ""
     first, *calls = mark.complaint.split("\n")
     told = (fill(shorten(first, 3 * WIDTH, placeholder=" ..."), WIDTH), *calls, *mark.story, fill(mark.hint, WIDTH))
     return "\n".join(filter(None, (*told, mark.command and f"see it: {mark.command}")))
 
 
 def lines(mark: Mark, earlier: Sequence[Mark]) -> Iterator[str]:
-    """What a person reads of one more test. Only a story and the first failure of each part are explained in full."""
+    """What a person reads of one more test. Only the first failure of each part gets its details and its hint."""
     own = [each for each in earlier if each.part == mark.part]
     if not own:
         yield f"{mark.part} ({_reduction(mark)})" if mark.share < 1 else mark.part
-        if mark.searched and mark.share == 1:
-            yield f"  {mark.searched}"
+        if mark.searched and mark.share != UNSAFE_SHARE:
+            yield fill(mark.searched, WIDTH, initial_indent="  ", subsequent_indent=" " * 6)
     yield f"  {'✗' if mark.complaint else '✓'} {mark.title}"
     if mark.story:
         yield _explanation(mark)  # A story needs all 100 columns.
     elif mark.complaint:
         is_first = not any(each.complaint for each in own)
-        gist = shorten(mark.complaint.partition("\n")[0], WIDTH, placeholder=" ...")
-        yield indent(_explanation(mark) if is_first else gist, " " * 6)
+        gist = mark._replace(complaint=mark.complaint.partition("\n")[0], hint="")
+        yield indent(_explanation(mark if is_first else gist), " " * 6)
 
 
 def summary(marks: Sequence[Mark]) -> str:
@@ -70,7 +71,7 @@ def as_json(lab: Lab, marks: Sequence[Mark]) -> str:
     def flags(own: Sequence[Mark]) -> dict[str, bool]:
         found = {
             "unsafe": own[0].share == UNSAFE_SHARE,
-            "stuck": own[0].share == STUCK_SHARE,
+            "stuck": own[0].share == STUCK_SHARE and not own[0].is_undecided,
             "undecided": own[0].is_undecided,
         }
         return {name: True for name, is_set in found.items() if is_set}

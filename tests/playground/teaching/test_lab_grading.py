@@ -20,12 +20,12 @@ from playground.io.errors import BadInput
 from playground.runs.measuring import run_scenario as run
 from playground.runs.scenario import load
 from playground.session.own_code import hosting, with_node
-from playground.systems.maelstrom.guests.guest import Input
+from playground.systems.maelstrom.guests.guest import Input, Output
 from playground.systems.maelstrom.guests.python_class import Code
-from playground.systems.maelstrom.guests.sandbox import Sandbox
+from playground.systems.maelstrom.guests.sandbox import Sandbox, _Confined
 from playground.teaching.labs.grading import SECRET, grade, hidden_seeds
 from playground.teaching.labs.lab import Lab, find
-from playground.teaching.labs.reports import lines, summary
+from playground.teaching.labs.reports import as_gradescope, lines, summary
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the limits differ on other systems")
 
@@ -94,6 +94,30 @@ def test_a_failure_that_only_the_search_finds_costs_most_of_its_part_and_is_told
     told = "\n".join(lines(marks[-1], marks[:-1]))
     assert "RESTARTS" in told
     assert max(map(len, told.splitlines())) <= 100
+
+
+@pytest.mark.slow
+def test_a_computer_that_is_too_slow_for_shrinking_gives_the_same_mark(monkeypatch) -> None:
+    react = _Confined.react
+
+    def slowly(guest, given):
+        shrinks = given.line and json.loads(given.line).get("shrinking")
+        return Output(end="did not return") if shrinks else react(guest, given)
+
+    monkeypatch.setattr(_Confined, "react", slowly)
+    marks = list(grade(lab_of_ids('[cheap]\nfaults = "crash"'), ".", "cheap"))
+    assert summary(marks) == "13.33 of 33.33 points (cheap 13.33/33.33)"
+
+
+@pytest.mark.slow
+def test_code_that_ends_the_search_loses_full_marks_and_is_told_why() -> None:
+    ends = "import os, sys\nif any(name.endswith('search.batch') for name in sys.modules): os._exit(0)\n"
+    Path("echo.py").write_text(ends + subclass("Echo", "pass"), encoding="utf-8")
+    marks = list(grade(find("echo-lab"), ".", "correct"))
+    assert summary(marks) == "40 of 50 points (correct 40/50)"
+    for told in ("\n".join(lines(marks[0], [])), as_gradescope(find("echo-lab"), marks)):
+        assert "undecided, so its tests earn 80%" in told
+        assert "the search ended its process" in told
 
 
 def test_a_search_of_a_part_that_does_not_exist_is_refused() -> None:

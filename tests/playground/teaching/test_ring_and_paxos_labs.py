@@ -9,6 +9,7 @@ from helpers.wrong_rafts import SOLUTIONS
 
 from playground.teaching.labs.grading import POINTS, grade
 from playground.teaching.labs.lab import find
+from playground.teaching.labs.reports import lines
 
 VOTE = 'self.send(message["src"], "accepted", ballot=message["ballot"])'
 WRONG_PAXOS = {
@@ -18,6 +19,13 @@ WRONG_PAXOS = {
     "accepts despite a promise": ("value", "        if self.takes(message):", "        if True:"),
     "half is a majority": ("value", "2 * len(servers) >", "2 * len(servers) >="),
     "invents a value": ("value", 'else self.waiting[0]["value"]', "else 0"),
+    "accepts without promising": (
+        "value",
+        'self.promised[message["slot"]] = message["ballot"]',
+        'self.promised[message["slot"]] = message["ballot"] if message["type"] == "prepare" else promised',
+    ),
+    "shares its ballots": ("value", "[self.round, self.name]", "[self.round]"),
+    "drops a slot that is decided": ("value", "self.chosen |= ", "self.accepted = {}; self.chosen |= "),
     "forgets its promise": ("restarts", "dict(promised), dict", "{}, dict"),
     "does not save its vote": ("restarts", "self.persist()  # The vote.", ""),
     "votes before it saves": ("restarts", "self.persist()  # The vote.", f"{VOTE}; self.persist(); return"),
@@ -33,6 +41,11 @@ WRONG_RINGS = {
     "skips ahead": ("move", "while not self.awaited and self.epoch", "while self.epoch"),
     "does not save a write": ("crash", "self.persist()  # The write.", ""),
     "does not save new keys": ("crash", "self.persist()  # The new keys.", ""),
+    "acknowledges before it saves": (
+        "crash",
+        "self.persist()  # The new keys.",
+        'self.send(message["src"], "received", epoch=message["epoch"]); self.persist()',
+    ),
     "does not save its parcels": ("crash", "self.awaited, self.parcels])", "self.awaited, []])"),
 }
 HOME = 'ring[bisect_left(ring, (position(key), "")) % len(ring)][1]'
@@ -64,6 +77,19 @@ def test_a_classic_bug_of_paxos_is_unsafe(mistake: str, tmp_path: Path) -> None:
 @pytest.mark.parametrize("mistake", WRONG_RINGS)
 def test_a_classic_bug_of_a_hand_over_is_unsafe(mistake: str, tmp_path: Path) -> None:
     assert any(mark.is_unsafe for mark in marks("ring-lab", *WRONG_RINGS[mistake], tmp_path))
+
+
+@pytest.mark.long
+def test_every_client_that_waits_must_be_answered(tmp_path: Path) -> None:
+    found = marks("paxos-lab", "value", "self.waiting.append(request)", "self.waiting = [request]", tmp_path)
+    assert "rivals" in [mark.name for mark in found if mark.complaint]
+
+
+@pytest.mark.long
+def test_every_failure_is_told_in_a_whole_sentence_with_a_command(tmp_path: Path) -> None:
+    found = marks("ring-lab", "move", 'self.store |= message["keys"]', "pass", tmp_path)
+    told = [" ".join(" ".join(lines(mark, found[:place])).split()) for place, mark in enumerate(found[:3])]
+    assert all("consistency: at " in text and "see it: " in text and "..." not in text for text in told)
 
 
 @pytest.mark.slow

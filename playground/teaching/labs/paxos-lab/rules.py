@@ -77,6 +77,36 @@ def agreement(servers, memory):
 
 
 @always
+def one_value_per_ballot(servers, memory):
+    """A ballot belongs to one proposer, which uses it once, so it has only one value in a slot."""
+    for slot in count_votes(servers, memory):
+        by_ballot = {}
+        for proposal, voters in memory["votes"][slot].items():
+            if voters:
+                vote = told(proposal, voters)
+                first = by_ballot.setdefault(proposal[0], vote)
+                assert first == vote, f"in slot {slot}, {first}, and {vote}; no ballot may be used twice"
+
+
+@always
+def ballots_never_fall(servers, memory):
+    """An acceptor keeps every slot, and never goes back to a lower ballot, unless it learns that this was chosen."""
+    held, votes = memory.setdefault("held", {}), memory.setdefault("votes", {})
+    for server in servers:
+        # A restart may undo a vote that nobody has heard of.
+        own = held.setdefault((server.name, server.restarts), {})
+        for slot, *proposal in news_of(server, memory.setdefault(server.restarts, {})):
+            new, proposals = tuple(proposal), votes.setdefault(slot, {})
+            old, own[slot] = own.get(slot, new), new
+            assert new[0] >= old[0] or new in chosen_among(proposals, servers), (
+                f"in slot {slot}, {told(old, [server.name])}, and later {told(new, [server.name])}, which is lower; "
+                "accepting is a promise too"
+            )
+            proposals.setdefault(new, set()).add(server.name)
+        assert len(server.accepted) >= len(own), f"{server.name} has dropped a slot from accepted"
+
+
+@always
 def validity(servers, requests, memory):
     """Only a value that a client has sent is accepted, or None to fill a gap in the log."""
     for server in servers:
