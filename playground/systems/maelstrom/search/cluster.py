@@ -151,21 +151,22 @@ class Host:
             self.disk.do("", write)
         self.unsynced.clear()
 
-    def gaps(self, effects: Sequence[Effect]) -> range:
+    def gaps(self, effects: Sequence[Effect], after_sending: bool) -> range:
         """How many unsynced writes a power loss may spare, to tear this turn.
 
-        It then fails between two changes of the disk, or between a message and the change after it.
+        It then fails between two changes of the disk, or with `after_sending` between a message and the first change.
         """
-        kinds = [type(effect) for effect in effects if type(effect) is Send or type(effect) in WRITES]
         writes = [effect for effect in effects if type(effect) in WRITES]
-        if not writes or (len(writes) == 1 and kinds[0] is not Send):
+        before = effects[: effects.index(writes[0])] if writes and after_sending else ()
+        sends_first = any(type(effect) is Send for effect in before)
+        if len(writes) + sends_first < 2:
             return range(0)
         changes = [
             count
             for count, write in enumerate(writes, len(self.unsynced) + 1)
             if type(write) is not Save or self.disk.cells.get(("", write.cell)) != write.value
         ]
-        return range(changes[0] - (kinds[0] is Send), changes[-1]) if changes else range(0)
+        return range(changes[0] - sends_first, changes[-1]) if changes else range(0)
 
     def close(self) -> None:
         if self.server.guest is not None:
@@ -418,8 +419,10 @@ class Cluster:
         """
         host.idle_since = None
         effects, events, spared = self._turn(host, event), [event], None
-        if self.cuts_power and not host.is_stalled and type(event) is not Started and (gaps := host.gaps(effects)):
-            spared = self.cuts_power(gaps)
+        if self.cuts_power and not host.is_stalled and type(event) is not Started:
+            # Rounds stall the disks of those who are about to answer, but nothing foresees a hand-over.
+            gaps = host.gaps(effects, after_sending=self.shared.referee.declared.handles_members)
+            spared = self.cuts_power(gaps) if gaps else None
         if spared is not None:  # The power fails within this turn's writes, so the disk has stalled before this step.
             self._enter(STALL, host.name, len(self.steps) - 1, self.now - STEP)
             host.is_stalled = True
