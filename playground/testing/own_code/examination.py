@@ -22,8 +22,8 @@ from playground.testing.programs.search import SHRINK_TIME, Search
 
 ENDLESS = 100_000
 """So many seeds stand for a sweep that only its time ends."""
-ALONE = 0.2
-"""The share of the fast search that goes to a single server, if the plan has one."""
+ALONE, MOST_STEPS_ALONE = 0.2, 4_000
+"""The share of the fast search that goes to a single server, if the plan has one. Little can happen there."""
 
 
 class Limits(NamedTuple):
@@ -103,12 +103,14 @@ class Examination:
 
     def _search_fast(self) -> None:
         if self.plan.alone is not None:
-            self.searched = self._searched(self.plan.alone, (), ALONE)
+            steps = min(round(ALONE * self.limits.steps), MOST_STEPS_ALONE)
+            self.searched = self._searched(self.plan.alone, (), ALONE, steps)
             self.fails_alone = self.failure is not None
         if self.failure is None and not self.is_interrupted:
-            self.searched = self._searched(self.plan.scenario, self.plan.sizes, 1)
+            self.searched = self._searched(self.plan.scenario, self.plan.sizes, 1, self.limits.steps)
 
-    def _searched(self, scenario: Scenario, sizes: tuple[int, ...], share: float) -> Searched:
+    def _searched(self, scenario: Scenario, sizes: tuple[int, ...], share: float, steps: int) -> Searched:
+        """`share` is that of the search's time."""
         limits, progress, self._doing = self.limits, self._progress, "Searching"
         end = self._end(share * limits.search_time)
 
@@ -122,7 +124,6 @@ class Examination:
             return (has_time or awaits_failure) and not self.is_interrupted
 
         with interrupts_noted() as interrupted:
-            steps = round(share * limits.steps)
             return search_node(scenario, steps, None, sizes, limits.seed, limits.jobs, goes_on, end=end)
 
     def _sweep(self) -> None:
