@@ -228,4 +228,5 @@ class ElectionNarrator(Narrator):
             if name not in self._machines and now - self.world.node(name).booted_at > SETTLING_IN:
                 self._machines.append(name)
                 if name not in (*own.voters, *own.learners):
-                    self.say(f"{name} {state.outsider}.", (name,))
+                    command = f"{state.service}: members {' '.join((*own.voters, name))}"
+                    self.say(f"{name} {state.outsider.format(command=command)}.", (name,))

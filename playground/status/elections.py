@@ -81,7 +81,7 @@ class ElectionState(ServiceState):
     vote_noun: ClassVar[str] = "vote"
     voters_noun: ClassVar[str] = "voters"
     quorum_noun: ClassVar[str] = "majority"
-    outsider: ClassVar[str] = "has no vote until a change of members adds it"
+    outsider: ClassVar[str] = 'has no vote until the command "{command}" adds it'
     """What is said of a server that is no voter."""
 
     @abstractmethod
@@ -255,7 +255,7 @@ class ElectionState(ServiceState):
             mistaken = they(outsiders, "has no vote, but thinks it does", "have no vote, but think they do")
             return f"{self._leads}; {mistaken}."
         if outsiders:
-            return f"{self._leads}; {they(outsiders, self.outsider, 'have no vote')}."
+            return f"{self._leads}; {they(outsiders, self.outsider.format(command='members'), 'have no vote')}."
         if self.servers.are_hindered(present):
             return f"{self._leads}; a fault disturbs links or servers."
         if len(present) > 1:

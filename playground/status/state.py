@@ -181,6 +181,11 @@ class ServiceState:
         return ()
 
     @property
+    def has_leftovers(self) -> bool:
+        """Whether a change has left work to do, even if so little that the health is not affected."""
+        return False
+
+    @property
     def memory(self) -> Any:
         """What later states find as `timeline.memory`, for what the servers forget while they are down."""
         return None

@@ -97,7 +97,7 @@ def texts(run):
 def test_the_dashboard_opens_on_a_working_cluster_at_a_calm_speed(dashboard):
     run = dashboard()
     assert run.now < 600_000
-    assert "The group billing is stable" in texts(run)
+    assert 'The group "billing" is stable' in texts(run)
     began, seen = run.now, frames(run, 4)
     assert {each.words for each in seen} == {"Speed 1/4"}
     assert {status.health for each in seen for status in each.statuses.values()} == {Health.OK}

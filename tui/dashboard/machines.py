@@ -80,7 +80,7 @@ def _wall(canvas: Canvas, x: int, width: int, effect: str) -> int:
 
 def _group(canvas: Canvas, left: int, slot: int, group: Group, picture: Picture) -> int:
     """Draw the servers, then the clients. Returns the column after them."""
-    x, colors, pointed = left, canvas.colors, None
+    x, colors, pointed, starts = left, canvas.colors, None, dict[str, int]()
     for name in group.side.servers:
         tight = slot < len(name) + 4
         start = x + max(1, (slot - len(name) - 2) // 2)
@@ -93,15 +93,17 @@ def _group(canvas: Canvas, left: int, slot: int, group: Group, picture: Picture)
         canvas.text(x + 2, 2, group.note, colors.vermilion if group.note == "cut off" else colors.dim)
         start = x + 2
         for name in group.side.clients:
-            canvas.ailment(start - 1, 1, name)
-            end = canvas.name(start, 1, name)
+            end, starts[name] = canvas.name(start, 1, name), start
             if name == picture.view.node:
-                style = ink(colors.ink, canvas.color_of(name), bold=True, strike=not canvas.is_up(name))
+                is_up = canvas.is_up(name)
+                style = ink(colors.ink, canvas.color_of(name) if is_up else colors.vermilion, True, strike=not is_up)
                 pointed = start, canvas.put(start, 1, name, style)
             start = end + 1
         x += _width_of_clients(group)
-    if pointed is not None:  # Last, since a neighbour may stand in its cells.
+    if pointed is not None:  # After the names, since a neighbour may stand in its cells.
         _pointer(canvas, *pointed)
+    for name, start in starts.items():  # Last: the selected client has its colour, but a dead one only this sign.
+        canvas.ailment(start - 1, 1, name)
     if label := group.label:
         words = str(label) if len(str(label)) + 2 <= x - left + 4 else label.word
         canvas.centred((left + x) // 2, 0, f" {words} ", colors.bright if label.has_quorum else colors.vermilion, True)

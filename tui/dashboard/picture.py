@@ -120,6 +120,15 @@ class Viewpoint(Struct):
     subjects: Sequence[tuple[int, str]] = ()
     """From which instant on the tour has spoken of which service; empty for all of them."""
 
+    @property
+    def shows_several(self) -> bool:
+        """Whether tiles stand side by side."""
+        return len(self.tiles) > 1 and not (self.zoom or self.is_upright)
+
+    def is_aside(self, service: str) -> bool:
+        """Whether the tour or a lesson speaks of a tile beside this one."""
+        return self.shows_several and self.spotlight.service in self.tiles and service != self.spotlight.service
+
     def tells(self, line: Line) -> bool:
         """Whether the story has this line: the tour lets in only the service that it spoke of at the time."""
         subject = next((service for since, service in reversed(self.subjects) if since < line.at), "")

@@ -26,11 +26,10 @@ def draw_spotlight(canvas: Canvas, view: Viewpoint, service: str) -> None:
     spoken, thing = view.spotlight
     if spoken not in view.tiles:
         return
-    is_among_others = len(view.tiles) > 1 and not (view.zoom or view.is_upright)
     has_shades = canvas.colors.tint > 0 and not canvas.look.monochrome
-    if is_among_others and has_shades and service != spoken:
+    if has_shades and view.is_aside(service):
         canvas.page.styles = [[_dimmed(style, canvas.ground) for style in row] for row in canvas.page.styles]
-    elif is_among_others and not has_shades and service == spoken:
+    elif view.shows_several and not has_shades and service == spoken:
         _frame(canvas)
     if service == spoken and thing is not None:
         _point(canvas, thing)

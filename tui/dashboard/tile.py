@@ -24,7 +24,7 @@ def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
     """Draw the tile of one service on the whole canvas."""
     status, view = picture.status(service), picture.view
     sign, color = badge(canvas, status)
-    is_selected = service == view.service and len(view.tiles) > 1 and not (view.zoom or view.is_upright)
+    is_selected = service == view.service and view.shows_several
     is_well = status.health is Health.OK or status.is_starting or is_planned(status)
     end = draw_box(canvas, picture.called(service), "" if is_well else color, is_selected)
     is_harmed = bool(picture.harm(service)) and picture.run.monitor.status(service).health is not Health.DOWN
@@ -41,6 +41,8 @@ def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
     sentence, ink = status.sentence, canvas.colors.text if status.health is Health.OK else canvas.colors.bright
     if picture.followed is not None and picture.followed.service == service and (step := picture.followed.latest):
         sentence, ink = step.text, canvas.colors.vermilion if step.tone == "bad" else canvas.colors.bright
+    elif view.is_aside(service):
+        sentence = ""  # It would use terms that the tour has yet to explain.
     for y, text in enumerate(wrapped(sentence, inner.width, rows), inner.height - rows):
         inner.text(0, y, text, ink, bold=True)
     strip = canvas.part(1, canvas.height - 1, canvas.width - 2, 1)

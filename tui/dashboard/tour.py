@@ -33,6 +33,7 @@ ELECTING, GROWING, CONSUMED = "electing", "growing", "consumed"
 """The parts that the services play in the tour: Raft, the ring and the broker."""
 
 TERMS = {
+    "^": "Each tile is one system, and all run on the same machines.",  # Any first text.
     r"Raft|\blog\b": "Raft keeps the same log, a list of writes, on several machines.",
     r"\blead": "One machine, the leader, takes the writes.",
     r"\belect": "If the leader fails, the others elect a new one.",
@@ -42,10 +43,12 @@ TERMS = {
     "commit": "The leader commits a write, which makes it final, once a majority has it.",
     r"\bring\b": "The ring spreads keys over the machines, in several copies.",
     r"\bhint": "A hint is a write that one machine keeps for another that is away.",
-    "broker|topic": "The broker works like Kafka: producers write records to a topic, which is split into partitions.",
-    "consumer": "Each partition is read by one consumer.",
-    "replica": "A partition has replicas, copies on several machines.",
-    "controller": "One machine, the controller, picks which replica leads.",
+    "broker|topic": (
+        "The broker works like Kafka: producers write records to a topic. Its lanes are called partitions, but "
+        "have nothing to do with cuts of the network."
+    ),
+    "consumer": "Each partition has replicas, copies on several machines, and is read by one consumer.",
+    "coordinator": "One machine, the coordinator, keeps track of the consumers.",
     "rebalanc": "To rebalance is to share the data out anew.",
     "network partition": "In a network partition, some machines cannot reach the others.",
 }
@@ -92,9 +95,9 @@ class Situation(NamedTuple):
         return running[0] if running[1:] else ""
 
     @property
-    def is_lagging(self) -> bool:
-        """Whether a group of consumers is behind."""
-        return any(self.run.session.state(consumer.service).behind for consumer in consumers(self.run.session))
+    def has_leftovers(self) -> bool:
+        """Whether a service that the tour speaks of has old copies to erase, or records to catch up on."""
+        return any(self.run.session.state(name).has_leftovers for name in [*self.run.monitor.services][:SERVICES])
 
     @property
     def is_stuck(self) -> bool:
@@ -219,8 +222,7 @@ def _after_grow(now: Situation) -> Words:
 
 
 def _before_consumer_kill(now: Situation) -> Words:
-    text = f"The controller makes up for dead machines, but not consumers. Press {{key}} to kill {now.consumer}."
-    return Words(text, CONSUMED, ("node", now.consumer))
+    return Words(f"Press {{key}} to kill the consumer {now.consumer}.", CONSUMED, ("node", now.consumer))
 
 
 def _before_library(now: Situation) -> Words:
@@ -238,13 +240,10 @@ class Step(NamedTuple):
 
 WALK = (
     "A key walks clockwise round the ring, and is stored on the first machines that it meets. Each machine has "
-    "several places, which evens out the load. Press {key} to add a machine."
+    "several places: the more, the more even the load. Press {key} to add a machine."
 )
 PILE = "Watch the consumers let go of their partitions and rebalance. Unread records pile up meanwhile, and then drain."
-HEIRS = (
-    "Watch the dead consumer's records pile up. Once the coordinator, the machine that keeps track of the consumers, "
-    "has missed it for too long, the others rebalance."
-)
+HEIRS = "Watch the records pile up while the coordinator waits for the dead consumer. Then the others rebalance."
 
 STEPS = (
     Step("kill", _before_kill, _after_kill),
@@ -276,6 +275,7 @@ COMMANDS = {
     "calm": "heal", "add node": "grow", "add consumer": "add_consumer",
 }  # fmt: skip
 FAULTS = ("kill", "restart", "cut", "heal")
+REBALANCES = ("grow", "add_consumer", "kill_consumer")
 CHANGES = (*FAULTS, "grow", "add_consumer")
 
 
@@ -293,6 +293,8 @@ class Tour:
         self._place = 0
         self._since: int | None = None
         """When the present step's key was pressed; None while the step asks for it."""
+        self._busy = 0
+        """When a rebalance was last seen at work."""
         self._ignored = -1
         """The latest step at which the user has done something else than it asks for."""
         self._nodes: tuple[str, ...] = ()
@@ -366,8 +368,10 @@ class Tour:
         if not 0 <= run.now - since < AT_MOST:
             return True
         now = self._situation(run)
-        if STEPS[self._place].action.endswith("consumer") and now.is_lagging:
-            return False
+        if STEPS[self._place].action in REBALANCES and not now.is_stuck:  # The result stays in sight for a while.
+            if now.has_leftovers or not now.is_calm:
+                self._busy = run.now
+            return run.now - max(since, self._busy) >= AT_LEAST
         return run.now - since >= AT_LEAST and (now.is_calm or (now.is_stuck and run.now - since >= 3 * AT_LEAST))
 
     def _situation(self, run: LiveRun) -> Situation:

@@ -11,6 +11,7 @@ from typing import Any
 
 import msgspec
 
+from playground.cli.handlers.screen import announce
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
 from playground.io.input_file import lines, standard_input
@@ -89,6 +90,7 @@ def _play(course: Course, name: str, options: dict[str, Any]) -> int:
         return 0
     if not sys.stdout.isatty():
         raise BadInput(f'the screen needs a terminal; "playground learn {as_argument(name)} --plain" works without one')
+    announce()
     from tui.app import play
 
     return play(

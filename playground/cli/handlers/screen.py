@@ -6,7 +6,7 @@ import sys
 from collections.abc import Sequence
 
 from playground.io.errors import BadInput
-from playground.io.terminal import is_served
+from playground.io.terminal import is_served, tell
 from playground.runs.scenario import Scenario, built_in, load
 from playground.session.own_code import OPTIONS, is_hosted
 from playground.session.plugin.catalogue import OWN_CODE
@@ -20,6 +20,12 @@ SCRIPTING = ("faults", "time", "nemesis_interval", "server_latency", "recovery")
 def _needs_terminal(instead: str) -> None:
     if not sys.stdout.isatty() and not is_served():
         raise BadInput(f'the screen needs a terminal; "{instead}" works without one')
+
+
+def announce() -> None:
+    """Loading the screen takes seconds on a busy machine, and the terminal would be blank meanwhile."""
+    if sys.stdout.isatty() and sys.stderr.isatty():
+        tell("Opening the screen...")
 
 
 def show_cluster(
@@ -36,6 +42,7 @@ def show_cluster(
     if settings:
         _try(loaded, settings)
     _needs_terminal(f"playground run {scenario or 'raft-leader-crash'}")
+    announce()
     from tui.app import play as show
 
     seed = (loaded.seed if loaded else 1) if seed is None else seed
@@ -75,6 +82,7 @@ def open_recording(run: str, why: bool, check: str) -> int:
     found = opened(run)
     told = None if why or check else story_of(found.stored)
     _needs_terminal("playground why" if why or check else "playground replay")
+    announce()
     if told is not None and found.stored is not None:
         from tui.screens.film import show_film
 

@@ -56,6 +56,8 @@ class Beats(NamedTuple):
             who = f"{len(keys):,} of the {total:,} keys of that time"
         goal = {"joins": f"to {node}", "leaves": f"away from {node}", "": "to other nodes"}
         go = "moved" if is_done else "must move"
+        if total > NAMED and self.settings.n > 1 and self.movement.moved == len(keys):
+            go += " one copy"  # Or the share of the keys would be taken for that of the data.
         return f"{who} {go} {goal['' if self.settings.placement == 'modulo' else verb]}."
 
     def cost(self, with_rival: bool) -> str:

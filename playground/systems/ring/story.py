@@ -210,7 +210,7 @@ class RingNarrator(Narrator):
             text = text if before.names != ring.names else "The new weights are in force"
             text += "" if self._is_replanned else f"; {copies_of(moved)} {'was' if moved == 1 else 'were'} made"
             if not self._has_modulo() and by_modulo > moved and before.names != ring.names:
-                text += f" (hash mod {len(ring.names)} would need {by_modulo:,})"
+                text += f" ({by_modulo:,} if placed by hash mod {len(ring.names)} instead of a ring)"
             self.say(f"{side}{text}.", by, is_outcome=True)
             if moved and not self._is_replanned:
                 self.say("An old copy stays until every owner has confirmed the key.", by)

@@ -303,57 +303,65 @@ BROKER = {
         not moving(f) and sum("reassign" in each.text for each in f.session.interventions) > 1
     ),
     # Groups.
-    "<n> takes over as the coordinator of <*>": lambda f, name, group: name in dict(coordinated(f, group)),
-    "no coordinator|The group <*> has no coordinator: its own log has no leader": lambda f, _: (
+    '<n> takes over as the coordinator of "<*>"': lambda f, name, group: name in dict(coordinated(f, group)),
+    'no coordinator|The group "<*>" has no coordinator: its own log has no leader': lambda f, _: (
         not all(map(f.is_led, own_logs(f)))
     ),
-    "<ns> {is} <why>, but still in the group <*>(, with <*>)?": still_belong,
-    "The coordinator has not heard <ns> for too long( by its clock)?, so the group <*> (rebalances|is empty)": has_left,
-    "rebalance is stuck|The group <*> cannot rebalance: its log lacks in-sync replicas": cannot_rebalance,
-    "<ns> {has} missed the rebalance timeout( by the .* clock)?, so the group <*> (rebalances|is empty)": has_left,
-    "<ns> leaves? the group <*>, which (rebalances|is empty)": lambda f, names, group: (
+    '<ns> {is} <why>, but still in the group "<*>"(, with <*>)?': still_belong,
+    'The coordinator has not heard <ns> for too long( by its clock)?, so the group "<*>" (rebalances|is empty)': (
+        has_left
+    ),
+    'rebalance is stuck|The group "<*>" cannot rebalance: its log lacks in-sync replicas': cannot_rebalance,
+    '<ns> {has} missed the rebalance timeout( by the .* clock)?, so the group "<*>" (rebalances|is empty)': has_left,
+    '<ns> leaves? the group "<*>", which (rebalances|is empty)': lambda f, names, group: (
         has_left(f, names, group)
         and all(any(f.world.now - f.heard[it].get(name, 0) < 500_000 for it, _ in coordinated(f)) for name in names)
     ),
-    "<ns> takes? the place of <ns> in the group <*>": lambda f, names, old, group: (
+    '<ns> takes? the place of <ns> in the group "<*>"': lambda f, names, old, group: (
         has_left(f, old, group) and {*names} <= {each.client for each in members(f, group)}
     ),
-    "<ns> joins? the group <*>, which rebalances": lambda f, names, group: (
+    '<ns> joins? the group "<*>", which rebalances': lambda f, names, group: (
         {*names} <= {each.client for each in members(f, group)}
     ),
-    "<ns> {has} given up all partitions, as an eager rebalance demands": lambda f, names: (
-        not any(f.machine(name).view().consumed for name in names if f.runs(name))
+    "<ns> {has} given up all partitions .an eager rebalance.(, and needs? <t> to clean up and rejoin)?": (
+        lambda f, names, pause: (
+            not any(f.machine(name).view().consumed for name in names if f.runs(name))
+            and (
+                pause is None
+                or any(f.machine(name).session.settings.revoke_time == pause for name in names if f.runs(name))
+            )
+        )
     ),
-    "(The group <*> is stable: )?(the old )?<n> gets <*>": is_assigned,
-    "(The group <*> is stable: )?<n> reads <*>": lambda f, group, name, ps: (
+    '(The group "<*>" is stable: )?(the old )?<n> gets <*>': is_assigned,
+    '(The group "<*>" is stable: )?<n> reads <*>': lambda f, group, name, ps: (
         f.runs(name) and is_assigned(f, group, name, ps)
     ),
-    "The group <*> is stable: <#> consumers? (read|get)s? <#> partitions?(, and <#> {is} idle)?(, counting .+)?": (
+    'The group "<*>" is stable: <#> consumers? (read|get)s? <#> partitions?(, and <#> {is} idle)?(, counting .+)?': (
         counts_shares
     ),
-    "a member is gone|The group <*> still counts on <*>": lambda f, group, text: is_awaited(f, group, text or ""),
-    "The group <*> waits for <*> to join again": is_awaited,
-    "The group <*> waits a moment for more members": lambda f, name: any(
+    'a member is gone|The group "<*>" still counts on <*>': lambda f, group, text: is_awaited(f, group, text or ""),
+    'The group "<*>" waits for <*> to join again': is_awaited,
+    'The group "<*>" waits a moment for more members': lambda f, name: any(
         it.state == PREPARING and time_left(f, broker, it.join_opens) > -100_000 for broker, it in coordinated(f, name)
     ),
-    "The group <*> waits until its new assignment is replicated": lambda f, name: any(
+    'The group "<*>" waits until its new assignment is replicated': lambda f, name: any(
         it.is_writing for it in groups(f, name)
     ),
-    "no consumer|The group <*> has no consumer, and is <#> records? behind": lambda f, name, count: (
+    'no consumer|The group "<*>" has no consumer, and is <#> records? behind': lambda f, name, count: (
         not all(it.members for it in groups(f, name)) and count in (None, *unread(f, name))
     ),
     "group rebalances": lambda f: (
         any(it.state in REBALANCING for it in groups(f)) or any(it.state_word == "syncing" for it in consumers(f))
     ),
     "consumers lag": lambda f: max(unread(f)) > 5,
-    "The group <*> is <#> records behind": lambda f, name, count: count in unread(f, name),
-    "The group <*> has caught up": lambda f, name: 0 in unread(f, name),
-    "The group <*> has nearly caught up: its lag is <#>": lambda f, name, lag: lag <= 30 and lag in unread(f, name),
+    'The group "<*>" is <#> records behind': lambda f, name, count: count in unread(f, name),
+    'The group "<*>" has caught up': lambda f, name: 0 in unread(f, name),
+    'The group "<*>" has nearly caught up: its lag is <#>': lambda f, name, lag: lag <= 30 and lag in unread(f, name),
     "a consumer waits": lambda f: (
         any(it.state_word not in ("", "stable") for it in consumers(f))
         or any(not f.talk(broker, name) for broker, _ in coordinated(f) for name in f.session.spec.clients)
     ),
-    "The members of <*> receive their partitions": lambda f, name: (
+    'The members of "<*>" receive their partitions': lambda f, name: (
         (name, "syncing") in [(it.group, it.state_word) for it in consumers(f)]
     ),
     "<n> {misses} <n>, the leader of <*>": lambda f, name, leader, ps: (
@@ -362,11 +370,11 @@ BROKER = {
     "<n> still takes <n> for the leader of <*>": lambda f, name, old, ps: each_of(
         f, ps, lambda it: f.machine(name).session.leader(it.partition) == old != it.leader
     ),
-    "<n> waits to join <*>": lambda f, name, _: f.runs(name) and f.machine(name).consumer.state_word != "stable",
-    "<n> {misses} <n>, the coordinator of <*>": lambda f, name, it, group: (
+    '<n> waits to join "<*>"': lambda f, name, _: f.runs(name) and f.machine(name).consumer.state_word != "stable",
+    '<n> {misses} <n>, the coordinator of "<*>"': lambda f, name, it, group: (
         f.runs(name) and not f.talk(name, it) and it in dict(coordinated(f, group))
     ),
-    "The group <*> waits for (the <*> )?<n> to assign the partitions": lambda f, group, old, name: (
+    'The group "<*>" waits for (the <*> )?<n> to assign the partitions': lambda f, group, old, name: (
         f.runs(name)
         and is_awaited(f, group, f"the old {name}" if old else name)
         and any(

@@ -225,7 +225,7 @@ ELECTIONS = {
         for name in filter(f.works, f.up)
         for each in f.state(name).log.transactions
     ),
-    "<ns> {has} no vote( until a change of members adds it)?": lambda f, names: (
+    '<ns> {has} no vote( until the command "[^"]*members[^"]*" adds it)?': lambda f, names: (
         not set(names) & set(f.voters) and f.service != "keeper"
     ),
     "<ns> {has} no vote, but thinks? (it does|they do)": lambda f, names: all(

@@ -166,7 +166,7 @@ RING = {
     "the change is not in force yet": lambda f: f.ring.coming,
     "The new weights are in force": lambda f: not f.ring.coming,
     "The store has <#> nodes? now": lambda f, count: count == len(f.ring.names) and not f.ring.coming,
-    "<#> cop(y was|ies were) made( .hash mod <#> would need <#>.)?": lambda f, made, count, rival: (
+    "<#> cop(y was|ies were) made( .<#> if placed by hash mod <#> instead of a ring.)?": lambda f, made, rival, count: (
         made == f.arrived() and (count is None or (count == len(f.ring.names) and rival > len(f.moves())))
     ),
     "An old copy stays until every owner has confirmed the key": lambda f: f.arrived() > 0,

@@ -92,27 +92,27 @@ def test_a_join_says_how_many_copies_move_and_what_the_machine_is_to_the_others(
     assert told[""] == ["Added the machine n6."]
     assert told["ring"] == [
         "n6 joins the ring, so 161 of 720 copies of keys must move.",
-        "The store has 6 nodes now; 161 copies were made (hash mod 6 would need 370).",
+        "The store has 6 nodes now; 161 copies were made (370 if placed by hash mod 6 instead of a ring).",
         "An old copy stays until every owner has confirmed the key.",
     ]
     assert told["broker"] == ["n6 is a broker now. It gets existing partitions only on request."]
-    assert told["raft"] == ["n6 has no vote until a change of members adds it."]
+    assert told["raft"] == ['n6 has no vote until the command "raft: members n1 n2 n3 n4 n5 n6" adds it.']
 
 
 @pytest.mark.slow
 def test_a_group_tells_who_comes_and_goes_and_who_reads_what():
     session, monitor = watched(showcase())
     assert after(session, monitor, "consume orders --group billing on c3", 1_250 * MS)["broker"] == [
-        "c3 joins the group billing, which rebalances.",
-        "c1 and c2 have given up all partitions, as an eager rebalance demands.",
-        "The group billing is stable: c1 reads p0 and p1; c2 reads p2 and p3; c3 reads p4 and p5.",
+        'c3 joins the group "billing", which rebalances.',
+        "c1 and c2 have given up all partitions (an eager rebalance), and need 750 ms to clean up and rejoin.",
+        'The group "billing" is stable: c1 reads p0 and p1; c2 reads p2 and p3; c3 reads p4 and p5.',
     ]
     assert after(session, monitor, "kill c2", 3 * SECOND)["broker"][:2] == [
-        "c2 is down, but still in the group billing, with p2 and p3.",
-        "The coordinator has not heard c2 for too long, so the group billing rebalances.",
+        'c2 is down, but still in the group "billing", with p2 and p3.',
+        'The coordinator has not heard c2 for too long, so the group "billing" rebalances.',
     ]
     told = after(session, monitor, "consume stop on c3", 500 * MS)["broker"]
-    assert told[0] == "c3 leaves the group billing, which rebalances."
+    assert told[0] == 'c3 leaves the group "billing", which rebalances.'
 
 
 @pytest.mark.slow
@@ -148,7 +148,7 @@ def test_a_stray_success_is_no_recovery_while_partitions_cannot_commit():
 def test_a_consumer_that_is_cut_off_does_not_keep_its_group_rebalancing():
     session, monitor = watched(showcase())
     after(session, monitor, "cut c1 -- n1 n2 n3 n4 n5", 4 * SECOND)
-    assert re.fullmatch(r"c1 cannot reach n\d, the coordinator of billing.", monitor.status("broker").sentence)
+    assert re.fullmatch(r"c1 cannot reach n\d, the coordinator of \"billing\".", monitor.status("broker").sentence)
 
 
 @pytest.mark.slow
@@ -172,7 +172,7 @@ def test_a_rebalance_that_cannot_end_is_told_with_its_cause():
     after(session, monitor, "kill n1 n2", 3 * SECOND)
     after(session, monitor, "kill n4")
     told = after(session, monitor, "restart n1", 7 * SECOND)["broker"]
-    cause = "The group billing cannot rebalance: its log lacks in-sync replicas."
+    cause = 'The group "billing" cannot rebalance: its log lacks in-sync replicas.'
     assert told.count(cause) == 1
     assert monitor.status("broker").sentence == "Safe writes and the rebalance need more in-sync replicas."
 
@@ -269,7 +269,7 @@ def test_a_group_that_falls_behind_is_degraded_until_it_has_caught_up():
     assert "records behind." in after(session, monitor, "load 3", 5 * SECOND)["broker"][0]
     assert monitor.status("broker").headline == "consumers lag"
     (told,) = after(session, monitor, "load 1", 4 * SECOND)["broker"]
-    assert told.startswith("The group billing has nearly caught up: its lag is ")
+    assert told.startswith('The group "billing" has nearly caught up: its lag is ')
     assert [health for _, health in monitor.lane("broker")][-3:] == [Health.OK, Health.DEGRADED, Health.OK]
     assert monitor.lane("broker")[-3][0] < 600 * MS
 

@@ -63,7 +63,7 @@ async def test_the_tour_takes_one_key_a_step_and_waits_for_each_outcome():
         line = app.main.controls.touring.line
         commands = []
         steps = (("x", "x to kill"), ("x", "x to restart"), ("p", "Press p"), ("enter", "Press Enter"),
-                 ("H", "Press H"), ("n", "Press n"), ("m", "Press m"), ("x", "x to kill c1"),
+                 ("H", "Press H"), ("n", "Press n"), ("m", "Press m"), ("x", "x to kill the consumer c1"),
                  ("f", "Press f"), ("escape", "Esc stops"),
                  ("<", "Press <"), ("enter", "Press enter"))  # fmt: skip
         for key, asked in steps:

@@ -13,6 +13,7 @@ from playground.runs.following.follower import sample
 from tui.dashboard.picture import Spotlight
 from tui.dashboard.sides import behind_the_wall, partition_command
 from tui.drawing.style import Look
+from tui.input.actions import add_machine
 from tui.live.following import FIRST_VALUE, Following
 
 MS = 1_000
@@ -87,7 +88,7 @@ def test_records_flow_and_pile_up_in_a_rebalance_and_then_drain():
     with alone("broker") as board:
         board.do(then=500 * MS)
         heading, *rows = text_of(board, "broker", TILE).splitlines()[:13]
-        assert heading.split() == ["producers", "topic", "orders", "consumers"]
+        assert heading.split() == ["producers", "topic", '"orders"', "consumers"]
         assert any("▮" in row[:10] for row in rows)
         assert any("▮" in row[28:] for row in rows)
         board.do("add consumer")
@@ -101,7 +102,9 @@ def test_records_flow_and_pile_up_in_a_rebalance_and_then_drain():
 def test_the_small_ring_explains_its_places_and_its_walk():
     with alone("ring") as board:
         text = text_of(board, "ring", TILE)
-        assert all(words in text for words in ("2 places", "even load", "◉k1", "1st", "3rd", "k1 walks clockwise to"))
+        assert all(
+            words in text for words in ("2 places", "3 copies each", "◉k1", "1st", "3rd", "k1 walks clockwise to")
+        )
 
 
 def test_other_tiles_are_dimmed_and_without_colour_the_one_spoken_of_is_framed():
@@ -152,3 +155,41 @@ async def test_back_goes_to_just_before_each_action_and_says_which():
         assert (texts(app), 'just before "Killed n2"' in shown(app)) == (["kill n1"], True)
         await press(pilot, "<")
         assert (texts(app), 'just before "Killed n1"' in shown(app)) == ([], True)
+
+
+@pytest.mark.parametrize("selected", ["app2", "c1", "c2"])
+def test_the_pointer_never_hides_that_a_client_is_dead(selected):
+    with alone("broker") as board:
+        board.do("kill c1")
+        board.view.node = selected
+        assert "✕c1" in board.text("machines", (120, 4))
+
+
+def test_a_tile_that_is_not_spoken_of_has_no_sentence():
+    with closing(Watched()) as board:
+        board.do("kill n3", then=100 * MS)
+        assert "Controller" in board.text("broker")
+        board.view.spotlight = Spotlight("raft")
+        assert "Controller" not in board.text("broker")
+
+
+def test_consumers_are_said_to_give_up_their_partitions_while_the_group_still_waits_for_them():
+    with closing(Watched()) as board:
+        board.do("add consumer", then=250 * MS)
+        assert "given up all partitions (an eager rebalance), and need 750 ms" in board.run.monitor.story[-1].text
+        assert "waits for c1 and c2 to join again" in board.run.monitor.status("broker").sentence
+
+
+@pytest.mark.slow
+def test_the_names_on_the_ring_stay_in_place_when_a_node_joins():
+    def names(board):
+        rows = board.text("ring", (40, 20)).splitlines()[:12]
+        return {(name[0], name.start(), y) for y, row in enumerate(rows) for name in re.finditer("n[1-5]", row)}
+
+    with closing(Watched()) as board:
+        before = names(board)
+        board.do(*add_machine(board.run.session).commands)
+        for _ in range(4):
+            board.do(then=500 * MS)
+            assert names(board) == before
+        assert len(before) == 10

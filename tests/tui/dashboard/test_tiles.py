@@ -51,7 +51,7 @@ def test_a_join_shows_the_copies_that_have_really_arrived_and_what_modulo_would_
     assert re.search("n6 [━╸─]+ 161 ", after)
     position = board.run.session.world.machine("n1", "ring").state.storage.position
     homes = [[{(position(f"k{key}") + step) % n for step in range(3)} for n in (5, 6)] for key in range(1, 241)]
-    assert f"hash mod 6 would need {sum(len(new - old) for old, new in homes)})" in board.text("story", (160, 20))
+    assert f"({sum(len(new - old) for old, new in homes)} if placed by hash mod 6" in board.text("story", (160, 20))
     assert "161 of 720 copies moved" in board.text("ring", (27, 14)), "A figure is never cut short."
 
 

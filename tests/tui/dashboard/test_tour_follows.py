@@ -150,3 +150,20 @@ def test_healing_a_whole_network_does_not_pass_for_a_partition(board):
     board.tour.acted("partition", board.run)
     board.tour.cancelled()
     assert board.user("heal") == "Press KEY to make a network partition."
+
+
+@pytest.mark.slow
+def test_the_result_of_a_rebalance_is_in_sight_before_the_tour_goes_on(board):
+    def last_seen(service):
+        while not board.tour.action:
+            text = board.text(service)
+            board.wait(100 * MS)
+        return text
+
+    for command in ("kill n5", "restart n5", "partition n5 | rest", "heal"):
+        board.user(command, MS)
+    board.wait(SECOND)
+    board.user("ring: add node n6")
+    assert "161 of 720 copies moved" in last_seen("ring")
+    board.user("add consumer")
+    assert re.search(r"3 consumers, lag [0-5] ", last_seen("broker"))

@@ -290,7 +290,7 @@ def test_a_consumer_that_takes_the_name_of_another_causes_no_rebalance():
     with played("broker-shared-instance-id") as board:
         board.do(then=2_000 * MS)
         story = " ".join(line.text for line in board.run.monitor.story)
-        assert ("c3 takes the place of c2 in the group g." in story, "rebalances" in story) == (True, False)
+        assert ('c3 takes the place of c2 in the group "g".' in story, "rebalances" in story) == (True, False)
 
 
 def test_a_request_of_a_scenario_names_its_machine():

@@ -24,7 +24,13 @@ KEY = {
     "→": "changes hands",
 }  # fmt: skip
 """The signs that the last row explains, if they are in the picture."""
-BY_MEANING = {LEADS: "leader", UNREAD: "unread", STRAY: "newest leader lacks it", REMOVED: "removed", STORED: "stored"}
+BY_MEANING = {
+    LEADS: "a leader",
+    UNREAD: "unread",
+    STRAY: "newest leader lacks it",
+    REMOVED: "removed",
+    STORED: "stored",
+}
 """The signs for these have other uses too."""
 
 OPEN = {"Ongoing": "open", "PrepareCommit": "commits", "PrepareAbort": "aborts"}

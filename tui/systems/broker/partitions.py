@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from rich.style import Style
-
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.replica import Replica
 from algorithms.broker.topics import INTERNAL, TopicPartition
@@ -102,7 +100,7 @@ def _draw_plainly(canvas: Canvas, x: int, y: int, partition: Partition, name: st
     """The broker's name alone: on its colour if it leads, and grey unless it is in sync."""
     if name == partition.record.leader and partition.is_led:
         style = ink(canvas.colors.ink, canvas.color_of(name), bold=True, underline=canvas.look.monochrome)
-        canvas.explain("  ", style + Style(bgcolor=canvas.colors.text), LEADS)
+        canvas.explain(name, style, LEADS)
     elif name in partition.record.in_sync_replicas or not canvas.is_up(name):
         return canvas.name(x, y, name)
     else:

@@ -128,9 +128,9 @@ def _heading(canvas: Canvas, left: int, topic: str, has_consumers: bool) -> None
     end = canvas.right(0, f"consumer{plural}" if has_consumers else "")
     canvas.target(end, 0, canvas.width - end, "thing", "consumers")
     room = canvas.part(start, 0, end - start - 1, 1)
-    wordings = (f"topic {topic}", "topic" if left else topic) if topic else ("topics",)
+    wordings = (f'topic "{topic}"', "topic" if left else topic) if topic else ("topics",)
     words = next((words for words in wordings if len(words) <= room.width), "")
-    room.text(min(max(0, left - start), room.width - len(words)), 0, words, colors.text, bold=True)
+    room.text(min(max(int(left > 0), left - start), room.width - len(words)), 0, words, colors.text, bold=True)
 
 
 def _progress(room: Canvas, partition: Partition, group: Group, longest: int) -> None:

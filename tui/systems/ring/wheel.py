@@ -150,14 +150,19 @@ class Wheel:
             yield Arc(end / TOP, owners.owner_at(end / TOP), stroke)
 
     def _tokens(self, labels: Labels) -> None:
-        """A token that would cover another stands beside the ring. Of too many, only each node's widest is named."""
+        """A token that would cover another stands beside the ring. Of too many, only each node's widest is named.
+
+        The older nodes choose first, so that their names stay in place when one joins.
+        """
         canvas, oval = labels.canvas, self._oval
         old, new = (dict(zip(each.bounds, each.owners, strict=True)) for each in map(circle_of, (self._old, self._new)))
         places = sorted(old | new)
         widths = {place: (place - before) % 1.0 for before, place in zip([places[-1], *places], places, strict=False)}
         named, drawn = set[str](), dict[float, Point]()
-        for place in sorted(places, key=lambda place: (place in old and place in new, -widths[place])):
-            node, sign = (old | new)[place], "+" if place not in old else "-" if place not in new else ""
+        owners, ranks = old | new, {name: rank for rank, name in enumerate(self._scene.moment.servers)}
+        order = {at: (ranks.get(node, len(ranks)), at in old and at in new, -widths[at]) for at, node in owners.items()}
+        for place in sorted(places, key=order.__getitem__):
+            node, sign = owners[place], "+" if place not in old else "-" if place not in new else ""
             is_narrow = self._spread.is_striped and widths[place] * oval.length < TOKEN
             if self._is_crowded and (node in named or is_narrow):
                 continue
@@ -193,7 +198,7 @@ class Wheel:
         canvas.explain(mark, colors.bright, "the hash of the key that is shown in full")
         ways = [0.0]
         for sign, node, place in sorted(key.stops, key=lambda stop: (stop[2] - key.place) % 1.0):
-            way, style = max(ways[-1], (place - key.place) % 1.0), ink(colors.bright, canvas.ground)
+            way, style = max(ways[-1], (place - key.place) % 1.0), ink(canvas.color_of(node), canvas.ground)
             if not sign.isdecimal():
                 style = ink(colors.vermilion if sign == "✕" else colors.gold, canvas.ground, bold=True)
             sign = _ordinal(sign) if sign.isdecimal() else sign or canvas.look.glyphs.kinds[Kind.HINT]
@@ -294,8 +299,8 @@ class Wheel:
         places, *others = {*Counter(circle_of(self._new).owners).values()} or {0}
         if is_even and places > 1 and not others:  # Why each node is on the ring several times.
             several = f"{places} places"
+            whole = (keys, each, f"{several} a node"), (keys, each, several, "per node")
             if self._margin:
-                why = (keys, each, f"{several} per node", "even the load"), (keys, each, several, "per node")
-                return *why, (keys, each), (keys,)
-            return (several, "per node, for", "an even load"), (several, "per node"), (f"{places} spots", "a node")
+                return *whole, (keys, each), (keys,)
+            return *whole, (several, "per node"), (f"{places} spots", "a node")
         return (keys, each), (keys,), (count, noun)

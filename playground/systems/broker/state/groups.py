@@ -22,7 +22,7 @@ LAG, CAUGHT_UP = 1_500_000, 500_000
 written that long ago (us). With one limit, the health would flicker."""
 FEW = 5
 """So many unread records are no backlog. An open transaction alone holds back a few."""
-CANNOT_REBALANCE = "The group {} cannot rebalance: its log lacks in-sync replicas."
+CANNOT_REBALANCE = 'The group "{}" cannot rebalance: its log lacks in-sync replicas.'
 
 
 class GroupState:
@@ -121,7 +121,7 @@ class GroupState:
             sentence = _phase(self.group, self.called)
             return Status(Health.DEGRADED, "group rebalances", sentence, "rebalance", due=self._next_step())
         if self.former:
-            sentence = f"The group {self.name} still counts on {listed(self.former, 2)}."
+            sentence = f'The group "{self.name}" still counts on {listed(self.former, 2)}.'
             return Status(Health.DEGRADED, "a member is gone", sentence, "rebalance")
         return None
 
@@ -160,27 +160,27 @@ class GroupState:
         """None unless the group is behind, or has records to read while it has no members."""
         behind = f"is {counted(self.lag, 'record')} behind."
         if not self.members and self.lag:
-            return Status(Health.DEGRADED, "no consumer", f"The group {self.name} has no consumer, and {behind}")
+            return Status(Health.DEGRADED, "no consumer", f'The group "{self.name}" has no consumer, and {behind}')
         if self.is_behind:
-            return Status(Health.DEGRADED, "consumers lag", f"The group {self.name} {behind}")
+            return Status(Health.DEGRADED, "consumers lag", f'The group "{self.name}" {behind}')
         return None
 
 
 def _phase(group: Group, called: Callable[[ConsumerMember | Member], str]) -> str:
     if group.state == ASSIGNING:
-        return f"The group {group.name} needs a heartbeat to get a new target."
+        return f'The group "{group.name}" needs a heartbeat to get a new target.'
     if group.consumer is not None:
         members, epoch = group.consumer.members, group.consumer.assignment_epoch
         if revoking := sorted({called(each): None for each in members if each.revoking}):
-            return f"The group {group.name} waits for {listed(revoking, 3)} to give up partitions."
+            return f'The group "{group.name}" waits for {listed(revoking, 3)} to give up partitions.'
         behind = sorted({called(each): None for each in members if not each.has_reached(epoch)})
-        return f"The group {group.name} waits for a heartbeat of {listed(behind, 3)}."
+        return f'The group "{group.name}" waits for a heartbeat of {listed(behind, 3)}.'
     if group.state == COMPLETING and group.is_writing:
-        return f"The group {group.name} waits until its new assignment is replicated."
+        return f'The group "{group.name}" waits until its new assignment is replicated.'
     if group.state == COMPLETING:
         leader = called(group.members[group.leader]) if group.leader in group.members else "a member"
-        return f"The group {group.name} waits for {leader} to assign the partitions."
+        return f'The group "{group.name}" waits for {leader} to assign the partitions.'
     late = sorted({called(each): None for each in group.members.values() if each.joining is None})
     if late:
-        return f"The group {group.name} waits for {listed(late, 3)} to join again."
-    return f"The group {group.name} waits a moment for more members."
+        return f'The group "{group.name}" waits for {listed(late, 3)} to join again.'
+    return f'The group "{group.name}" waits a moment for more members.'

@@ -22,7 +22,7 @@ from playground.status.values import Health, Status
 from playground.status.words import listed, they
 from playground.systems.broker.lookup import brokers, client_of, controllers, has_restarted, saved_batches, saved_start
 from playground.systems.broker.state.brokers import Brokers
-from playground.systems.broker.state.groups import GroupState
+from playground.systems.broker.state.groups import FEW, GroupState
 from playground.systems.broker.state.settling import unrest
 
 LONGEST_LIST = 25
@@ -173,6 +173,11 @@ class BrokerState(ServiceState):
     @property
     def behind(self) -> tuple[str, ...]:
         return tuple(name for name, group in self.groups.items() if group.is_behind)
+
+    @property
+    def has_leftovers(self) -> bool:
+        """Whether unread records have piled up."""
+        return any(group.lag > FEW for group in self.groups.values())
 
     @property
     def unsettled(self) -> str:
@@ -417,16 +422,16 @@ class BrokerState(ServiceState):
             if not self.servers.runs(client):
                 continue
             if (group := self.groups.get(name)) and not self.servers.talk(client, group.coordinator):
-                sentence = f"{self.servers.gap(client, group.coordinator)}, the coordinator of {name}."
+                sentence = f'{self.servers.gap(client, group.coordinator)}, the coordinator of "{name}".'
                 return Status(Health.DEGRADED, "a consumer waits", sentence)
             if not group and self._lacks_coordinator(name):
-                sentence = f"The group {name} has no coordinator: its own log has no leader."
+                sentence = f'The group "{name}" has no coordinator: its own log has no leader.'
                 return Status(Health.DEGRADED, "no coordinator", sentence)
             if word == "syncing" and group and client in group.members:
-                sentence = f"The members of {name} receive their partitions."
+                sentence = f'The members of "{name}" receive their partitions.'
                 return Status(Health.DEGRADED, "group rebalances", sentence, "rebalance")
             if word != "stable":
-                return Status(Health.DEGRADED, "a consumer waits", f"{client} waits to join {name}.", "rebalance")
+                return Status(Health.DEGRADED, "a consumer waits", f'{client} waits to join "{name}".', "rebalance")
         return None
 
     def _reassignment(self) -> Status | None:

@@ -12,7 +12,8 @@ from algorithms.machine import counted
 from nodes.observation import Turn
 from playground.status.story import Narrator, cites
 from playground.status.values import Health
-from playground.status.words import listed, they
+from playground.status.words import lasting, listed, they
+from playground.systems.broker.lookup import client_of
 from playground.systems.broker.state.groups import CANNOT_REBALANCE, GroupState
 from playground.systems.broker.state.service import BrokerState
 
@@ -65,7 +66,7 @@ class GroupNarrator:
                 continue  # Nobody hears of what it decides.
             known = self._known.setdefault(group.name, GroupAccount(coordinator))
             if known.coordinator != coordinator and group.members:
-                self._say(f"{coordinator} takes over as the coordinator of {group.name}.", (coordinator,))
+                self._say(f'{coordinator} takes over as the coordinator of "{group.name}".', (coordinator,))
             if known.epoch != each.home.leader_epoch:
                 # It has them from its log, so nobody has joined or left.
                 known.members, known.lives = _sessions(group), Counter(each.members)
@@ -86,19 +87,19 @@ class GroupNarrator:
             return
         known.is_behind = not known.is_behind
         if known.is_behind:
-            text = f"The group {group.name} is {counted(group.lag, 'record')} behind."
+            text = f'The group "{group.name}" is {counted(group.lag, "record")} behind.'
             text += f" {group.hindrance(state.shard_leaders, state.names)}"
             self._say(text.rstrip(), group.members, Health.DEGRADED)
         elif all(at >= state.ends[key][0] for key, at in group.positions.items()):  # Deletion lowers the lag too.
             how = f"nearly caught up: its lag is {group.lag}" if group.lag else "caught up"
-            self._say(f"The group {group.name} has {how}.", group.members)
+            self._say(f'The group "{group.name}" has {how}.', group.members)
 
     def _tell_absent(self, state: BrokerState, group: Group, known: GroupAccount) -> None:
         absent = state.groups[group.name].absent if known.coordinator not in state.gone else []
         if new := [name for name in absent if name not in known.absent]:
             theirs = [key for each in group.members.values() if each.client in new for key in each.assignment]
             share = f", with {state.names(theirs)}" if theirs and group.state == STABLE else ""
-            text = f"{state.servers.absence(new)}, but still in the group {group.name}{share}."
+            text = f'{state.servers.absence(new)}, but still in the group "{group.name}"{share}.'
             self._say(text, new, Health.DEGRADED)
         known.absent = absent
 
@@ -113,18 +114,18 @@ class GroupNarrator:
         if left and turn and (cites(turn, rules.NOT_REVOKED) or cites(turn, rules.NOT_JOINED)):
             clock = state.servers.by_clock(known.coordinator, "the coordinator's")
             why = f"{they(left, 'has', 'have')} missed the rebalance timeout{clock}"
-            self._say(f"{why}, so the group {group.name} {then}.", (*by, *left), Health.DEGRADED)
+            self._say(f'{why}, so the group "{group.name}" {then}.', (*by, *left), Health.DEGRADED)
         elif silent:
             why = f"has not heard {listed(silent)} for too long{state.servers.by_clock(known.coordinator)}"
-            self._say(f"The coordinator {why}, so the group {group.name} {then}.", (*by, *left), Health.DEGRADED)
+            self._say(f'The coordinator {why}, so the group "{group.name}" {then}.', (*by, *left), Health.DEGRADED)
         elif left and joined and group.state == STABLE:  # They have the same group.instance.id.
-            text = f"{they(joined, 'takes', 'take')} the place of {listed(left)} in the group {group.name}."
+            text = f'{they(joined, "takes", "take")} the place of {listed(left)} in the group "{group.name}".'
             self._say(text, (*by, *joined, *left), Health.DEGRADED, is_outcome=True)
         elif left:
-            text = f"{they(left, 'leaves', 'leave')} the group {group.name}, which {then}."
+            text = f'{they(left, "leaves", "leave")} the group "{group.name}", which {then}.'
             self._say(text, (*by, *left), Health.DEGRADED)
         elif joined and known.generation and group.state != STABLE:
-            text = f"{they(joined, 'joins', 'join')} the group {group.name}, which rebalances."
+            text = f'{they(joined, "joins", "join")} the group "{group.name}", which rebalances.'
             self._say(text, (*by, *joined), Health.DEGRADED)
 
     def _tell_moves(self, state: BrokerState, group: ConsumerGroup, known: GroupAccount) -> None:
@@ -147,9 +148,9 @@ class GroupNarrator:
         if group.state == STABLE:
             known.owners = [each.member_id for each in group.members.values() if each.assignment]
         elif group.state in (PREPARING, COMPLETING) and (owners := _given_up(state, group, known.owners)):
-            known.owners = []
-            text = f"{they(owners, 'has', 'have')} given up all partitions, as an eager rebalance demands."
-            self._say(text, (*by, *owners), Health.DEGRADED, is_outcome=True)
+            known.owners, pause = [], _pause(state, owners)
+            text = f"{they(owners, 'has', 'have')} given up all partitions (an eager rebalance){pause}."
+            self._say(text, (*by, *owners), Health.DEGRADED, is_outcome=not pause)  # A pause gives time to read it.
         is_new = group.state == STABLE and group.generation > known.generation
         if is_new and state.groups[group.name].is_telling:
             self._narrator.is_expecting = not known.absent
@@ -162,10 +163,19 @@ def _given_up(state: BrokerState, group: Group, ids: list[str]) -> list[str]:
     """The members that have dropped their partitions to join again; none while another one may still read."""
     servers, called = state.servers, state.groups[group.name].called
     owners = [each for each in group.members.values() if each.member_id in ids and called(each) == each.client]
-    late = [each.client for each in owners if group.state == PREPARING and each.joining is None]
+    awaited = [each.client for each in owners if group.state == PREPARING and each.joining is None]
+    clients = {name: client_of(state.world, name, state.service) for name in awaited}
+    late = [name for name, client in clients.items() if client is None or client.view().consumed]
     if group.protocol == COOPERATIVE or any(servers.reached(name, servers.names) for name in late):
         return []
     return sorted({each.client for each in owners} - {*late})
+
+
+def _pause(state: BrokerState, names: list[str]) -> str:
+    """What keeps these consumers from joining again at once; empty if nothing does."""
+    clients = (client_of(state.world, name, state.service) for name in names)
+    pause = max((client.session.settings.revoke_time for client in clients if client is not None), default=0)
+    return f", and need{'' if names[1:] else 's'} {lasting(pause)} to clean up and rejoin" if pause else ""
 
 
 def _sessions(group: Group) -> dict[str, int]:
@@ -180,8 +190,8 @@ def _assignment(state: BrokerState, group: Group) -> str:
         each.partition for topic in topics for each in state.image.of_topic(topic) if each.partition not in assigned
     ]
     if revoked and group.protocol == COOPERATIVE:
-        return f"The members of {group.name} give up only {state.names(revoked)}, and keep the rest."
-    return f"The group {group.name} is stable: {_shares(state, group)}."
+        return f'The members of "{group.name}" give up only {state.names(revoked)}, and keep the rest.'
+    return f'The group "{group.name}" is stable: {_shares(state, group)}.'
 
 
 def _shares(state: BrokerState, group: Group) -> str:
