@@ -204,7 +204,7 @@ def test_a_sandbox_without_fork_gives_the_history_that_the_learner_sees(monkeypa
 @pytest.mark.slow
 def test_a_sandbox_without_fork_confines_and_ends_a_submission(monkeypatch):
     monkeypatch.delattr(os, "fork", raising=False)
-    source = "import os, time\n" + subclass("Node", "def on_start(self): exec(self.init['attempt'])")
+    source = "import os, threading\n" + subclass("Node", "def on_start(self): exec(self.init['attempt'])")
     Path("echo.py").write_text(source, encoding="utf-8")
 
     def end_of(attempt):
@@ -215,4 +215,4 @@ def test_a_sandbox_without_fork_confines_and_ends_a_submission(monkeypatch):
         assert "may not open" in end_of("open('results.json', 'w')")
         assert "ended its process" in end_of("os._exit(0)")
         box.patience = 0.1
-        assert "did not return" in end_of("time.sleep(999)")
+        assert "did not return" in end_of("threading.Event().wait(999)")
