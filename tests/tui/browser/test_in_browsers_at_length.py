@@ -58,9 +58,9 @@ def paused_at_the_end(page, seconds):
 
 def test_the_tour_goes_on_when_the_cluster_has_recovered(page):
     page.open()
-    page.until("Tour, 1 of.*Press x")
+    page.until(r"(?s)Tour, 1 of.*Press\s+x")
     page.press("x")
-    page.until("Tour, 2 of.*Press x")
+    page.until(r"(?s)Tour, 2 of.*Press\s+x")
 
 
 def test_a_reload_comes_back_to_the_lesson_and_its_answers(page):
