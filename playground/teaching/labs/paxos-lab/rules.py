@@ -98,10 +98,11 @@ def ballots_never_fall(servers, memory):
         for slot, *proposal in news_of(server, memory.setdefault(server.restarts, {})):
             new, proposals = tuple(proposal), votes.setdefault(slot, {})
             old, own[slot] = own.get(slot, new), new
-            assert new[0] >= old[0] or new in chosen_among(proposals, servers), (
-                f"in slot {slot}, {told(old, [server.name])}, and later {told(new, [server.name])}, which is lower; "
-                "accepting is a promise too"
-            )
+            if new[0] < old[0] and new not in chosen_among(proposals, servers):
+                first, second = told(old, [server.name]), told(new, [server.name])
+                raise AssertionError(
+                    f"in slot {slot}, {first}, and later {second}, which is lower; accepting is a promise too"
+                )
             proposals.setdefault(new, set()).add(server.name)
         assert len(server.accepted) >= len(own), f"{server.name} has dropped a slot from accepted"
 
