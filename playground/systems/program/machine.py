@@ -109,7 +109,7 @@ class ProgramMachine(WallClock):
         life = next_life(saved, now)
         self._seed = f"{self._launch.seed} {self._launch.node} {life}"
         rng = RandomStream(self._seed, "network")
-        self._network = Network(self._launch, rng, self._news, self._effects, self.activity)
+        self._network = Network(self._launch, rng, self._news, self._effects, self.activity, self._asked)
         self._journal = Journal(saved)
         self._effects += [Save("life", Life(life)), *self._journal.recover()]
         if not self._launch.arguments:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import errno
 from collections import deque
+from collections.abc import Container
 
 from algorithms.machine import Answer, Effect, Note, Record
 from nodes.random_streams import RandomStream
@@ -92,8 +93,15 @@ class Network:
     """It adds to the lists `news` and `effects`, which the machine empties. Times are microseconds since the boot."""
 
     def __init__(
-        self, launch: Launch, rng: RandomStream, news: list[News], effects: list[Effect], activity: Activity
+        self,
+        launch: Launch,
+        rng: RandomStream,
+        news: list[News],
+        effects: list[Effect],
+        activity: Activity,
+        open_requests: Container[int],
     ) -> None:
+        self._open_requests = open_requests
         self._activity = activity
         self.transport = Transport(rng, at_once=not launch.is_for_trio)
         self._launch, self._news, self._effects = launch, news, effects
@@ -210,8 +218,8 @@ class Network:
             self.close(Close(number, False))
 
     def _to_gateway(self, message: Record) -> None:
-        # `OUTSIDE` is also the id of a workload's first request, and no request has 0. Older runs keep their digests.
-        self._effects.append(Answer(0 if self._launch.real_connections else OUTSIDE, message))
+        # `OUTSIDE` is part of digests. But it is also the id of a workload's first request, which this must not answer.
+        self._effects.append(Answer(0 if OUTSIDE in self._open_requests else OUTSIDE, message))
 
     # ------------------------------------------------------------ what arrives
 
