@@ -47,7 +47,7 @@ def _run_forever(loop: asyncio.BaseEventLoop) -> None:
 def _call_exception_handler(loop: asyncio.BaseEventLoop, context: dict[str, Any]) -> None:
     _real_handler(loop, context)
     if isinstance(error := context.get("exception"), BaseException):
-        note_uncaught("task", error)
+        note_uncaught("task", error, is_handled=loop.get_exception_handler() is not None)
 
 
 async def _getaddrinfo(loop: asyncio.BaseEventLoop, host: Any, port: Any, **options: int) -> Any:

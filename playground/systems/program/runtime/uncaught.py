@@ -40,13 +40,14 @@ _real_create_task = asyncio.BaseEventLoop.create_task
 _real_set_exception, _real_exception = Future.set_exception, Future.exception
 
 
-def note_uncaught(what: Literal["thread", "task"], error: BaseException) -> None:
-    """An `assert` of the program's own is a check, so it ends the program."""
+def note_uncaught(what: Literal["thread", "task"], error: BaseException, is_handled: bool = False) -> None:
+    """An `assert` of the program's own is a check, so it ends the program even if a handler of its own has taken it."""
     refuse_if_needed(error)
     frames = frames_of(first := first_of(error))
     if isinstance(first, AssertionError) and frames and is_own(frames[-1][0]):
         end(described(first))
-    _tell(what, error)
+    if not is_handled:
+        _tell(what, error)
 
 
 def _tell(what: Literal["thread", "task"], error: BaseException) -> None:
