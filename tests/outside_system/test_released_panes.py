@@ -47,4 +47,5 @@ def test_a_released_plug_in_runs_and_is_drawn_as_a_tile_and_enlarged(release, fo
     assert report.startswith("✓ ")
     for screen in (tile, enlarged):
         assert screen.count(" n3 ") >= 2
-        assert screen.count("healthy") == 2
+    assert tile.count("healthy") == 1, "The tile says it, and so the header does not."
+    assert enlarged.count("healthy") == 2
