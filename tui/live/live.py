@@ -52,6 +52,8 @@ TIME_PER_KEYFRAME = 7
 """The next keyframe waits until the run has gone on this many times as long as the last one took to make."""
 QUICK_REPLAY = 0.11
 """Real seconds of the world's work between two keyframes, where there is time for them. Going back repeats it."""
+BETWEEN_KEYS = 0.5
+"""Real seconds after a key in which the next one is expected."""
 FEWEST_TURNS = 500
 """Between two keyframes. A slow-motion run spends its time between turns, and needs none for that."""
 
@@ -96,6 +98,7 @@ class LiveRun:
         self._contents: Contents = {}
         self._time_until_keyframe = self._work_until_keyframe = 0.0
         """Real seconds: in all, and of the world's work."""
+        self._expects_keys_for = 0.0
         self.pace, self.paused = pace, paused
         self.stops = Stops()
         self.rushing_to: int | None = None
@@ -215,6 +218,10 @@ class LiveRun:
         self._time_until_keyframe = TIME_PER_KEYFRAME * (perf_counter() - began)
         self._work_until_keyframe = inf if is_impossible else min(QUICK_REPLAY, self._time_until_keyframe)
 
+    def give_way(self) -> None:
+        """A key was pressed. A keyframe would hold up the next key, so spare time pays for none until the keys stop."""
+        self._expects_keys_for = BETWEEN_KEYS
+
     def put_off_keyframes(self, seconds: float) -> None:
         """Keep no keyframe until the world has run for this many more real seconds."""
         self._work_until_keyframe += seconds
@@ -244,8 +251,10 @@ class LiveRun:
         world = self.session.world
         self.real_speed = (world.now - self._frame_began_at) / (seconds * 1e6) if seconds > 0 else 0.0
         self.behind = not self.standing and self._goal is not None and world.now < self._goal
-        if not (self.behind or self._goal is None):  # The frame had time to spare.
+        had_time_to_spare = not self.behind and self._goal is not None
+        if had_time_to_spare and self._expects_keys_for <= 0:
             self._time_until_keyframe -= seconds
+        self._expects_keys_for -= seconds
         self._shortfall.note(self.pace.speed, self.real_speed, seconds)
         self._frame_began_at = world.now
         if self.rushing_to is not None and world.now >= self.rushing_to:
