@@ -95,9 +95,7 @@ def verdict_rows(examination: Examination, verbose: bool = False, printed: int =
         early = ", until Ctrl-C" if examination.is_interrupted else ""
         first = [Row(f"✓ {name} passes: no failure in {tried}{early}.", "success")]
     else:
-        first = [Row(f"? {name} is undecided: {visible(decision.reason) or 'a check could not decide'}.", "fault")]
-        first += [Row(f"  {visible(sentence)}") for sentence in decision.advice()]
-        first += [Row(f"  No check failed in {tried}.")]
+        first = [*_undecided_rows(name, decision), Row(f"  No check failed in {tried}.")]
     # What qualifies the verdict is never left out. The counts take the room that is left.
     known = (Row(f"  {line}") for line in examination.sweep.outcomes.known_lines())
     rows = [*first, *_remark_rows(evidence), *known]
@@ -106,9 +104,9 @@ def verdict_rows(examination: Examination, verbose: bool = False, printed: int =
 
 
 def _undecided_rows(name: str, decision: Decision) -> list[Row]:
-    """The verdict when no run has ended."""
+    reason = visible(decision.reason) or "a check could not decide"
     advice = (Row(f"  {visible(sentence)}") for sentence in decision.advice())
-    return [Row(f"? {name} is undecided: {visible(decision.reason)}.", "fault"), *advice]
+    return [Row(f"? {name} is undecided: {reason}.", "fault"), *advice]
 
 
 def _tried(examination: Examination) -> str:

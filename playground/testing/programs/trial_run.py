@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Sequence
+from typing import Any
 
 from algorithms.units import SECOND
 from playground.checks.histories.history import Operation
@@ -222,21 +223,22 @@ class Rehearsal:
         """Whether a program has called this function of `promises`, or any."""
         return any(f"{CALL}{name}" in line.text for line in self.lines)
 
+    def _gateways(self, *services: str) -> list[Gateway[Any]]:
+        machines = (self._world.machine(node, service) for node in self._world.names for service in services)
+        return [machine for machine in machines if isinstance(machine, Gateway)]
+
     def unserved(self, service: str) -> Counter[tuple[str, bool]]:
         """How often the service has refused each request that it lacks, by its name and whether it is optional."""
-        machines = (self._world.machine(node, service) for node in self._world.names)
-        return sum((machine.unserved for machine in machines if isinstance(machine, Gateway)), Counter())
+        return sum((gateway.unserved for gateway in self._gateways(service)), Counter())
 
     def instead(self, service: str, request: str) -> str:
         """What to use in place of a request that is not served; empty if nothing is known."""
-        machines = (self._world.machine(node, service) for node in self._world.names)
-        gateways = (machine for machine in machines if isinstance(machine, Gateway))
+        gateways = self._gateways(service)
         return next((gateway.instead[request] for gateway in gateways if request in gateway.instead), "")
 
     def unreal_timeouts(self) -> list[str]:
         """As `Gateway.unreal_timeouts`, for all programs."""
-        machines = (self._world.machine(node, service.name) for node in self._world.names for service in self.services)
-        gateways = (machine for machine in machines if isinstance(machine, Gateway))
+        gateways = self._gateways(*(service.name for service in self.services))
         return [*dict.fromkeys(sentence for gateway in gateways for sentence in gateway.unreal_timeouts())]
 
     def dialled(self) -> set[str]:

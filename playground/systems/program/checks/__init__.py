@@ -17,7 +17,6 @@ GUARANTEES = {
     "one-holder": "a lock has one holder at a time, or its holders have different fencing tokens",
     "one-leader": "no two programs say that they lead the same term",
 }
-ALWAYS, EVENTUALLY, PROGRESS, AT_LEAST_ONCE, AT_MOST_ONCE, IN_ORDER, ONE_HOLDER, ONE_LEADER = NAMES = tuple(GUARANTEES)[
-    2:
-]
+NAMES = tuple(GUARANTEES)[2:]
 """The checks of the promises. The first two have checkers of their own."""
+ALWAYS, EVENTUALLY, PROGRESS, AT_LEAST_ONCE, AT_MOST_ONCE, IN_ORDER, ONE_HOLDER, ONE_LEADER = NAMES
