@@ -14,17 +14,14 @@ from __future__ import annotations
 
 import os
 import re
-import shlex
 import shutil
-import subprocess
-import sys
 from collections.abc import Mapping
 from pathlib import Path
 
 import click
 import msgspec
 import pytest
-from helpers.warm import run_python
+from helpers.manual import ONLY_OUR_PLUGIN, blocks, dialogues, files, run, write_files
 
 from algorithms.machine import Record
 from nodes.network import Link
@@ -56,47 +53,12 @@ MOST_BYTES = 8_192
 """Of the README: it gets a new user started and leads to the pages."""
 
 
-def blocks(kind: str, text: str) -> list[str]:
-    """The fenced blocks of this kind, in order."""
-    return re.findall(rf"^```{kind}\n(.*?)^```$", text, re.DOTALL | re.MULTILINE)
-
-
 def pages_with(kind: str) -> list[str]:
     """The names of the pages that have such a block."""
     return [page for page, text in PAGES.items() if blocks(kind, text)]
 
 
 # ---------------------------------------------------------------- commands
-
-
-PATH = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
-
-
-IS_PYTHON = re.compile(r"(playground|pytest) |python \w")
-NEEDS_A_SHELL = re.compile(r"[|&;<>$`*?~#]")
-
-
-def run(command: str, folder: Path, warm: bool = True, **variables: str) -> subprocess.CompletedProcess[str]:
-    """As in a shell whose `playground` and `python` are this environment's. `warm` saves the playground's imports."""
-    environment = {**os.environ, "PATH": PATH, "NO_COLOR": "1", "COLUMNS": "120", **variables}
-    if warm and sys.platform != "win32" and IS_PYTHON.match(command) and not NEEDS_A_SHELL.search(command):
-        program, *arguments = shlex.split(command)
-        script = [] if program == "python" else [shutil.which(program, path=PATH)]
-        return run_python(*script, *arguments, cwd=folder, env=environment)
-    return subprocess.run(
-        command, shell=True, cwd=folder, env=environment, capture_output=True, text=True, stdin=subprocess.DEVNULL
-    )
-
-
-def dialogues(block: str) -> list[tuple[str, list[str]]]:
-    """Each command with the lines that are shown after it."""
-    found: list[tuple[str, list[str]]] = []
-    for line in block.splitlines():
-        if line.startswith("$ "):
-            found.append((line.removeprefix("$ "), []))
-        elif line.strip() not in ("", "..."):
-            found[-1][1].append(line.rstrip())
-    return found
 
 
 VARYING = re.compile(
@@ -134,10 +96,7 @@ MARKS = {"README.md": (), "docs/guide/python-services.md": pytest.mark.long}
     "page", [pytest.param(each, marks=MARKS.get(each, pytest.mark.slow)) for each in pages_with("console")]
 )
 def test_every_transcript_is_true(page: str, warm: bool, tmp_path: Path) -> None:
-    for name, _, content in re.findall(
-        r"`([\w-]+\.\w+)`:\n\n(`{3,})\w+\n(.*?)^\2$", PAGES[page], re.DOTALL | re.MULTILINE
-    ):
-        (tmp_path / name).write_text(content, encoding="utf-8")
+    write_files(files(PAGES[page]), tmp_path)
     assert_transcripts(PAGES[page], tmp_path, warm)
 
 
@@ -154,7 +113,7 @@ def assert_transcripts(text: str, folder: Path, warm: bool = True) -> None:
         if command == "echo $?":
             assert shown == [str(code)]
             continue
-        ran = run(command, folder, warm, PYTEST_DISABLE_PLUGIN_AUTOLOAD="1", PYTEST_PLUGINS="playground.testing.plugin")
+        ran = run(command, folder, warm, **ONLY_OUR_PLUGIN)
         code = ran.returncode
         assert "Traceback" not in ran.stderr, ran.stderr
         assert shown or code == 0, ran.stdout + ran.stderr

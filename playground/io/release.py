@@ -13,7 +13,7 @@ import msgspec
 from nodes.random_streams import RandomStream
 from playground.io.escaping import brief
 
-VERSION = "0.5.0"
+VERSION = "0.6.0"
 PACKAGES = Path(__file__).parents[2]
 
 
@@ -50,6 +50,7 @@ _COMMITS = {
     "495f7ff3": "49eb6c43",
     "a9e7f0db": "28f93e45",
     "74ca71be": "eb81e2bd",
+    "3f1c09dc": "32cb93d9",
 }
 """By `Release.code`."""
 

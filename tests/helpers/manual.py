@@ -1,0 +1,61 @@
+"""Reads the files and transcripts on a page of the manual, and runs their commands."""
+
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+from helpers.warm import run_python
+
+ONLY_OUR_PLUGIN = {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_PLUGINS": "playground.testing.plugin"}
+"""The environment in which pytest starts quickly."""
+
+
+def blocks(kind: str, text: str) -> list[str]:
+    """The fenced blocks of this kind, in order."""
+    return re.findall(rf"^```{kind}\n(.*?)^```$", text, re.DOTALL | re.MULTILINE)
+
+
+def files(text: str) -> dict[str, str]:
+    """The blocks that follow "`NAME.EXTENSION`:", by that name."""
+    found = re.findall(r"`([\w-]+\.\w+)`:\n\n(`{3,})\w+\n(.*?)^\2$", text, re.DOTALL | re.MULTILINE)
+    return {name: content for name, _, content in found}
+
+
+def write_files(contents: dict[str, str], folder: Path) -> None:
+    for name, content in contents.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(content, encoding="utf-8")
+
+
+PATH = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
+
+
+IS_PYTHON = re.compile(r"(playground|pytest) |python \w")
+NEEDS_A_SHELL = re.compile(r"[|&;<>$`*?~#]")
+
+
+def run(command: str, folder: Path, warm: bool = True, **variables: str) -> subprocess.CompletedProcess[str]:
+    """As in a shell whose `playground` and `python` are this environment's. `warm` saves the playground's imports."""
+    environment = {**os.environ, "PATH": PATH, "NO_COLOR": "1", "COLUMNS": "120", **variables}
+    if warm and sys.platform != "win32" and IS_PYTHON.match(command) and not NEEDS_A_SHELL.search(command):
+        program, *arguments = shlex.split(command)
+        script = [] if program == "python" else [shutil.which(program, path=PATH)]
+        return run_python(*script, *arguments, cwd=folder, env=environment)
+    return subprocess.run(
+        command, shell=True, cwd=folder, env=environment, capture_output=True, text=True, stdin=subprocess.DEVNULL
+    )
+
+
+def dialogues(block: str) -> list[tuple[str, list[str]]]:
+    """Each command with the lines that are shown after it."""
+    found: list[tuple[str, list[str]]] = []
+    for line in block.splitlines():
+        if line.startswith("$ "):
+            found.append((line.removeprefix("$ "), []))
+        elif line.strip() not in ("", "..."):
+            found[-1][1].append(line.rstrip())
+    return found
