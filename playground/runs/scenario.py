@@ -1,4 +1,4 @@
-"""Reads scenarios, each from one TOML file: a cluster, what happens to it, and what is expected.
+"""Reads scenarios, each from a TOML file or a chaos script: a cluster, what happens to it, and what is expected.
 
 The whole file is checked before anything runs. Whatever is not understood is refused with its file, line and column.
 """
@@ -26,8 +26,9 @@ from playground.runs.chaos.drawing import SwarmDraw, draw, draw_for_programs
 from playground.runs.chaos.profiles import CHOICES, PROFILES, PROGRAMS, UNIFORM, Chaos, profile_of, with_profile
 from playground.runs.chaos.subject import kinds_for, survived_kinds
 from playground.runs.script import Line
+from playground.runs.script_file import is_script, read_script, read_steps, without_comments
 from playground.runs.titles import LABS, SUFFIX, built_in, lab_rules, source_of
-from playground.session.language import introduced, names_of, parse_step, write_step
+from playground.session.language import introduced, write_step
 from playground.session.language.names import no_such
 from playground.session.language.steps import requests
 from playground.session.language.validity import checks_of
@@ -127,7 +128,7 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
 
 
 def load(name: str) -> Scenario:
-    """Load a scenario by its built-in name, from a TOML file, or from a Python file with the code of a server.
+    """Load a scenario by its built-in name, from a script, a TOML file, or a Python file with the code of a server.
 
     The current `NodeOptions` apply to it. Raises BadInput.
     """
@@ -160,7 +161,7 @@ def _find(name: str) -> Scenario:
         return _find(first)
     if not os.path.exists(name):
         raise BadInput(f'there is no scenario and no file "{visible(name)}"{_nearest_scenario(name)}')
-    found = read_scenario(read_text(name), visible(Path(name).stem), visible(name))
+    found = _read_file(read_text(name), name)
     if programs := programs_of(found.spec):
         inform(f"{visible(name)} starts {listed(programs)}")
     part = str(Path(name).absolute().parent)
@@ -189,6 +190,15 @@ def _nearest_scenario(name: str) -> str:
 # ---------------------------------------------------------------- reading one
 
 
+def _read_file(source: str, path: str) -> Scenario:
+    """A script or a TOML scenario."""
+    if not is_script(source, path):
+        return read_scenario(source, visible(Path(path).stem), visible(path))
+    script, name = read_script(source, visible(path)), visible(Path(path).name)
+    bare = Scenario.of_spec(script.spec, name, name, time_to_settle(script.spec, SETTLE))
+    return replace(bare, where=visible(path), seed=script.seed, lines=script.lines)
+
+
 def read_scenario(source: str, name: str, where: str) -> Scenario:
     """Parse a scenario. Raises BadInput."""
     root = read_toml(source, where)
@@ -197,22 +207,13 @@ def read_scenario(source: str, name: str, where: str) -> Scenario:
     spec = hosting().with_defaults(spec) if is_hosted(spec) else spec
     if root.has("workload"):
         spec = with_workloads(spec, root.table("workload"))
-    lines = tuple(_lines(root, spec))
+    lines = tuple(read_steps(_written(root), spec, where))
     _refuse_draws_of_unknown_nodes(root, spec, lines)
     chaos = _chaos_of(root, spec) if root.has("chaos") else None
     expect = _expectations(root.table("expect"), checks_of(spec), time_to_settle(spec, SETTLE))
     compare = root.flag("compare", False)
     root.finish()
     return Scenario(name, where, title, story.strip(), seed, spec, lines, chaos, expect, compare)
-
-
-def _lines(root: Table, spec: Spec) -> Iterator[Line]:
-    """The steps. Each may use the names given by earlier `let` steps."""
-    names = names_of(spec)
-    for number, text in _written(root):
-        step = parse_step(text, root.where, number, names)
-        names = names.and_nodes(introduced(step))
-        yield Line(number, step)
 
 
 def _refuse_draws_of_unknown_nodes(root: Table, spec: Spec, lines: tuple[Line, ...]) -> None:
@@ -228,10 +229,7 @@ def _written(root: Table) -> Iterator[tuple[int, str]]:
     lines = root.text("steps", "").splitlines()
     if len(lines) not in STEPS:
         raise root.wrong("steps", f"a scenario has {STEPS.most} lines of steps at most, not {len(lines)}")
-    offset = _first_line(root, first)
-    for number, text in enumerate(lines, offset):
-        if text.split("#")[0].strip():
-            yield number, text
+    return without_comments(lines, _first_line(root, first))
 
 
 def _first_line(root: Table, line: int) -> int:

@@ -7,9 +7,12 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
+from playground.io.errors import BadInput
+from playground.session.language.names import no_such
 from playground.session.plugin.catalogue import BUILT_IN, SIDE_BY_SIDE, names
 from playground.session.plugin.registry import load_system, system_of
 from playground.session.plugin.showing import Showing
+from playground.session.recording import changed
 from playground.session.spec import ClientSpec, ServiceSpec, Spec, service_of
 from playground.session.workload import WorkloadSpec
 
@@ -17,6 +20,9 @@ APPLICATION = ("app1", "app2")
 """The client machines of `showcase` that run the workloads. There are two, so each side of a partition can have one."""
 SLOW, START, LAST = 3, 200_000, 1_000
 """For a system without a `Showing`: each client's requests per second, when they begin (us), and its place."""
+
+FOR_SCRIPTS, DASHBOARD = CLUSTERS = ("side-by-side", "dashboard")
+"""The clusters that `use` names: the dashboard's first three services, and all of them."""
 
 
 def side_by_side() -> Spec:
@@ -51,6 +57,17 @@ def showcase() -> Spec:
         workload=replace(first, service=""),
         workloads=tuple(others),
     )
+
+
+def named_cluster(name: str, where: str) -> Spec:
+    """One of `CLUSTERS`. Raises BadInput."""
+    if name not in CLUSTERS:
+        raise BadInput(f"{where}: {no_such('cluster', name, CLUSTERS, CLUSTERS)}")
+    spec = replace(showcase(), script_rules=True)
+    if name == DASHBOARD:
+        return spec
+    spec = replace(spec, services=spec.services[:3], workloads=spec.workloads[:2])
+    return changed(spec, ["workload.get=1", "workload.rate=20", "workload.skew=1"])
 
 
 def _showing(service: ServiceSpec) -> Showing:

@@ -299,6 +299,7 @@ def cluster_table(spec: Spec) -> dict[str, Any]:
         "disk": {"sync": write_duration(spec.disk.sync)},
         "service_time": write_duration(spec.service_time),
         "shuffle_ties": spec.shuffle_ties,
+        **({"script_rules": True} if spec.script_rules else {}),
         **({"quiet": True} if spec.quiet else {}),
         **({"draws": [write_draw(each, services) for each in spec.draws]} if spec.draws else {}),
         "preset": {each.node: _preset(each) for each in spec.presets},

@@ -115,6 +115,9 @@ class Spec(Record, frozen=True):
     """Single random choices of those kinds that come out as stated, whatever the seed."""
     protocol_edition: int = editions.FIRST
     """The edition of the wire protocols that the gateways serve."""
+    script_rules: bool = False
+    """Whether the rules of chaos scripts apply: commands do what the dashboard's keys do, and a weakness that a system
+    has by design is reported without failing the run."""
 
     def members(self, service: str) -> tuple[str, ...]:
         """The nodes that the service begins with."""

@@ -28,7 +28,7 @@ from playground.session.workload import WorkloadSpec, why_not_only
 
 TAKEN = (
     "nodes", "clients", "services", "network", "disk", "service_time", "shuffle_ties", "preset", "gateways", "quiet",
-    "draws", "protocol_edition", "real_timings",
+    "draws", "protocol_edition", "real_timings", "script_rules",
 )  # fmt: skip
 """Keys of [cluster] that are not tables of services."""
 
@@ -61,6 +61,7 @@ def read_spec(table: Table) -> Spec:
         quiet=table.flag("quiet", False),
         draws=_draws(table, [each.name for each in services]),
         protocol_edition=_edition(table),
+        script_rules=table.flag("script_rules", False),
     )
     if clients and clients[0] in spec.gateways:
         raise table.wrong("gateways", f"{clients[0]} cannot be a gateway: the first client carries out the commands")

@@ -1,0 +1,119 @@
+"""Reads a chaos script: a file that holds nothing but steps, one on each line.
+
+Before the steps, `use`, `set` and `seed` may choose the cluster, change its settings and fix the seed.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+from typing import NamedTuple
+
+from algorithms.units import SECOND
+from playground.io.errors import BadInput
+from playground.io.ranges import STEPS, WHOLE
+from playground.runs.script import Line
+from playground.session.default_cluster import FOR_SCRIPTS, named_cluster
+from playground.session.language import introduced, names_of, parse_step
+from playground.session.language.steps import After, At, Changes, Expect, ExpectFor, Let, Now, Show, Wait
+from playground.session.spec import Spec
+from playground.session.variation import varied
+
+SCRIPT_SUFFIX = ".chaos"
+
+WARM_UP = 1 * SECOND
+"""The wait before a script that begins without one. At time 0 there is no leader to kill, and no client is sending."""
+AFTERMATH = 2 * SECOND
+"""The wait after a script that ends without one. Otherwise its last fault would be healed in the same instant."""
+
+_HEADER = re.compile(r"\s*(use|seed|set(?=\s+[\w.-]+\s*=))[\s=:]+(.*?)(?:\s#.*)?", re.IGNORECASE)
+
+NumberedText = tuple[int, str]
+
+
+class ChaosScript(NamedTuple):
+    spec: Spec
+    seed: int
+    lines: tuple[Line, ...]
+
+
+def is_script(source: str, path: str) -> bool:
+    """Whether a file is a script rather than TOML. Editors add suffixes such as .txt, so the content counts too."""
+    if re.search(r"""^[ \t]*["']?title["']?[ \t]*=""", source, re.MULTILINE):
+        return False
+    if path.lower().endswith(SCRIPT_SUFFIX):
+        return True
+    texts = [text for _, text in without_comments(source.split("\n"))]
+    if path.lower().endswith(".toml"):
+        return bool(texts) and _is_step(texts[0])
+    return not (texts and re.match(r"\s*([\[{]|[\w.-]+\s*=)", texts[0]))
+
+
+def _is_step(text: str) -> bool:
+    try:
+        parse_step(text)
+    except BadInput:
+        return False
+    return True
+
+
+def read_script(source: str, where: str) -> ChaosScript:
+    """Raises BadInput, with the line of the first mistake."""
+    texts = list(without_comments(source.split("\n")))
+    if len(texts) not in STEPS:
+        raise BadInput(f"{where}: a script has {STEPS.most} lines of steps at most, not {len(texts)}")
+    steps = [(number, text) for number, text in texts if not _HEADER.fullmatch(text)]
+    if not steps:
+        raise BadInput(f'{where} has no commands; write one on each line, such as "kill leader" and then "wait 2s"')
+    spec, seed = _read_header(texts, steps[0][0], where)
+    return ChaosScript(spec, seed, with_waits(tuple(read_steps(steps, spec, where))))
+
+
+def _read_header(texts: list[NumberedText], first_step: int, where: str) -> tuple[Spec, int]:
+    spec, seed = named_cluster(FOR_SCRIPTS, where), 1
+    settings: dict[int, str] = {}
+    for number, text in texts:
+        if not (found := _HEADER.fullmatch(text)):
+            continue
+        word, value, place = found[1].lower(), found[2].strip(), f"{where}, line {number}"
+        if number > first_step:
+            other = '; to write a key, use "put x 1"' if word == "set" else ""
+            raise BadInput(f'{place}: "{word}" applies to the whole run, so move it above line {first_step}{other}')
+        if word == "use":
+            spec = named_cluster(value.strip('"'), place)
+        elif word == "set":
+            settings[number] = value
+        elif re.fullmatch(r"-?[0-9]{1,20}", value) and int(value) in WHOLE:
+            seed = int(value)
+        else:
+            raise BadInput(f'{place}: a seed is a whole number of up to 64 bits, as in "seed 7"')
+    if not settings:
+        return spec, seed
+    # Settings depend on each other, as a ring's n and w do, so they are checked together.
+    first, last = min(settings), max(settings)
+    lines = f"line {first}" if first == last else f"lines {first} to {last}"
+    return varied(spec, list(settings.values()), f"{where}, {lines}"), seed
+
+
+def without_comments(texts: Iterable[str], first: int = 1) -> Iterator[NumberedText]:
+    """The lines that are neither empty nor comments, numbered from `first`."""
+    return ((number, text) for number, text in enumerate(texts, first) if text.split("#")[0].strip())
+
+
+def read_steps(texts: Iterable[NumberedText], spec: Spec, where: str) -> Iterator[Line]:
+    """Each step may use the names that earlier ones have given. Raises BadInput."""
+    names = names_of(spec)
+    for number, text in texts:
+        step = parse_step(text, where, number, names)
+        names = names.and_nodes(introduced(step))
+        yield Line(number, step)
+
+
+def with_waits(lines: tuple[Line, ...]) -> tuple[Line, ...]:
+    """The steps with `WARM_UP` and `AFTERMATH`, where they have no wait of their own."""
+    if lines and isinstance(lines[0].step, Now | Let | Expect | ExpectFor | Show):
+        lines = (Line(0, Wait(WARM_UP)), *lines)
+    timed = [line.step for line in lines if not isinstance(line.step, Let | Expect | Show)]
+    if timed and isinstance(timed[-1], Now | At | After | Changes):
+        lines = (*lines, Line(0, Wait(AFTERMATH)))
+    return lines
