@@ -21,14 +21,22 @@ from playground.teaching.labs.gradebook import Row
 from playground.teaching.labs.submissions import Submission, listed
 
 LARGEST = 20 * MB
-NUMBER = re.compile(r"\d{1,6}(?:[.,]\d{1,2}|\.\d{3,5}|,\d{4,5})?")
-"""Without 1,000, which is a thousand in some countries and one in others."""
+NUMBER = re.compile(r"\d{1,6}(?:[.,]\d{1,5})?")
+THOUSANDS = re.compile(r"\d+,\d{3}")
+"""In Canvas, 1,000 may be a thousand or one. Moodle never groups digits."""
 ASSIGNMENT = re.compile(r"(?P<title>.*) \((?P<id>\d+)\)", re.DOTALL)
 """The heading of an assignment in Canvas."""
 PARTICIPANT = re.compile(r"\D+(\d+)")
 """The first cell of a row in Moodle: "Participant 7", in the teacher's language."""
 KEPT = ("EX", "N/A")
 """Canvas's words for a student who is excused, or does not have the assignment."""
+NO = (
+    "no", "nein", "non", "não", "nee", "nei", "nej", "ne", "nie", "nem", "nu", "ei", "hayır", "tidak", "không", "όχι",
+    "нет", "ні", "לא", "لا", "否", "いいえ", "아니오", "아니요",
+)  # fmt: skip
+"""Moodle ignores a row that says this under "Grade can be changed"."""
+NOT_IN_FILE_NAMES = re.compile(r"""(?:amp|lt|gt);|[&<>"`|':\\/]""")
+"""Moodle escapes a group's name as HTML, and then drops these signs to name its folder."""
 
 
 @dataclass
@@ -47,7 +55,15 @@ class Export:
 
     def places(self, submissions: Sequence[Submission], layout: str) -> list[list[int]]:
         """For each submission, the rows of its students; none if they are not known for certain. Raises BadInput."""
-        places = [self._rows_of(submission, layout) for submission in submissions]
+        if layout == "canvas" and submissions and all(submission.id.startswith("anon_") for submission in submissions):
+            raise BadInput(
+                "the download is anonymous, and no export has its ids; leave out --gradebook and enter the marks in "
+                "SpeedGrader, or download again when Canvas shows the names"
+            )
+        if layout == self.platform == "moodle" and not self._are_participants(submissions):
+            places = [self._group(submission.student) for submission in submissions]
+        else:
+            places = [self._rows_of(submission, layout) for submission in submissions]
         if not any(places):
             examples = listed([brief(submission.student) for submission in submissions])
             raise BadInput(f"{visible(self.path)} has none of {examples}; export it from the same assignment")
@@ -61,24 +77,43 @@ class Export:
 
     def _rows_of(self, submission: Submission, layout: str) -> list[int]:
         if layout == self.platform and submission.id:
-            # Moodle names a group's folder by the group's id, which may also be that of some participant.
-            group = self._group(submission.student) if layout == "moodle" else []
-            return group or [row for row, id in self.ids.items() if id == submission.id]
+            return [row for row, id in self.ids.items() if id == submission.id]
         is_own_id = layout == "gradescope"  # That of the other platforms means nothing outside them.
         for key in filter(None, (submission.id if is_own_id else "", submission.email, submission.student)):
             if rows := [row for row in self.ids if _words(key) in self._keys(row)]:
                 return rows if len(rows) == 1 else []
         return []
 
-    def _group(self, name: str) -> list[int]:
-        """The members of this group. Its column is the last before the mark, or before that of the marker."""
-        for column in self.names[-2:]:
-            if column > 2 and (rows := [row for row in self.ids if _words(self.table[row][column]) == _words(name)]):
-                return rows
+    def _are_participants(self, submissions: Sequence[Submission]) -> bool:
+        """Whether Moodle's folders belong to single students, and not to groups.
+
+        Groups and participants are numbered separately, so an id that fits a row proves nothing. The names decide.
+        """
+        groups = sum(bool(self._group(submission.student)) for submission in submissions)
+        # With anonymous marking, all students' folders have the same name.
+        is_anonymous = len(submissions) > 1 and len({submission.student for submission in submissions}) == 1
+        return sum(map(self._names_its_row, submissions)) > groups or (is_anonymous and not groups)
+
+    def _names_its_row(self, submission: Submission) -> bool:
+        """Whether the folder's name fits the row with its id. Either may have more words, such as a middle name."""
+        rows = self._rows_of(submission, "moodle")
+        if not rows:
+            return False
+        identifier, name = self.table[rows[0]][:2]
+        texts = submission.student, identifier.rstrip("0123456789"), name
+        folder, *known = (set(re.findall(r"\w+", _as_folder(text))) for text in texts)
+        return any(folder and words and (words <= folder or folder <= words) for words in known)
+
+    def _group(self, folder: str) -> list[int]:
+        """The members of the one group with this folder. Its column is the last before the mark, or the marker."""
+        for column in self.names[1:][-2:]:
+            if rows := [row for row in self.ids if _as_folder(self.table[row][column]) == _as_folder(folder)]:
+                return rows if len({self.table[row][column] for row in rows}) == 1 else []
         return []
 
     def _keys(self, row: int) -> list[list[str]]:
         cells = [self.table[row][column] for column in self.names if self.table[0][column] != "ID"]
+        cells = [re.sub(r'\A="(.*)"\Z', r"\1", cell) for cell in cells]  # So Canvas keeps a name from being a formula.
         if self.table[0][0] == "LastName":
             cells[:2] = [" ".join(cells[:2])]
         return [_words(text) for cell in cells for text in (cell, cell.partition("@")[0]) if text]
@@ -96,6 +131,9 @@ class Export:
                 if before.upper() in KEPT:
                     left.append(f"{who} ({before})")
                     continue
+                if self._is_locked(cells):
+                    left.append(f"{who} (Moodle has locked the mark of {brief(cells[0])})")
+                    continue
                 if before and not (NUMBER.fullmatch(before) and _number(before) == _number(mark)):
                     replaced.append(f"{who} (was {brief(before)})")
                 cells[self.column], entered = mark, entered + 1
@@ -103,7 +141,13 @@ class Export:
         remarks = [f'Entered {counted(entered, "mark")} under "{heading}", out of {self.most}.']
         remarks += [f"Replaced: {', '.join(replaced)}."] if replaced else []
         remarks += [f"Left for you to enter: {', '.join(left)}."] if left else []
-        return remarks + ([f"Unchanged: {counted(absent, 'student')} without a submission."] if absent else [])
+        why = " without a submission" if all(places) else ", including any of those above without a certain row"
+        return remarks + ([f"Unchanged: {counted(absent, 'student')}{why}."] if absent else [])
+
+    def _is_locked(self, cells: Sequence[str]) -> bool:
+        """Moodle says so after the highest mark, or after the state of a marking workflow that follows it."""
+        answers = cells[self.column + 2 : self.column + 4] if self.platform == "moodle" else ()
+        return any(answer.strip().casefold() in NO for answer in answers)
 
     def _mark(self, result: Row) -> str:
         share = sum(mark.points for mark in result.marks) / sum(mark.worth for mark in result.marks)
@@ -120,7 +164,7 @@ def read_export(path: str, column: str | None) -> Export:
     """`column` is the title or the id of an assignment in Canvas. Raises BadInput."""
     if re.search(r"\.(?:xlsx?|ods)$", path, re.IGNORECASE):
         raise BadInput(f"{visible(path)} is a workbook; give --gradebook the CSV file as it was exported")
-    table = _table(read_text(path, LARGEST), visible(path))
+    table = _table(_text_of(path), visible(path))
     headings = table[0]
     if "Section" in headings and (headings[:2] == ["Student", "ID"] or headings[:3] == ["LastName", "FirstName", "ID"]):
         return _of_canvas(path, table, column)
@@ -130,6 +174,16 @@ def read_export(path: str, column: str | None) -> Export:
         f"{visible(path)} is neither Canvas's gradebook, which begins with the headings Student and ID, nor "
         'the grading worksheet of an assignment in Moodle, whose rows begin like "Participant 7"'
     )
+
+
+def _text_of(path: str) -> str:
+    """Excel's plain CSV is in a local code page. A wrong guess at it would garble the comments that Moodle imports."""
+    try:
+        return read_text(path, LARGEST)
+    except BadInput as error:
+        if isinstance(error.__context__, UnicodeDecodeError):
+            raise BadInput(f'{error}; give the file as it was exported, or save it as "CSV UTF-8"') from None
+        raise
 
 
 def _table(text: str, where: str) -> list[list[str]]:
@@ -165,10 +219,12 @@ def _of_canvas(path: str, table: list[list[str]], wanted: str | None) -> Export:
     if len(columns) != 1:
         titles = ", ".join(f'"{brief(words[0])}"' for words in found.values())
         raise BadInput(f"--column must name one assignment of {where}, by its title or its number: {titles}")
+    if THOUSANDS.fullmatch(highest := most[columns[0]].strip()):
+        raise BadInput(f'{where}: the assignment is worth "{highest}" points; write that number without a comma')
     id = headings.index("ID")
     ids = {row: cells[id].strip() for row, cells in enumerate(table) if cells[id].strip().isdecimal()}
     names = range(headings.index("Section"))
-    return Export(path, "canvas", table, ids, names, columns[0], _highest(most[columns[0]], where))
+    return Export(path, "canvas", table, ids, names, columns[0], _highest(highest, where))
 
 
 def _of_moodle(path: str, table: list[list[str]]) -> Export:
@@ -191,6 +247,12 @@ def _highest(cell: str, where: str) -> str:
 
 def _number(text: str) -> float:
     return float(text.replace(",", "."))
+
+
+def _as_folder(name: str) -> str:
+    """What is left of a name in Moodle's download, also after Windows has unpacked it."""
+    kept = NOT_IN_FILE_NAMES.sub("", unicodedata.normalize("NFC", name))
+    return " ".join(re.findall(r"[^\s_?*]+", kept))
 
 
 def _words(name: str) -> list[str]:

@@ -73,6 +73,52 @@ def test_moodle_is_read_in_any_language_and_a_group_gets_one_mark():
     assert filled(MOODLE, "moodle", [Submission("Team 2", "7")])[0] == ["", "7,50", "7,50"]
 
 
+def worksheet(*groups, is_anonymous=False):
+    """Participants 1, 2 and so on, one for each entry of `groups`."""
+    rows = [["Identifier", "Full name", "Status", "Group", "Grade", "Maximum grade", "Grade can be changed"]]
+    for id, group in enumerate(groups, 1):
+        rows.append([f"Participant {id}", f"Student {'ABCD'[id - 1]}", "Submitted", group, "", "4.00", "Yes"])
+    return "\n".join(",".join([row[0], *row[1 + is_anonymous :]]) for row in rows)
+
+
+@pytest.mark.parametrize("is_anonymous", [False, True])
+@pytest.mark.parametrize("id", ["3", "503", ""])
+@pytest.mark.parametrize(
+    ("group", "folder"),
+    [("Team 1: Red", "Team 1 Red"), ("Mon/Wed", "MonWed"), ("R&D_2", "Ramp;D 2"), ("Lab 1 Team 2", "Lab 1 Team 2")],
+)
+def test_a_group_is_found_by_its_name_and_never_by_its_id(group, folder, id, is_anonymous):
+    sheet = worksheet(group, group, "Lab 2 Team 1", is_anonymous=is_anonymous)
+    assert filled(sheet, "moodle", [Submission(folder, id)])[0] == ["3.00", "3.00", ""]
+
+
+def test_a_group_that_is_renamed_or_ambiguous_is_left_to_the_teacher():
+    groups = [Submission("Red", "9"), Submission("Old name", "3"), Submission("12", "2")]
+    assert filled(worksheet("Red", "New name", "1/2", "12"), "moodle", groups)[0] == ["3.00", "", "", ""]
+    with pytest.raises(BadInput, match="has none of Old name"):
+        filled(worksheet("Red", "New name", "Blue"), "moodle", groups[1:2])
+
+
+@pytest.mark.parametrize("folder", ["Red-Student B", "Participant", "Red-Participant"])
+def test_the_folder_of_one_participant_is_found_by_its_id(folder):
+    assert filled(worksheet("Red", "Red"), "moodle", [Submission(folder, "2")])[0] == ["", "3.00"]
+
+
+def test_a_locked_mark_is_not_entered():
+    marks, told = filled(MOODLE.replace("Ja", "Nein", 2), "moodle", [Submission("Team 2", "1")])
+    assert (marks, "Entered 1 mark " in told) == (["", "", "7,50"], True)
+    assert "locked the mark of Teilnehmer/in8" in told
+
+
+def test_three_digits_after_a_comma_are_decimals_in_moodle():
+    assert filled(MOODLE.replace("10,00", "10,000"), "moodle", [Submission("Bo Li", "8")])[0] == ["", "7,50", ""]
+
+
+def test_an_anonymous_download_of_canvas_is_told_what_helps():
+    with pytest.raises(BadInput, match=r"anonymous.*SpeedGrader"):
+        filled(CANVAS, "canvas", [Submission("anon_aB3", "anon_aB3")], "12")
+
+
 def test_work_that_was_not_graded_gets_no_zero():
     marks, told = filled(MOODLE, "moodle", [Submission("Ada", "7")], status="unreadable")
     assert (marks, "Ada (unreadable)" in told) == (["", "", ""], True)
@@ -93,6 +139,8 @@ def test_an_export_may_have_been_through_a_spreadsheet(separator, encoding):
         (CANVAS, "12", ["cy", "s10"], "cy and s10 are both row 7"),
         (MOODLE.replace('"10,00"', '"bad\ngood"'), None, ["cy"], "let the assignment use points"),
         ("student,score\nada,1\n", None, ["ada"], "neither Canvas's gradebook"),
+        (MOODLE.encode("cp1252"), None, ["cy"], 'save it as "CSV UTF-8"'),
+        (CANVAS.replace("20.00", '"1,000"'), "12", ["cy"], "without a comma"),
         ("", None, ["ada"], "is empty"),
     ],
 )
