@@ -267,3 +267,24 @@ def test_no_write_is_lost_while_a_wiped_leader_has_yet_to_register(are_others_do
     session.run_until(session.world.now)
     assert {each.name: each.verdict for each in checker.results(session.world)}["lost-write"] == "pass"
     assert len(checker.collector.history) == 1
+
+
+@pytest.mark.parametrize(("fault", "verdict"), [("", "pass"), ("kill", "fail")])
+def test_a_record_with_acks_1_is_lost_only_when_its_leader_is(fault, verdict):
+    session = Session(Spec(services=(service_of("broker"),)), 1)
+    checker = BrokerChecker(session.world, "broker", session.spec.services[0].settings, session.spec.clients)
+    session.world.add_observer(Watch(checker.observe, "broker"))
+    for command in ("broker: topic create orders --partitions 1", "produce orders a 1 --acks all"):
+        session.do(command)
+        session.run_until(session.world.now + 1_500_000)
+    (leader,) = session.state("broker").shard_leaders.values()
+    for follower in session.spec.nodes:
+        if follower != leader:
+            session.do(f"cut {leader} -> {follower}")
+    session.do("produce orders b 2 --acks 1")
+    session.run_until(session.world.now + 50_000)
+    assert [send.outcome for send in checker.collector.history] == ["ok", "ok"]
+    if fault:
+        session.do(f"{fault} {leader}")
+        session.run_until(session.world.now + 5_000_000)
+    assert {each.name: each.verdict for each in checker.results(session.world)}["lost-write"] == verdict

@@ -94,8 +94,8 @@ class BrokerChecker:
     def results(self, world: World, expired: Callable[[], bool] = never) -> tuple[CheckResult, ...]:
         self._looked_at = -LOOK
         self.look(world)
-        history = self.collector.history
         reader = LastReader(world, self._service, self._clients, self.collector, self.replication)
+        history = reader.with_uncommitted(self.collector.history)
         logs, known = reader.logs(history), reader.known(self.real.reached, self._written.never)
         found = record_names.find(with_cleaned(history, logs, known), logs, known, self.collector.retried)
         self._add_skipped(world, found)

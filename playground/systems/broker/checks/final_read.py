@@ -74,6 +74,26 @@ class LastReader:
         """Where the committed records end. A new leader's own high watermark may not be there yet."""
         return max(replica.high_watermark, self._replication.committed.get((replica.partition, replica.topic_id), 0))
 
+    def with_uncommitted(self, history: list[Operation]) -> list[Operation]:
+        """The history, with an unknown outcome for each record that its leader holds above the high watermark.
+
+        With acks=1 a record is acknowledged before it is committed. Until then it is not lost, and nobody can read it.
+        """
+        uncommitted = {
+            (name, offset, value)
+            for name, replica in self._replicas.items()
+            if replica is not None
+            for offset, value in _log(replica, self._end(replica), FOREVER, {})
+        }
+        return [
+            each._replace(outcome="info")
+            if isinstance(each, Send)
+            and each.outcome == "ok"
+            and (each.partition, each.offset, each.value) in uncommitted
+            else each
+            for each in history
+        ]
+
     def logs(self, history: list[Operation]) -> dict[str, list[tuple[int, str]]]:
         """The records in the leaders' logs without aborted ones."""
         sent = {each.value: None for each in history if isinstance(each, Send) and each.outcome == "ok"}
