@@ -15,6 +15,8 @@ from playground.io.escaping import brief
 
 VERSION = "0.6.0"
 PACKAGES = Path(__file__).parents[2]
+SIGNATURE = "# Written by playground"
+"""Begins the line that names the release in a saved scenario."""
 
 
 class Release(msgspec.Struct, frozen=True):
@@ -57,6 +59,12 @@ _COMMITS = {
 
 def this_release() -> Release:
     return Release(VERSION, _code_hash(), f"{RandomStream(1, 'sample').below(1 << 32):08x}")
+
+
+def writer_of(scenario: str) -> Release | None:
+    """The release that has saved a run as this scenario; None if a person wrote it."""
+    found = re.search(rf"^{SIGNATURE} ([0-9.]+)\+(\w+)", scenario, re.MULTILINE)
+    return Release(found[1], found[2], "") if found else None
 
 
 @cache

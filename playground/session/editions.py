@@ -1,4 +1,4 @@
-"""The editions of the wire protocols that gateways serve.
+"""The editions of the wire protocols that gateways serve, and of the runtime for programs.
 
 The bytes that a gateway writes are part of a run's digest, and the requests that real clients sent depend on them. So a
 stored run names its edition, and is replayed with the same answers. A released edition never changes, except by a bug
@@ -17,6 +17,11 @@ THIRD = 3
 """The edition of release 0.4.0."""
 LATEST = 4
 """What real clients get."""
+
+LATEST_RUNTIME = 2
+"""What programs get. Releases up to 0.5.0 had the first."""
+EARLIER_RUNTIMES = {"0.6.0": {"runtime_edition": FIRST}}
+"""The `settings_before` of a system that runs programs."""
 
 
 @runtime_checkable

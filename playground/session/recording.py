@@ -245,11 +245,7 @@ def _decoded(raw: _Service, where: str, has_gateways: bool, release: Release) ->
             ClientSpec(each.client, msgspec.convert({**earlier, **each.settings}, system.machines.client_settings))
             for each in raw.special
         )
-        values = raw.settings
-        for version, former in system.settings_before.items():
-            if release.is_before(version):
-                values = {**former, **values}
-        settings = msgspec.convert(values, system.machines.settings)
+        settings = msgspec.convert(system.settings_in(release) | raw.settings, system.machines.settings)
         return ServiceSpec(raw.name, raw.kind, settings, client, special, raw.members)
     except BadInput as error:
         raise BadInput(f"{where}: {error}") from None

@@ -13,6 +13,7 @@ from playground.io.amounts import read_latency
 from playground.io.errors import BadInput
 from playground.io.escaping import written
 from playground.io.ranges import CLIENTS, NODES, PRESET_ENTRIES, SERVICES, TERM, Range
+from playground.io.release import writer_of
 from playground.io.tables import Table
 from playground.session import editions
 from playground.session.language.draws import read_draw
@@ -183,6 +184,8 @@ def _service(cluster: Table, name: str, nodes: tuple[str, ...], names: tuple[str
         raise table.wrong("members", '"members" must be different nodes')
     clients = table.table("client")
     usual, usual_client = _defaults(kind, cluster.flag("real_timings", False))
+    if release := writer_of(cluster.source):
+        usual = msgspec.structs.replace(usual or kind.machines.settings(), **kind.settings_in(release))
     special = tuple(_special(clients, each, kind, nodes, usual_client) for each in names if clients.has(each))
     client = clients.settings(kind.machines.client_settings, kind.machines.client_ranges, usual_client)
     settings = table.settings(kind.machines.settings, kind.machines.ranges, usual)

@@ -17,7 +17,7 @@ from playground.debug.travel.links import Address, address_in
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible
 from playground.io.input_file import RECORDING, encoding_of, read_bytes
-from playground.io.release import this_release
+from playground.io.release import SIGNATURE, this_release
 from playground.io.unpacking import Damaged, room_for, unpack
 from playground.runs.run import played
 from playground.runs.scenario import Expectations, Scenario, built_in, load
@@ -82,7 +82,7 @@ def as_scenario(run: Recording, title: str, settle: int = Expectations().settle,
     }
     text = tomli_w.dumps(head | {name: table for name, table in tables.items() if table}, multiline_strings=True)
     planting = f", with --plant {visible(run.plant)}" if run.plant else ""
-    return text.replace("\nseed = ", f"\n# Written by playground {this_release()}{planting}.\nseed = ", 1)
+    return text.replace("\nseed = ", f"\n{SIGNATURE} {this_release()}{planting}.\nseed = ", 1)
 
 
 def tidied(toml: str) -> str:

@@ -17,6 +17,7 @@ import msgspec
 from algorithms.machine import Record, type_name
 from cluster_playground.flat_systems import AcceptsFlatKeywords
 from playground.io.errors import BadInput, how_to_install, nearest
+from playground.io.release import Release
 from playground.session.language.requests import verb_of
 from playground.session.language.sockets import SOCKET_COMMANDS
 from playground.session.language.values import Ask, PluginRequest
@@ -74,6 +75,14 @@ class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKey
     """Client settings with which its gateways act as they did before these settings existed, for stored runs."""
     settings_before: Mapping[str, Mapping[str, Any]] = {}
     """By a version of the playground: the settings with which its servers act as in runs stored before that version."""
+
+    def settings_in(self, release: Release) -> dict[str, Any]:
+        """The defaults that differ for a run which that release has stored."""
+        found: dict[str, Any] = {}
+        for version, former in self.settings_before.items():
+            if release.is_before(version):
+                found = {**former, **found}
+        return found
 
     def message_name(self, message: Record) -> str:
         """What a message is called: the type of what it carries."""

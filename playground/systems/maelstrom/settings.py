@@ -12,6 +12,7 @@ from playground.checks.transactions.levels import level_named
 from playground.io.errors import BadInput
 from playground.io.ranges import PERCENT, TIME_OR_NONE, Range, Ranges
 from playground.io.tables import Table
+from playground.session import editions
 
 NAME = "maelstrom"
 SERVICES_NODE = "services"
@@ -75,6 +76,8 @@ class MaelstromSettings(Record, frozen=True):
     """Set for a test of a lab that has a `rules.py`: the folder of the test. The rules run only with `--node`."""
     declared: str = ""
     """Set by `--node`: the names of the rules and the types of request that the class or the lab has declared."""
+    runtime_edition: int = editions.LATEST_RUNTIME
+    """The edition of the runtime for Python programs. A run that was saved before 0.6.0 keeps edition 1."""
 
 
 class MaelstromClientSettings(Record, frozen=True):
@@ -90,6 +93,7 @@ class MaelstromClientSettings(Record, frozen=True):
 
 
 RANGES: Ranges = {
+    "runtime_edition": Range(editions.FIRST, editions.LATEST_RUNTIME),
     "availability": PERCENT,
     "max_txn_length": Range(1, 1_000),
     "max_writes_per_key": Range(0, 1_000_000),

@@ -18,6 +18,7 @@ from nodes.world import World
 from playground.checks.histories.history import Compound, HistoryRecorder, Key
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
+from playground.session import editions
 from playground.session.events.chapter import Chapter
 from playground.session.events.happening import Sort
 from playground.session.events.service_log import ServiceNotes
@@ -269,4 +270,5 @@ SYSTEM = System(
     inspection=MaelstromInspection(),
     checking=MaelstromChecking(),
     fault_model=MaelstromFaultModel(),
+    settings_before=editions.EARLIER_RUNTIMES,
 )

@@ -70,6 +70,8 @@ class Launch(NamedTuple):
     one_host: bool = False
     """Whether all programs seem to share one computer, so that they reach each other at `localhost`. Each seems to have
     a terminal at which nobody types, so reading the standard input waits for ever."""
+    edition: int = 1
+    """The setting `runtime_edition`."""
 
 
 def script_of(arguments: tuple[str, ...]) -> str:

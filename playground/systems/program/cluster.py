@@ -110,6 +110,7 @@ def situated(launch: Launch, service: ServiceSpec, spec: Spec, seed: str) -> Lau
         real_connections=settings.real_connections,
         compute_limit=settings.compute_limit,
         one_host=settings.one_host,
+        edition=settings.runtime_edition,
     )
 
 

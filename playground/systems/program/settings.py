@@ -22,6 +22,7 @@ from playground.io.fresh.commands import command_called
 from playground.io.input_file import MB, read_bytes
 from playground.io.ranges import TIME, Range
 from playground.io.tables import Table
+from playground.session import editions
 from playground.session.own_code import ONLY_READING, RUN_PROGRAMS
 from playground.systems.program.checks.settings import PromiseSettings, check_promises
 
@@ -63,6 +64,8 @@ class ServerSettings(PromiseSettings, frozen=True):
     """The real processor time for which a program may run without waiting."""
     one_host: bool = False
     """Whether the programs reach each other at `localhost`, as if they were started in terminals of one computer."""
+    runtime_edition: int = editions.LATEST_RUNTIME
+    """The edition of the runtime for Python programs. A run that was saved before 0.6.0 keeps edition 1."""
 
     def words(self, node: str) -> list[str]:
         """The command line of this node; empty if it runs nothing."""
@@ -86,6 +89,7 @@ class ClientSettings(Record, frozen=True):
 
 
 RANGES = {
+    "runtime_edition": Range(editions.FIRST, editions.LATEST_RUNTIME),
     "compute_limit": Range(100_000, 3_600_000_000),
     **dict.fromkeys(("start", "restart", "run_time", "patience", "lasting"), Range(0, TIME.most)),
 }

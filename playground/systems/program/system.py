@@ -14,6 +14,7 @@ from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
 from playground.checks.verdict import LINEARIZABLE
 from playground.io.escaping import brief
+from playground.session import editions
 from playground.session.language.values import Ask
 from playground.session.plugin.system import (
     Checker,
@@ -165,4 +166,5 @@ SYSTEM = System(
     messaging=ProgramMessaging(),
     inspection=ProgramInspection(),
     checking=ProgramChecking(),
+    settings_before=editions.EARLIER_RUNTIMES,
 )

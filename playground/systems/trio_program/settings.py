@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Literal
 
+from playground.session import editions
 from playground.systems.program.settings import ClientSettings, ServerSettings
 
 
@@ -13,6 +14,8 @@ class ProgramSettings(ServerSettings, frozen=True):
     runtime: Literal["", "shared", "process"] = ""
     """`process` gives each program a process, as `program` does. With `shared` they run in the playground's own. A
     scenario that says nothing gets the first, and a stored run the second, with which it was made."""
+    runtime_edition: int = editions.FIRST
+    """The edition of the runtime `process`."""
 
 
 class ProgramClientSettings(ClientSettings, frozen=True):

@@ -30,6 +30,7 @@ from playground.io.fresh.libraries import HARMLESS, has_unknown_imports
 from playground.io.input_file import written
 from playground.io.notices import inform
 from playground.io.python_sources import own_sources
+from playground.session import editions
 from playground.session.debugging import passed_over
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output, log_lines
 from playground.systems.maelstrom.guests.program import MOST_BYTES, Command, Program
@@ -89,8 +90,10 @@ def invocation_of(command: str) -> Invocation | None:
 class PythonProgram:
     """How the lives of one command are started. Creating it runs nothing."""
 
-    def __init__(self, command: str, invocation: Invocation, lockstep: bool = False) -> None:
-        self._command, self._invocation, self._lockstep = command, invocation, lockstep
+    def __init__(
+        self, command: str, invocation: Invocation, lockstep: bool = False, edition: int = editions.LATEST_RUNTIME
+    ) -> None:
+        self._command, self._invocation, self._lockstep, self._edition = command, invocation, lockstep, edition
         self.script = _script_of(invocation.arguments)
         self._files = own_sources([Path(os.path.realpath(self.script))])
         self.sources = tuple(file.content.decode(errors="replace") for file in self._files)
@@ -113,6 +116,7 @@ class PythonProgram:
             compute_limit=COMPUTE_LIMIT,
             real_connections=True,
             is_piped=True,
+            edition=self._edition,
             compiled={content: code for content, code in compiled.items() if code},
         )
 

@@ -9,6 +9,7 @@ from contextlib import AbstractContextManager, nullcontext
 from enum import Enum
 from types import BuiltinFunctionType, FunctionType, ModuleType
 
+from playground.session import editions
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output
 from playground.systems.maelstrom.guests.python_class import MODULE, TURN, TURN_LIMIT, ClassGuest, Code, supervised
 from playground.systems.maelstrom.guests.python_program import PythonProgram, invocation_of
@@ -39,18 +40,18 @@ class Guests:
         return False
 
 
-def guests_of(node: str, source: str | None) -> Guests:
+def guests_of(node: str, source: str | None, edition: int = editions.LATEST_RUNTIME) -> Guests:
     """The guests of a user's code. `source` is the text of a class, and None for the command of a program."""
-    return _Programs(node) if source is None else _Classes(SharedCode(node, source))
+    return _Programs(node, edition) if source is None else _Classes(SharedCode(node, source))
 
 
 class _Programs(Guests):
     """Each life is a process. Its turns raise Refused if it cannot stay in virtual time."""
 
-    def __init__(self, command: str) -> None:
+    def __init__(self, command: str, edition: int) -> None:
         invocation = invocation_of(command)
         assert invocation is not None, "It was admitted as a program in Python."
-        self._program = PythonProgram(command, invocation)
+        self._program = PythonProgram(command, invocation, edition=edition)
         self._outputs: Transcript = {}
 
     def guest(self) -> Guest:

@@ -44,6 +44,7 @@ from playground.systems.program.runtime import (
     uncaught,
     waits,
 )
+from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.ending import described, end, refuse_if_needed
 from playground.systems.program.runtime.requests import Requests
 from playground.systems.program.runtime.scheduler import SCHEDULER
@@ -74,6 +75,7 @@ def prepare_with_real_files() -> None:
 def main(argument: tuple[Launch, str, Files], line: Line) -> None:
     """Run one life of a program, with its seed and the files on its node. This never returns."""
     launch, seed, saved = argument
+    EDITION.is_first = launch.edition == 1
     SCHEDULER.begin(line, seed)
     entropy.begin(seed, launch.node)
     names.HOSTS.begin(launch)
