@@ -11,7 +11,7 @@ from nodes.observation import Turn
 from playground.status.elections import ASKING, CANDIDATE, LEADER, ElectionState, spare
 from playground.status.servers import CUT_OFF
 from playground.status.story import Narrator
-from playground.status.values import Health, Status
+from playground.status.values import Health, Offer, Status
 from playground.status.words import are_needed, lasting, listed, they
 
 MOST_ROUNDS = 3
@@ -229,4 +229,6 @@ class ElectionNarrator(Narrator):
                 self._machines.append(name)
                 if name not in (*own.voters, *own.learners):
                     command = f"{state.service}: members {' '.join((*own.voters, name))}"
-                    self.say(f"{name} {state.outsider.format(command=command)}.", (name,))
+                    text = f"{name} {state.outsider.format(command=command)}."
+                    offer = Offer("voter", f"{name} has no vote. To give it one, {{press}}.")
+                    self.say(text, (name,), offer=offer if state.can_add_voters else None)

@@ -10,7 +10,7 @@ from typing import Any, ClassVar, NamedTuple
 from playground.io import wording
 from playground.status.servers import Servers
 from playground.status.state import Leader, ServiceState
-from playground.status.values import HEADLINE, Health, Status
+from playground.status.values import HEADLINE, Health, Offer, Status
 from playground.status.words import are_needed, lasting, they
 
 Quorums = tuple[tuple[tuple[str, ...], int], ...]
@@ -83,6 +83,7 @@ class ElectionState(ServiceState):
     quorum_noun: ClassVar[str] = "majority"
     outsider: ClassVar[str] = 'has no vote until the command "{command}" adds it'
     """What is said of a server that is no voter."""
+    can_add_voters: ClassVar[bool] = True
 
     @abstractmethod
     def voter(self, machine: Any) -> Voter:
@@ -219,7 +220,7 @@ class ElectionState(ServiceState):
         oldest = self.leaders[-1].node
         if oldest != self.leader and self.servers.runs(oldest):
             return Status(Health.DEGRADED, "stale leader", f"{self._leads}; {oldest} still thinks that it leads.")
-        return Status(Health.OK, "healthy", self._healthy_sentence(present))
+        return Status(Health.OK, "healthy", self._healthy_sentence(present), offer=self._vote_offer())
 
     @property
     def _leads(self) -> str:
@@ -247,10 +248,21 @@ class ElectionState(ServiceState):
         trouble = f"{deposed[0]} still thinks that it leads" if deposed else self._electorate.absence(missing)
         return Status(Health.DEGRADED, headline, f"{self._leads}; {trouble}.")
 
-    def _healthy_sentence(self, present: Sequence[str]) -> str:
+    @property
+    def _outsiders(self) -> list[str]:
         own = self.everyone[self.leader]
         inside = (self.leader, *own.voters, *own.learners)
-        outsiders = [name for name, member in self.members.items() if name not in inside and member.role != "observing"]
+        return [name for name, member in self.members.items() if name not in inside and member.role != "observing"]
+
+    def _vote_offer(self) -> Offer | None:
+        match self._outsiders:
+            case [name] if self.can_add_voters and name not in self.everyone[name].voters:
+                return Offer("voter", f"{self._leads}. To let {name} vote, {{press}}.")
+            case _:
+                return None
+
+    def _healthy_sentence(self, present: Sequence[str]) -> str:
+        outsiders = self._outsiders
         if outsiders and all(name in self.everyone[name].voters for name in outsiders):  # They are seen to campaign.
             mistaken = they(outsiders, "has no vote, but thinks it does", "have no vote, but think they do")
             return f"{self._leads}; {mistaken}."

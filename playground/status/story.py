@@ -9,7 +9,7 @@ from algorithms.machine import Note, Record, Rule
 from nodes.agenda import Arrival
 from nodes.observation import Turn
 from playground.status.timeline import Timeline
-from playground.status.values import Health, Line, LineKind, Status
+from playground.status.values import Health, Line, LineKind, Offer, Status
 
 
 class Narrator:
@@ -56,11 +56,18 @@ class Narrator:
         """Whether a new service has finished its start, beyond being healthy."""
         return True
 
-    def say(self, text: str, nodes: Sequence[str] = (), health: Health = Health.OK, is_outcome: bool = False) -> None:
+    def say(
+        self,
+        text: str,
+        nodes: Sequence[str] = (),
+        health: Health = Health.OK,
+        is_outcome: bool = False,
+        offer: Offer | None = None,
+    ) -> None:
         """Add a sentence to the story. `Line` explains the arguments."""
         if is_outcome:
             self.last_outcome = self.world.now
-        self._tell(Line(self.world.now, self.service, text, tuple(nodes), health, is_outcome))
+        self._tell(Line(self.world.now, self.service, text, tuple(nodes), health, is_outcome, offer=offer))
 
     def say_elected(self, text: str, leader: str) -> None:
         """Add the outcome of an election."""

@@ -31,6 +31,15 @@ class Health(Enum):
 _ORDER = tuple(Health)
 
 
+class Offer(Record, frozen=True):
+    """A sentence that names a key. On a screen with keys, it takes the place of one that names a command."""
+
+    action: str
+    """The name of the key's action, such as `voter`."""
+    sentence: str
+    """It speaks of one node, and has `{press}` where the screen says "select it and press J"."""
+
+
 class Status(Record, frozen=True):
     """How one service is doing now."""
 
@@ -51,6 +60,7 @@ class Status(Record, frozen=True):
     """Whether the service is not healthy only because the cluster has just been started."""
     is_uncertain: bool = False
     """Whether the headline names a lossy or slow link. The servers' state then says little about the service."""
+    offer: Offer | None = None
 
 
 class LineKind(Enum):
@@ -79,6 +89,7 @@ class Line(Record, frozen=True):
     actor: str = ""
     """Who acted if no command did: a `trigger` that was set earlier, or a `machine` that has crashed."""
     kind: LineKind = LineKind.OTHER
+    offer: Offer | None = None
 
 
 class RequestCounts(Record, frozen=True, tag="Served"):

@@ -12,7 +12,7 @@ from algorithms.machine import Record, counted
 from playground.session.plugin.adapter import WithClients
 from playground.session.plugin.followed import Followed, Tone
 from playground.session.session import Session
-from playground.status.values import Health, Line, Status
+from playground.status.values import Health, Line, Offer, Status
 from tui.capture.happenings import Happenings
 from tui.capture.tree import Path, Row
 from tui.dashboard.layout import RESULT
@@ -174,12 +174,25 @@ class Picture(Struct, frozen=True):
     def status(self, service: str) -> Status:
         """How the service is doing. One that has lost data is red, however well its servers are now."""
         status = self.run.monitor.services[service].told()
+        if offered := self.offered(service, status.offer):
+            status = replace(status, sentence=offered)
         if status.health is Health.DOWN or not (harm := self.harm(service)):
             return status
         if self.view.telling == RESULT:  # The result says how much, and says it once.
             return replace(status, health=Health.DOWN, headline="see the result")
         sentence = f"It runs, but the harm is done: {harm}." if status.health is Health.OK else status.sentence
         return replace(status, health=Health.DOWN, headline=harm, sentence=sentence)
+
+    def offered(self, service: str, offer: Offer | None) -> str:
+        """The offer's sentence with the user's key; empty if no key does that here, as on an exported page."""
+        if offer is None or offer.action not in self.view.keys:
+            return ""
+        able = [name for name, display in self.run.log.displays.items() if offer.action in display.actions]
+        if able and service not in able:
+            return ""
+        acted_on = self.view.service if self.view.service in able else next(iter(able), service)
+        subject = "it" if acted_on == service else f"it in {self.called(service)}"
+        return offer.sentence.replace("{press}", f"select {subject} and press {self.view.keys[offer.action]}")
 
     @property
     def servers(self) -> tuple[str, ...]:

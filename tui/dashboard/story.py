@@ -39,7 +39,7 @@ def draw_story(canvas: Canvas, picture: Picture) -> None:
     who = max(3, *map(len, (*map(picture.called, view.tiles), *(_subject(picture, line) for line in lines))))
     when = len(f"{picture.run.now / 1e6:.2f} s")
     room = inner.width - when - who - 2
-    while len(lines) > 1 and sum(len(wrapped(line.text, room, MOST_ROWS)) for line in lines) > inner.height:
+    while len(lines) > 1 and sum(len(wrapped(_text(picture, line), room, MOST_ROWS)) for line in lines) > inner.height:
         lines = _window(view, latest, len(lines) - 1)  # Fewer whole sentences say more than their beginnings.
     if is_boxed and view.line is None and (election := _last_election(latest)) and election not in lines:
         words = f" ↑ {election.at / 1e6:.2f} s {picture.called(election.service)}: {election.text} "
@@ -47,7 +47,7 @@ def draw_story(canvas: Canvas, picture: Picture) -> None:
         canvas.explain("↑", canvas.colors.text, "the latest election, which has scrolled out of the story")
     y = 0
     for line in lines:
-        texts = wrapped(line.text, room, min(MOST_ROWS, inner.height - y))
+        texts = wrapped(_text(picture, line), room, min(MOST_ROWS, inner.height - y))
         _line(inner.part(0, y, inner.width, len(texts)), picture, line, texts, when, who)
         y += len(texts)
 
@@ -75,6 +75,10 @@ def _window(view: Viewpoint, latest: list[Line], rows: int) -> list[Line]:
     """The lines around the selected one, or else the latest; the oldest first."""
     first = max(0, min(latest.index(view.line) - rows // 2, len(latest) - rows)) if view.line in latest else 0
     return latest[first : first + rows][::-1]
+
+
+def _text(picture: Picture, line: Line) -> str:
+    return picture.offered(line.service, line.offer) or line.text
 
 
 def _subject(picture: Picture, line: Line) -> str:

@@ -339,7 +339,9 @@ class ServiceMonitor:
         if stalled and (state.has_leaders or stalled >= SILENCE or _are_cut_off(state, requests.unserved(now))):
             if client := self._stray(state, now):
                 sentence = _cut_off(state, [client])
-                return replace(status, health=Health.DEGRADED, headline=f"{client} is not served", sentence=sentence)
+                return replace(
+                    status, health=Health.DEGRADED, headline=f"{client} is not served", sentence=sentence, offer=None
+                )
             return replace(self._unserved(state, status, stalled), health=Health.DOWN, stalled=stalled)
         if status.health is not Health.OK:
             return status
@@ -347,10 +349,10 @@ class ServiceMonitor:
             oldest = max(waiting, key=waiting.__getitem__)  # Its later requests may well get answers.
             sentence = f"A request of {oldest} has waited {lasting(waiting[oldest])} for its answer."
             who = f"{oldest} is" if len(waiting) == 1 else f"{len(waiting)} clients are"
-            return replace(status, health=Health.DEGRADED, headline=f"{who} waiting", sentence=sentence)
+            return replace(status, health=Health.DEGRADED, headline=f"{who} waiting", sentence=sentence, offer=None)
         if failing := requests.failing(now):
             sentence = f"Requests of {listed(failing)} have just failed or timed out."
-            return replace(status, health=Health.DEGRADED, headline="errors or timeouts", sentence=sentence)
+            return replace(status, health=Health.DEGRADED, headline="errors or timeouts", sentence=sentence, offer=None)
         return status
 
     def _stray(self, state: ServiceState, now: int) -> str:
@@ -366,7 +368,7 @@ class ServiceMonitor:
         is_new = self._world.now - self.narrator.last_outcome < min(stalled, LONG * self.requests.outages.patience)
         if is_new and (state.leader or status.health is Health.OK):
             sentence = f"{leads} now, but the clients are still unserved." if leads else status.sentence
-            return replace(status, headline=RECOVERING, sentence=sentence)
+            return replace(status, headline=RECOVERING, sentence=sentence, offer=None)
         # Requests wait neither for a follower's repair nor for hints, so those are not the cause.
         is_aside = status.episode == "hand-off" or (leads and status.episode == "repair")
         if status.health is not Health.OK and status.episode and not is_aside:
@@ -379,7 +381,7 @@ class ServiceMonitor:
         else:
             who = they(unserved, "has", "have", 3)
             sentence = f"{f'{leads}, but ' if leads else ''}{who} not been served for {lasting(stalled)}."
-        return replace(status, headline=OUTAGE, sentence=sentence)
+        return replace(status, headline=OUTAGE, sentence=sentence, offer=None)
 
 
 def is_unserved(world: World, service: str) -> bool:

@@ -35,6 +35,7 @@ class KeeperState(ElectionState):
     timer = "zab silence"
     term_noun, quorum_noun = "epoch", "quorum"
     outsider = "is an observer, which has no vote"
+    can_add_voters = False
 
     @classmethod
     def member(cls, machine: Any) -> Member | None:
