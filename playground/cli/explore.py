@@ -61,7 +61,7 @@ def explore(model: str | None, **options: Any) -> int:
         return 0
     if model is None:
         raise BadInput(f"name the file without --node: playground explore {as_argument(node)}")
-    is_class = bool(node) or model.endswith(".py")
+    is_class = bool(node) or model.lower().endswith(".py")
     context = click.get_current_context()
     for name in OF_MODELS if is_class else OF_CLASSES:
         if context.get_parameter_source(name) is ParameterSource.COMMANDLINE:

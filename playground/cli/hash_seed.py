@@ -16,7 +16,7 @@ COMMANDS = ("test", "explore", "run", "sweep", "shrink", "play", "why", "blame")
 
 def restart_with_fixed_hashes(arguments: list[str]) -> None:
     """Replace this process if the command names a Python file. Windows cannot do that."""
-    names_a_file = any(argument.endswith(".py") for argument in arguments)
+    names_a_file = any(argument.lower().endswith(".py") for argument in arguments)
     if VARIABLE in os.environ or os.name != "posix" or not names_a_file or arguments[0] not in COMMANDS:
         return
     # Another program that calls `main` must not be run twice.

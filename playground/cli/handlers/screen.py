@@ -58,7 +58,7 @@ def _cluster_to_watch(name: str, scenario: Scenario) -> Spec | None:
     """
     options, spec = OPTIONS.get(), scenario.spec
     asked = {change.partition("=")[0].strip() for change in options.changes.split(",")}
-    is_bare = name.endswith(".py") or (bool(options.node) and name in built_in())
+    is_bare = name.lower().endswith(".py") or (bool(options.node) and name in built_in())
     if not (is_bare and is_hosted(spec) and asked.isdisjoint(SCRIPTING)):
         return None
     return spec if asked & {"find_leader", "server"} else changed(spec, [f"{OWN_CODE}.client.find_leader=true"])

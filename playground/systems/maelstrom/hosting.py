@@ -19,7 +19,7 @@ from playground.io.escaping import as_argument, visible, written
 from playground.io.input_file import read_text
 from playground.io.unpacking import room_for
 from playground.runs.scenario import load
-from playground.session.own_code import OPTIONS, Habits, Kind, NodeOptions, node_options
+from playground.session.own_code import OPTIONS, Habits, NodeOptions, node_options
 from playground.session.spec import Spec
 from playground.systems.maelstrom import rehearsal
 from playground.systems.maelstrom.faults.survival import survivable
@@ -30,6 +30,7 @@ from playground.systems.maelstrom.guests.python_class import ClassGuest, Code
 from playground.systems.maelstrom.guests.python_program import PythonProgram, invocation_of
 from playground.systems.maelstrom.guests.transcript import MOST, forget_transcripts, unpacked
 from playground.systems.maelstrom.options import read_changes, varied
+from playground.systems.maelstrom.recognition import class_in, recognise
 from playground.systems.maelstrom.rules.declared import declared_in
 from playground.systems.maelstrom.rules.rulebook import EXAMPLE, with_declarations
 from playground.systems.maelstrom.settings import NAME, REPEATABLE, MaelstromSettings, Mode
@@ -59,30 +60,15 @@ def _admitted(spec: Spec, node: str, mode: Mode, guest: Callable[[], Guest]) -> 
     return spec
 
 
-def _is_python_file(node: str) -> bool:
-    return node.endswith(".py") and os.path.isfile(node)
-
-
-def recognise(node: str) -> Kind:
-    if _is_python_file(node):
-        code = Code(node, read_text(node))
-        if code.is_class:
-            return "class" if hasattr(code.checked(), "on_message") else "machine"
-    invocation = invocation_of(node)
-    return "python-program" if invocation and PythonProgram(node, invocation).speaks_maelstrom() else ""
-
-
 def with_node(
     spec: Spec, node: str, source: str | None = None, lockstep: bool = False, real_time: bool = False
 ) -> Spec:
     if source is None:
         os.environ[INHERITED] = "\n".join(dict.fromkeys((*os.environ.get(INHERITED, "").splitlines(), visible(node))))
-    if source is not None or _is_python_file(node):
-        code = Code(node, read_text(node) if source is None else source)
-        if source is not None or code.is_class:
-            code.checked()
-            CODE[visible(node)] = code
-            return _admitted(spec, node, "class", partial(ClassGuest, code))
+    if code := class_in(node) if source is None else Code(node, source):
+        code.checked()
+        CODE[visible(node)] = code
+        return _admitted(spec, node, "class", partial(ClassGuest, code))
     stated = settings_of(spec).mode  # A scenario that `shrink` wrote has the mode of its run.
     keeps_to_real_time = real_time or stated == "lockstep" or (stated == "real-time" and not lockstep)
     if not keeps_to_real_time and (invocation := invocation_of(node)):
@@ -108,16 +94,21 @@ def confined(path: str) -> Iterator[Callable[[Spec], Spec]]:
             CONFINED.discard(visible(path))
 
 
-def declared(node: str, changes: str = "") -> tuple[str, str]:
-    is_file = node.endswith(".py") and (os.path.isfile(node) or invocation_of(node) is None)
-    code = Code(node, read_text(node)) if is_file else None
-    kind = code.checked() if code is not None and code.is_class else None
+def declared(node: str, changes: str = "", is_node: bool = False) -> tuple[str, str]:
+    """`is_node` says that the user has called it a node, whatever it looks like."""
+    if node.lower().endswith(".py") and invocation_of(node) is None and " " not in node:
+        read_text(node)  # It says why the file is missing.
+    kind = code.checked() if (code := class_in(node)) else None
     workload = read_changes(changes).get("workload", "")
     is_guessed = not workload and not (kind is not None and _states_workload(kind))
     if workload:
         _refuse_unknown(workload, "")
     elif kind is not None and not is_guessed:
         workload = _workload_of(kind, node)
+    elif not is_node and invocation_of(node) and not recognise(node):
+        # Trying workloads on it could end in real time, with real files and sockets.
+        what = f"{visible(node)} is a plain program, not a class or a Maelstrom program"
+        raise BadInput(f"{what}; to test it, run: playground test {as_argument(node)}")
     else:
         workload = _found_by_trying(node, _sources(node), OPTIONS.get().real_time, kind is not None)
     faults = "" if kind is None else f"faults={getattr(kind, 'faults', Node.faults) or 'none'}"
@@ -192,8 +183,8 @@ def cluster_for(node: str, stated: Mapping[str, Any]) -> dict[str, Any]:
     table = {"services": [NAME], **stated}
     nodes = table.get("nodes", len(Spec().nodes))
     table.setdefault("clients", len(nodes) if isinstance(nodes, list) else nodes)
-    code = Code(node, read_text(node)) if _is_python_file(node) else None
-    if code is None or not code.is_class or not isinstance(table["services"], list):
+    code = class_in(node)
+    if code is None or not isinstance(table["services"], list):
         return table
     for name in map(str, table["services"]):
         if isinstance(own := table.get(name, {}), dict) and own.get("kind", name) == NAME:

@@ -6,7 +6,6 @@ as they would in a process of its own.
 
 from __future__ import annotations
 
-import ast
 import inspect
 import os
 import random
@@ -64,20 +63,6 @@ class Code:
             raise BadInput(f"{path}, line {error.lineno or 1}: {error.msg}") from None
         except (ValueError, RecursionError, MemoryError) as error:
             raise BadInput(f"{path} is not Python: {error}") from None
-
-    @property
-    def is_class(self) -> bool:
-        """Whether it is written for the playground, and not as a program that reads standard input."""
-        if _imports_ours(self.source):
-            return True
-        if any(re.search(r"\bstdin\b|\binput\(", each) for each in self.sources):
-            return False
-        inherits = any(each.bases for each in _classes(self.source))
-        if inherits and any(map(_imports_ours, self.sources)):
-            return True
-        classes = (each for source in (self.sources if inherits else (self.source,)) for each in _classes(source))
-        methods = [getattr(method, "name", "") for each in classes for method in each.body]
-        return "on_message" in methods and "__main__" not in self.source
 
     @cached_property
     def sources(self) -> tuple[str, ...]:
@@ -166,18 +151,6 @@ class Code:
         ]
         place = f" ({frames[-1].filename}, line {frames[-1].lineno})" if frames else ""
         return "\n".join([f"{_raised(error)}{place}", *calls])
-
-
-def _imports_ours(source: str) -> bool:
-    return bool(re.search(r"^\s*(from|import) (algorithms\b|playground import (\([^)]*|.*)\bNode\b)", source, re.M))
-
-
-def _classes(source: str) -> list[ast.ClassDef]:
-    """The classes at the top level; none if it is not Python."""
-    try:
-        return [each for each in ast.parse(source).body if isinstance(each, ast.ClassDef)]
-    except (SyntaxError, ValueError, RecursionError):
-        return []
 
 
 def _raised(error: BaseException) -> str:

@@ -26,7 +26,7 @@ from algorithms.units import SECOND
 from playground.checks.evidence import Remark
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
-from playground.io.fresh.libraries import HARMLESS, has_unknown_imports
+from playground.io.fresh.libraries import HARMLESS
 from playground.io.input_file import written
 from playground.io.notices import inform
 from playground.io.python_sources import own_sources
@@ -79,7 +79,7 @@ def invocation_of(command: str) -> Invocation | None:
         return Invocation(tuple(words), interpreter) if is_script else None
     if not words or not os.path.isfile(words[0]):
         return None
-    if words[0].endswith(".py"):
+    if words[0].lower().endswith(".py"):
         return Invocation(tuple(words))
     with suppress(OSError), open(words[0], "rb") as file:
         if found := re.match(rb"#!.*?(\S*\bpython[\d.]*)(\s|$)", file.readline(1_000)):
@@ -133,23 +133,13 @@ class PythonProgram:
         """A life that never leaves virtual time."""
         return SimulatedProgram(self.launch, self._command)
 
-    def speaks_maelstrom(self) -> bool:
-        """Whether it is a node, by its source. If a module that is elsewhere may do the talking, it is sent `init`."""
-        text = "\n".join(self.sources)
-        reads_input = re.search(r"stdin\b|\binput\(\)|\b(read|open|fdopen|dup)\(0\b|\bfileinput\b", text)
-        if reads_input and "in_reply_to" in text and "dest" in text:
-            return True
-        with suppress(Refused):
-            return has_unknown_imports(self.script) and any("init_ok" in line for line in self._greeting().lines)
-        return False
-
     def try_out(self) -> None:
         """Send it `init`, and fall back to real time if it cannot start in virtual time.
 
         Raises BadInput if a module is missing or does not compile. That is no bug for a check to find.
         """
         try:
-            output = self._greeting()
+            output = self.greeting()
         except Refused as refused:
             self.fall_back(refused.reason)
             return
@@ -162,7 +152,7 @@ class PythonProgram:
             raise BadInput(f"{script} {reason}; if it needs another one, give the command {other}")
         self.fall_back(reason)
 
-    def _greeting(self) -> Output:
+    def greeting(self) -> Output:
         """Its first turn with output, or else its last one within a second."""
         body = {"type": "init", "msg_id": 1, "node_id": "n0", "node_ids": ["n0"]}
         guest = self.simulated()

@@ -211,7 +211,9 @@ def plan_for(scenario: Scenario, sources: Iterable[str], faults: str | None, siz
     unset = {name: getattr(MaelstromSettings(), name) for name in TARGETS}
     settings = replace(settings_of(spec), **unset, duplicates="never")
     init = msgspec.json.decode(settings.init)
-    reads_it = scenario.name.endswith(".py") and any(re.search("[\"']max_log[\"']", source) for source in sources)
+    reads_it = scenario.name.lower().endswith(".py") and any(
+        re.search("[\"']max_log[\"']", source) for source in sources
+    )
     small = [encode(init | {"max_log": length}) for length in SMALL_LOGS if reads_it or "max_log" in init]
     return Plan(
         service=service,

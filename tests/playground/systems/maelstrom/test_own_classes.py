@@ -170,9 +170,10 @@ def test_a_damaged_transcript_is_refused() -> None:
     ("arguments", "source", "words"),
     [
         ("a.py", "def f(:", "a.py, line 1: "),
-        ("a.py", "import algorithms\n1 / 0", "ZeroDivisionError: division by zero (a.py, line 2)"),
-        ("a.py", "import algorithms", "has no subclass of Node"),
-        ("a.py", "import sys", "a.py --workload echo"),
+        ("a.py", "from playground import Node\n1 / 0", "ZeroDivisionError: division by zero (a.py, line 2)"),
+        ("a.py", "from playground import Node", "has no subclass of Node"),
+        ("a.py", "import sys", "is a plain program"),
+        ("a.py", "dest = in_reply_to = input()", "a.py --workload echo"),
         ("a.py", subclass("Node", "workload = 'eco'"), 'did you mean "echo"'),
         ("a.py --node cat", "", "leave one out"),
         ("b.py", "", "cannot be read"),
