@@ -33,6 +33,10 @@ _NOW_METHODS = {
 """The functions of each system's module `system` that have become methods of its parts."""
 
 MOVED = {
+    # Paths and names of 0.5.0 that chaos scripts share with the screen and with tests.
+    "playground.session.cluster": "playground.runs.cluster",
+    "tui.frame.topology": "playground.runs.topology",
+    "tui.dashboard.sides:behind_the_wall": "playground.runs.growth",
     # Paths and names of 0.1.0 (commit 0be8155).
     "playground.causes": "playground.debug.causes",
     "playground.causes.command": "playground.cli.handlers.causes playground.debug.violations",
@@ -65,7 +69,7 @@ MOVED = {
     "playground.cli.signals": "playground.io.signals",
     "playground.cli.terminal": "playground.io.terminal",
     "playground.cli.travel": "playground.cli.handlers.travel",
-    "playground.cluster": "playground.session.cluster",
+    "playground.cluster": "playground.runs.cluster",
     "playground.errors": "playground.io.errors",
     "playground.events": "playground.session.events",
     "playground.explore": "playground.search.model_checking",

@@ -28,9 +28,9 @@ prepare_imports()
 require_ours(os.path.dirname(os.path.dirname(__file__)))
 
 STABLE = {
-    "open_cluster": "playground.session.cluster:open_cluster",
-    "run_simulated": "playground.session.cluster:run",
-    "Cluster": "playground.session.cluster:Cluster",
+    "open_cluster": "playground.runs.cluster:open_cluster",
+    "run_simulated": "playground.runs.cluster:run",
+    "Cluster": "playground.runs.cluster:Cluster",
     "Spec": "playground.session.spec:Spec",
     "service_of": "playground.session.spec:service_of",
     "serve_cluster": "playground.serving.background:serving",
@@ -111,14 +111,14 @@ if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
     from playground.checks.models import check as check_history
     from playground.checks.verdict import CheckResult
     from playground.io.errors import BadInput
+    from playground.runs.cluster import Cluster, open_cluster
+    from playground.runs.cluster import run as run_simulated
     from playground.runs.measuring import run_scenario
     from playground.runs.results.run_result import RunResult
     from playground.runs.scenario import Scenario
     from playground.runs.scenario import load as load_scenario
     from playground.serving.background import Served
     from playground.serving.background import serving as serve_cluster
-    from playground.session.cluster import Cluster, open_cluster
-    from playground.session.cluster import run as run_simulated
     from playground.session.plugin.system import System
     from playground.session.session import Session
     from playground.session.spec import Spec, service_of

@@ -22,6 +22,7 @@ from nodes.faults import When
 from playground.checks.histories.history import NotDone
 from playground.checks.verdict import Finding
 from playground.io.errors import BadInput
+from playground.runs.growth import carry_out
 from playground.runs.impossible import impossible
 from playground.runs.inquiry import Inquiry
 from playground.runs.predicates import explain, holds
@@ -329,7 +330,7 @@ class Script:
             if line is not None:
                 self.actions_done, self.since = self.actions_done + 1, self.now
             try:
-                done = self.session.do(action.command, self.where, names)
+                done = carry_out(self.session, action.command, self.where, names)
             except BadInput as error:
                 if line is None or not action.refused:
                     raise

@@ -1,6 +1,6 @@
 """A cluster while it runs: its specification, the commands that act on it, and its recording.
 
-`session` is the one way to act on a cluster, and `cluster` offers it to async tests. `language` parses commands,
+`session` is the one way to act on a cluster. `language` parses commands,
 `events` logs what happens, `plugin` is the interface that every system implements, and `planted_bugs` breaks one rule
 of an algorithm on purpose.
 

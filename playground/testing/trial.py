@@ -16,11 +16,11 @@ from nodes.observation import Observer, Watch
 from playground.checks.verdict import CheckResult, Finding
 from playground.debug.causes.graph import Graph
 from playground.runs.chaos.profiles import profile_of
+from playground.runs.cluster import Cluster
 from playground.runs.results.run_result import LIVENESS, STEPS, RunResult
 from playground.runs.run import LOOK, Run
 from playground.runs.scenario import Scenario
 from playground.runs.script import Line, Script
-from playground.session.cluster import Cluster
 from playground.session.language import parse_step, write_duration
 from playground.session.recording import Recording
 from playground.session.session import Session

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from textual.actions import SkipAction
 
 from playground.runs.console.aiming import in_view
+from playground.runs.growth import behind_the_wall
 from playground.session.session import Session
 from tui.control.playback import Playback
 from tui.control.selection import Selection
@@ -30,8 +31,6 @@ class Growth:
             raise SkipAction from None
 
         def add() -> None:
-            from tui.dashboard.sides import behind_the_wall
-
             creation, *welcomes = machine.commands
             walls = list(behind_the_wall(run.session, machine.name, self._selection.node))
             for command in (creation, *walls, *welcomes):

@@ -31,10 +31,10 @@ class Partitions:
 
     def action_partition(self) -> None:
         """Open the choice of a partition. In the tour, the leader already stands in the minority."""
+        from playground.runs.topology import side_label, voting
         from tui.dashboard.picture import machines_of
         from tui.dashboard.sides import Sides, classic_choices, leader_minority
         from tui.dialogs.partition import PartitionWindow
-        from tui.frame.topology import side_label, voting
 
         session, service = self._playback.run.session, self._selection.able("elect") or self._selection.service
         machines, leader = machines_of(session), session.timelines[service].leader

@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from nodes.node import KILLED
+from playground.runs.topology import Cut, Side, SideLabel, side_label, voting
 from playground.session.load import load_of
 from playground.status.servers import hindrance
 from playground.status.words import listed
@@ -13,7 +14,6 @@ from tui.dashboard.picture import Picture, draw_box
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink
 from tui.frame.link_words import disorder
-from tui.frame.topology import Cut, Side, SideLabel, side_label, voting
 from tui.tiles.member import WALL
 
 WIDEST = 15

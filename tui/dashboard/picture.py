@@ -9,6 +9,7 @@ from msgspec import Struct, field
 from msgspec.structs import replace
 
 from algorithms.machine import Record, counted
+from playground.runs.topology import Topology, topology_of
 from playground.session.plugin.adapter import WithClients
 from playground.session.plugin.followed import Followed, Tone
 from playground.session.session import Session
@@ -20,7 +21,6 @@ from tui.drawing.canvas import Canvas, Machine
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
 from tui.frame.scene import Scene
-from tui.frame.topology import Topology, topology_of
 from tui.input.actions import idle_clients
 
 if TYPE_CHECKING:

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass, field
 
+from playground.runs.topology import Side, voting
 from playground.session.session import Session
 from playground.status.state import ServiceState
 from playground.status.words import listed
 from tui.dashboard.picture import draw_box
 from tui.drawing.canvas import Canvas
-from tui.frame.topology import Side, arrange, topology_of, voting
 from tui.input.key_commands import Choice, partition_choices
 
 DIGITS = "1234567890"
@@ -85,22 +85,6 @@ def partition_command(session: Session, *sides: set[str]) -> str:
     names = session.world.names
     groups = ([name for name in names if name in side] for side in (*sides, set(names).difference(*sides)))
     return "partition " + " | ".join(" ".join(group) for group in groups if group)
-
-
-def behind_the_wall(session: Session, new: str, beside: str) -> Iterator[str]:
-    """The commands that put a new machine on the side of the machine `beside`. Its links are open at first."""
-    world, clients = session.world, session.spec.clients
-    servers = tuple(name for name in world.names if name not in clients)
-    sides = topology_of(world, servers, clients).sides
-    if len(sides) < 2:
-        return
-    anchor = next((side for side in sides if beside in (*side.servers, *side.clients)), sides[0]).servers[0]
-    if parted := frozenset((link.source, link.target) for link in world.network.links() if link.parted):
-        topology = arrange(servers, clients, parted)
-        groups = [(*side.servers, *[new] * (anchor in side.servers), *side.clients) for side in topology.sides]
-        yield "partition " + " | ".join(" ".join(group) for group in (*groups, topology.stranded) if group)
-    if cut := [link.target for link in world.network.links_from[anchor].values() if link.cut]:
-        yield f"cut {new} -- {' '.join(cut)}"
 
 
 def _led_by(session: Session, leader: str) -> ServiceState:

@@ -11,11 +11,11 @@ import re
 from collections.abc import Callable, Collection, Mapping
 from typing import NamedTuple
 
+from playground.runs.topology import Topology, topology_of
 from playground.status.state import ServiceState
 from playground.status.values import Health
 from playground.status.words import listed
 from tui.dashboard.picture import Spotlight
-from tui.frame.topology import Topology, topology_of
 from tui.input.actions import consumers
 from tui.live.live import LiveRun
 

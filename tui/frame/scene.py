@@ -11,6 +11,7 @@ from typing import Any, NamedTuple, TypeVar
 
 from algorithms.machine import Record
 from nodes.world import World
+from playground.runs.topology import Topology
 from playground.session.events.happening import Happening
 from playground.session.events.service_log import ServiceNotes
 from playground.session.plugin.followed import Followed
@@ -22,7 +23,6 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Kind
 from tui.frame.moment import Moment
 from tui.frame.screen_time import Glide, ScreenTime
-from tui.frame.topology import Topology
 
 T = TypeVar("T")
 

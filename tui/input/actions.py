@@ -10,8 +10,8 @@ from msgspec import Struct
 
 from nodes.random_streams import RandomStream
 from playground.io.errors import BadInput
+from playground.runs.growth import free_name, welcomes
 from playground.session.language import parse, resolve, write
-from playground.session.language.names import next_name
 from playground.session.language.values import SetLoad
 from playground.session.load import busy_clients, load_of
 from playground.session.plugin.inspection import Consumer
@@ -34,11 +34,8 @@ class NewMachine(Struct, frozen=True):
 
 def add_machine(session: Session) -> NewMachine:
     """Add a machine with the next free name, and give it a share of every service that can hand one over."""
-    world, spec = session.world, session.spec
-    servers = [name for name in world.names if name not in spec.clients]
-    name = next_name(servers[-1], (*world.names, *(each.name for each in spec.services)))
-    welcomes = (system_of(each.kind).inspection.welcome(world, each.name, name) for each in spec.services)
-    ordered = sorted(filter(None, welcomes), key=lambda each: not each.creates_node)
+    name = free_name(session)
+    ordered = welcomes(session, name)
     if not ordered or not ordered[0].creates_node:
         raise CannotNow("No service of this cluster can take in a new machine.")
     commands = tuple(line for each in ordered for line in each.commands)

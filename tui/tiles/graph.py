@@ -15,6 +15,7 @@ from typing import NamedTuple
 from rich.cells import cell_len
 
 from algorithms.machine import Record, counted
+from playground.runs.topology import Side, Topology
 from playground.session.spec import ServiceSpec
 from tui.drawing.canvas import Canvas, Machine
 from tui.drawing.dots import Dots, Point, between, dotted
@@ -23,7 +24,6 @@ from tui.drawing.theme import mix
 from tui.frame.link_words import disorder
 from tui.frame.moment import Moment
 from tui.frame.scene import Scene
-from tui.frame.topology import Side, Topology
 from tui.tiles.member import Member, draw_chip, draw_tally, draw_timer, fitting, wall_column, with_remarks
 from tui.tiles.traffic import Cell, Traffic, Wording, arrow_of, draw_lane, usual_words
 

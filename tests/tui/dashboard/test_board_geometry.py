@@ -5,11 +5,11 @@ from itertools import combinations
 
 import pytest
 
+from playground.runs.topology import Cut, Side
+from playground.runs.topology import arrange as topology
 from tui.dashboard.layout import most_tiles, usual_tiles
 from tui.dashboard.regions import arrange
 from tui.frame.screen_time import Glide, ScreenTime
-from tui.frame.topology import Cut, Side
-from tui.frame.topology import arrange as topology
 
 SERVERS = ("n1", "n2", "n3", "n4")
 

@@ -10,8 +10,9 @@ from helpers.screen.pictures import TILE, text_of
 from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts
 
 from playground.runs.following.follower import sample
+from playground.runs.growth import behind_the_wall
 from tui.dashboard.picture import Spotlight
-from tui.dashboard.sides import behind_the_wall, partition_command
+from tui.dashboard.sides import partition_command
 from tui.drawing.style import Look
 from tui.input.actions import add_machine
 from tui.live.following import FIRST_VALUE, Following

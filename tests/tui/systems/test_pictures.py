@@ -21,12 +21,12 @@ from helpers.screen.pictures import (
 from algorithms.raft import rules as raft_rules
 from playground.runs.following.follower import Follower, sample
 from playground.runs.scenario import built_in
+from playground.runs.topology import arrange as topology
 from tui.dashboard.board import Board
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import ASCII, in_ascii
 from tui.drawing.style import Look
 from tui.drawing.theme import OWN
-from tui.frame.topology import arrange as topology
 from tui.systems.raft.tile import REASONS
 from tui.tiles.election import _refusal
 from tui.tiles.graph import arrange

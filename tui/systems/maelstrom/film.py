@@ -8,6 +8,7 @@ from typing import NamedTuple
 from rich.cells import cell_len
 
 from playground.io.escaping import visible
+from playground.runs.topology import arrange
 from playground.search.told import Attributes, Timers, Told, ToldStep
 from playground.session.recording import Recording
 from playground.session.session import Session
@@ -21,7 +22,6 @@ from tui.drawing.theme import ink
 from tui.frame.moment import Aim, Moment
 from tui.frame.scene import Flight, Memory, Scene
 from tui.frame.screen_time import ScreenTime
-from tui.frame.topology import arrange
 from tui.systems.maelstrom.messages import kind_of
 from tui.systems.maelstrom.tile import ShownCluster, ShownServer, draw_cluster
 from tui.tiles.member import Member
