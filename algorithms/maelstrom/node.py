@@ -49,7 +49,7 @@ class Node:
     def on_message(self, message: Body) -> None:
         """A message has arrived. By default one of type `echo` goes to the method `on_echo`, and so on."""
         handler = getattr(self, f"on_{message['type']}", None)
-        if handler is not None:
+        if handler is not None and getattr(handler, "__func__", None) is not Node.on_members_changed:
             handler(message)
         elif "in_reply_to" not in message:  # A reply may be a copy, or nobody may have cared for it.
             self.__missing = f"on_{message['type']}"

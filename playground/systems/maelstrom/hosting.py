@@ -29,7 +29,7 @@ from playground.systems.maelstrom.guests.program import Command, Program
 from playground.systems.maelstrom.guests.python_class import ClassGuest, Code
 from playground.systems.maelstrom.guests.python_program import PythonProgram, invocation_of
 from playground.systems.maelstrom.guests.transcript import MOST, forget_transcripts, unpacked
-from playground.systems.maelstrom.options import read_changes, varied
+from playground.systems.maelstrom.options import faults_of, read_changes, varied
 from playground.systems.maelstrom.recognition import class_in, recognise
 from playground.systems.maelstrom.rules.declared import declared_in
 from playground.systems.maelstrom.rules.rulebook import EXAMPLE, with_declarations
@@ -111,7 +111,7 @@ def declared(node: str, changes: str = "", is_node: bool = False) -> tuple[str, 
         raise BadInput(f"{what}; to test it, run: playground test {as_argument(node)}")
     else:
         workload = _found_by_trying(node, _sources(node), OPTIONS.get().real_time, kind is not None)
-    faults = "" if kind is None else f"faults={getattr(kind, 'faults', Node.faults) or 'none'}"
+    faults = "" if kind is None else f"faults={faults_of(kind)}"
     if is_guessed and workload == "txn-rw-register":  # The usual exercise is a store that is always available.
         return f"{NAME}-{workload}", f"consistency=read-committed,{faults}".rstrip(",")
     if workload != OWN:

@@ -25,6 +25,8 @@ class Status(Struct, frozen=True):
     term: int | None = None
     last_applied: int | None = None
     store: Any = None
+    is_inferred: bool = False
+    """Whether the role or the term comes from an attribute, such as `state`, that may mean something else."""
 
 
 # ---------------------------------------------------------------- timers

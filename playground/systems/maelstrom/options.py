@@ -8,6 +8,7 @@ from math import nan
 
 from msgspec.structs import replace
 
+from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import OWN
 from algorithms.units import MS, SECOND
 from playground.io.amounts import read_latency
@@ -29,6 +30,8 @@ from playground.systems.maelstrom.specs import hosted, with_settings
 
 FAULTS = {**GROUPS, "none": ()}
 """Words for several kinds of faults. There is also `all`."""
+UNSTATED = "default"
+"""The faults of a class that states none: partitions, if there are servers to separate."""
 VARIABLE = ("nodes", "network", "disk", "workload")
 """What `vary` lets each seed of a sweep choose."""
 NEMESIS_INTERVAL = 10 * SECOND
@@ -55,6 +58,8 @@ def varied(scenario: Scenario, changes: str) -> Scenario:
         raise BadInput(str(error).replace("--set", "--with", 1)) from None
     if asked.get("workload") == OWN:
         scenario = replace(scenario, title="Requests and rules of your own", story="")
+    if asked.get("faults") == UNSTATED:
+        asked["faults"] = Node.faults if len(scenario.spec.nodes) > 1 else "none"
     if "faults" in asked:
         scenario = _under(scenario, asked["faults"].split("+"))
     if "vary" in asked:
@@ -178,6 +183,12 @@ def _lasting(scenario: Scenario, duration: int) -> Scenario:
     chaos, more = scenario.chaos, duration - _duration(scenario)
     chaos = chaos and replace(chaos, duration=max(0, chaos.duration + more))
     return replace(scenario, lines=(Line(0, Wait(duration)),), chaos=chaos)
+
+
+def faults_of(kind: type) -> str:
+    """The value of `faults` for a class."""
+    stated = (vars(base)["faults"] for base in kind.__mro__ if base is not Node and "faults" in vars(base))
+    return next(stated, UNSTATED) or "none"
 
 
 def kinds_named(spec: Spec, faults: list[str]) -> tuple[str, ...]:

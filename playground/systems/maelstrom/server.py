@@ -31,10 +31,13 @@ from algorithms.machine import (
 from algorithms.maelstrom.examples import EXAMPLES
 from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import (
+    CONVERGENT,
     DISK,
+    INDEPENDENT,
     LOCAL_SERVICES,
     MALFORMED,
     OPERATOR,
+    OWN,
     SHARED_SERVICES,
     STATUS,
     TIMER,
@@ -72,6 +75,11 @@ FLOOD = 10_000
 """The most lines of one guest in a virtual second. Messages that multiply would otherwise never let a run end."""
 DIES, LEADS, RESIGNS = (Rule(f"maelstrom.{word}", "") for word in ("dies", "leads", "resigns"))
 REPORTS = Rule("", "", '@ report[s] the role "{role}" in term {term}.')
+UNELECTED = Remark(
+    "unelected",
+    "a server calls itself leader, but nothing shows that there must be only one, so that was not checked",
+    "to check it, name the attributes `role` and `term`",
+)
 
 
 class Offence(NamedTuple):
@@ -205,6 +213,8 @@ class Server:
         """Of the attributes: as the turns have reported them, or as they were when the world was copied."""
         self._changed: set[str] = set()
         """The attributes that the referee has yet to hear of."""
+        self._has_followed = False
+        """Whether it has reported another role than leader."""
         self._epochs_told = 0
         self._poll = MS
         self._second = self._lines_in_second = self._received = self._sent = 0
@@ -393,7 +403,7 @@ class Server:
         lives = self.lives
         before = self._inputs[-1].key if self._inputs else (lives.setup.seed, lives.name, lives.boots)
         key = next_key(before, line, now)
-        self._inputs.append(Input(line, now, key, lives.wants_attributes))
+        self._inputs.append(Input(line, now, key, lives.wants_attributes, lives.shared.referee.named))
         # A real process may act differently a second time, so going back in time must not ask it again.
         is_repeatable = self._settings.mode in REPEATABLE and not self._is_polled
         shared = {} if is_repeatable and not self._settings.transcript else known(lives.setup)
@@ -442,6 +452,10 @@ class Server:
             self._greeted(body)
 
     def _take_status(self, status: Status) -> None:
+        self._has_followed |= status.role not in ("", "leader")
+        if status.is_inferred and status.role == "leader" and status.term is not None and not self._is_elected():
+            status = msgspec.structs.replace(status, term=None)  # Only leaders with a term are compared.
+            self.lives.remarks.setdefault(UNELECTED.kind, UNELECTED)
         before, self.status = self.status, status
         if status.role and before.role and (status.role, status.term) != (before.role, before.term):
             rule = ""
@@ -449,6 +463,12 @@ class Server:
                 rule = LEADS.id if status.role == "leader" else RESIGNS.id
             role, term = _brief(status.role), status.term or 0
             self._effects.append(Note(f"is {role} in term {term}", "", rule, REPORTS.words(role=role, term=term)))
+
+    def _is_elected(self) -> bool:
+        """Whether "leader" means the one leader of the cluster. Each server may instead lead a shard of its own."""
+        workload = self._settings.workload
+        needs_agreement = workload not in (*CONVERGENT, *INDEPENDENT)
+        return workload in ("election", OWN) or (needs_agreement and self._has_followed)
 
     def _send(self, target: str, message: Message) -> None:
         lives, clients, service = self.lives, self.lives.setup.clients, message.dest

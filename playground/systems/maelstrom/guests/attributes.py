@@ -6,12 +6,15 @@ object with the key `$`: `{"$": "set", "items": [1, 2]}`. Equal values have equa
 
 from __future__ import annotations
 
+import inspect
 import json
+import pickle
 import sys
 from collections import Counter, defaultdict, deque, namedtuple
 from collections.abc import Callable, Mapping
 from enum import Enum
-from functools import lru_cache, partial
+from functools import cached_property, lru_cache, partial
+from io import BytesIO
 from types import SimpleNamespace
 from typing import Any
 
@@ -50,6 +53,25 @@ def _containers(kind: type) -> tuple[str, ...]:
     return tuple(name for name in names if isinstance(getattr(kind, name, None), list | dict | set | deque))
 
 
+@lru_cache(maxsize=64)
+def _defined_by(kind: type, names: tuple[str, ...]) -> dict[str, Any]:
+    """Those of the names that are properties or variables of the class, with their definitions."""
+    own = (name for name in names if hasattr(kind, name) and not hasattr(Node, name))
+    return {name: inspect.getattr_static(kind, name) for name in own if not callable(getattr(kind, name))}
+
+
+class Unreadable(str):
+    """Stands for the value of a property that has raised an exception, and says which."""
+
+
+def _current_value(subject: object, name: str, definition: object) -> object:
+    try:
+        # Reading a cached property would fix its value earlier than the server does.
+        return definition.func(subject) if isinstance(definition, cached_property) else getattr(subject, name)
+    except Exception as error:
+        return Unreadable(f"{type(error).__name__}: {error}")
+
+
 def fields_of(value: object) -> Mapping[str, Any] | None:
     """The attributes of any object; None if it is of a kind that has none."""
     if isinstance(value, msgspec.Struct):
@@ -66,11 +88,17 @@ class Copier:
     def __init__(self) -> None:
         self.copies: dict[str, str] = {}
         """By name, as of the last call of `changes`."""
-        self._prints: dict[str, bytes | None] = {}
+        self._prints: dict[str, object] = {}
 
-    def changes(self, subject: object) -> list[tuple[str, str]]:
-        """The names and copies of the attributes that are new or have changed. A deleted one has an empty copy."""
+    def changes(self, subject: object, named: tuple[str, ...] = ()) -> list[tuple[str, str]]:
+        """The names and copies of the attributes that are new or have changed. A deleted one has an empty copy.
+
+        A property counts only if it is `named`, because reading one such as `next_id` may change the server.
+        """
         attributes = attributes_of(subject)
+        for name, definition in _defined_by(type(subject), named).items():  # type: ignore[arg-type]
+            if name not in attributes:
+                attributes[name] = _current_value(subject, name, definition)
         found = [(name, "") for name in self.copies if name not in attributes]
         for name, _ in found:
             del self.copies[name], self._prints[name]
@@ -85,29 +113,40 @@ class Copier:
         return found
 
 
-def _fingerprint(value: object) -> bytes | None:
+def _fingerprint(value: object) -> object:
     """Far quicker to make than a copy, and most turns leave a long log as it is. None if the value has none."""
-    for encoder in _ENCODERS:
-        try:
-            return encoder.encode(value)
-        except (TypeError, ValueError, OverflowError, RecursionError):
-            continue
-    return None
+    if type(value) in SCALARS:
+        return type(value), value
+    try:
+        _Fingerprinter(written := BytesIO()).dump(value)
+    except (pickle.PicklingError, RecursionError):
+        return None
+    return written.getvalue()
+
+
+class _Fingerprinter(pickle.Pickler):
+    """Writes all that a copy would have, and is never read back.
+
+    An encoder of JSON would miss changes: it writes only the declared fields of a dataclass, and a set like a list.
+    """
+
+    def reducer_override(self, value: Any) -> Any:
+        return NotImplemented if value is str else (str, (type(value).__name__,), _parts(value))
 
 
 def _parts(value: Any) -> object:
-    """Of what the encoders do not know."""
-    return list(value) if isinstance(value, deque) else dict(value) if isinstance(value, Mapping) else _data_in(value)
+    """The contents of a value whose type is not built in."""
+    if isinstance(value, (list, tuple, set, frozenset, deque)):
+        return list(value)
+    if isinstance(value, (Enum, str, bytes, int, float)):
+        return repr(value)
+    return dict(value) if isinstance(value, Mapping) else _data_in(value)
 
 
 def _data_in(value: object) -> Mapping[str, Any] | None:
     """The fields of an object. Those of a logger, a lock or a function lead all through the process."""
     is_foreign = type(value).__module__.partition(".")[0] in sys.stdlib_module_names
     return None if callable(value) or (is_foreign and not isinstance(value, SimpleNamespace)) else fields_of(value)
-
-
-_ENCODERS = msgspec.json.Encoder(enc_hook=_parts), msgspec.msgpack.Encoder(enc_hook=_parts)
-"""Only JSON has numbers of any size, and only MessagePack has tuples as keys."""
 
 
 def copy_of(value: object) -> str:
@@ -135,7 +174,7 @@ def _tagged(value: Any, outer: tuple[object, ...]) -> Any:
     if isinstance(value, bytes | bytearray):
         return {"$": "bytes", "hex": value.hex()}
     if isinstance(value, str | int | float):
-        return value
+        return {"$": "unreadable", "error": value} if kind is Unreadable else value
     if (fields := _data_in(value)) is None:
         return LEFT_OUT
     return {"$": "object", "class": kind.__name__, "fields": _tagged(dict(fields), outer)}
@@ -183,6 +222,8 @@ def _untagged(classes: Mapping[str, Any], part: dict[str, Any]) -> Any:
     match part["$"]:
         case "bytes":
             return bytes.fromhex(part["hex"])
+        case "unreadable":
+            return Unreadable(part["error"])
         case "enum":
             return getattr(own, "__members__", {}).get(part["name"], part["name"])
         case "namedtuple":

@@ -26,6 +26,8 @@ class Input(NamedTuple):
     key: int
     wants_attributes: bool = False
     """Whether the output should have the attributes of a class."""
+    named: tuple[str, ...] = ()
+    """The names that rules mention. Properties and class variables of these names count as attributes."""
 
 
 class Output(NamedTuple):

@@ -46,6 +46,7 @@ MODULE = "own_node"
 TURN = 3.0
 """Processor seconds of one turn."""
 ROLES = ("leader", "follower", "candidate", "pre_candidate")
+TERMS = ("term", "current_term")
 
 
 class Code:
@@ -226,7 +227,7 @@ class ClassGuest(Guest):
                 lines = self._call(given, remarks)
             if not remarks and not given.wants_attributes:
                 return Output(lines)
-            changes = tuple(self._copier.changes(self.subject())) if given.wants_attributes else ()
+            changes = tuple(self._copier.changes(self.subject(), given.named)) if given.wants_attributes else ()
             return Output(lines, remarks=tuple(remarks), attributes=changes)
         except KeyboardInterrupt:
             raise
@@ -270,6 +271,8 @@ class ClassGuest(Guest):
             "term": term if type(term) is int else None,
             "last_applied": applied if type(applied) is int else None,
         }
+        if role and not (getattr(subject, "role", None) and any(hasattr(subject, name) for name in TERMS)):
+            body["is_inferred"] = True
         with suppress(TypeError):  # A store that is no JSON is not compared.
             body["store"] = msgspec.Raw(encode(getattr(subject, "store", None)))
         return [encode({"dest": STATUS, "body": body})]

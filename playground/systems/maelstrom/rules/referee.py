@@ -19,7 +19,7 @@ from msgspec.structs import replace
 from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import Body
 from playground.io.errors import nearest
-from playground.systems.maelstrom.guests.attributes import copy_of, value_of
+from playground.systems.maelstrom.guests.attributes import Unreadable, copy_of, value_of
 from playground.systems.maelstrom.guests.python_class import supervised
 from playground.systems.maelstrom.rules.declared import Declared, Violation, declared_in
 from playground.systems.maelstrom.rules.rulebook import Home, Rule, rulebook
@@ -63,6 +63,9 @@ class Referee:
         self._settings, self._epochs = settings, epochs
         self.declared = declared_in(settings)
         self.has_rules = bool(self.declared.rules)
+        book = rulebook(settings) if self.has_rules else None
+        self.named = tuple(sorted(book.named)) if book else ()
+        """The attributes that the rules may read."""
         self.held = Counter(self.declared.held)
         """By check: how often its rule was true."""
         self.broken: dict[str, Violation] = {}
@@ -216,7 +219,11 @@ class Referee:
     def _attribute(self, server: _Copy, name: str, home: Home) -> Any:
         copies, members = self._copies[server.name], self._epochs[-1]
         if name in copies:
-            return value_of(copies[name], home.classes)
+            value = value_of(copies[name], home.classes)
+            if not isinstance(value, Unreadable):
+                return value
+            if home.server is None:  # Otherwise the property runs again below, which shows its line.
+                raise AttributeError(f'the property "{name}" of {server.name} raised {value}')
         peers = [member for member in members if member != server.name]
         given = {**self._lives[server.name], "nodes": list(members), "peers": peers}
         if name in given:

@@ -65,6 +65,8 @@ class Rulebook:
         self.own, self.lab = own, lab
         self.rules: dict[str, Rule] = {}
         """By check."""
+        self.named: set[str] = set()
+        """What the rules mention that may be an attribute of a server."""
         self.requests: dict[str, dict[str, Choices]] = {}
         self.model: OwnModel | None = None
         self._has_own_workload = has_own_workload
@@ -72,9 +74,11 @@ class Rulebook:
             code = Code(own.path, own.source)
             server = code.checked()
             self._read(code, {name: inspect.getattr_static(server, name) for name in dir(server)}, server)
+            self.named.update(_named(part for rule in filter(_is_rule, _parts(code)) for part in ast.walk(rule)))
         for path, source in lab:
             code = Code(path, source)
             self._read(code, vars(code.guarded(code.execute)))
+            self.named.update(_named(_parts(code)))
 
     def _read(self, code: Code, names: Mapping[str, Any], server: type | None = None) -> None:
         """`names` are those of the class or of the lab's file. Rules may also stand beside a class."""
@@ -110,6 +114,15 @@ def _parts(code: Code) -> Iterator[ast.AST]:
     for source in code.sources:
         with suppress(SyntaxError, ValueError, RecursionError):
             yield from ast.walk(ast.parse(source))
+
+
+def _named(parts: Iterable[ast.AST]) -> Iterator[str]:
+    """The names after a dot, and the strings that `getattr` may be given."""
+    for part in parts:
+        if isinstance(part, ast.Attribute):
+            yield part.attr
+        elif isinstance(part, ast.Constant) and isinstance(part.value, str) and part.value.isidentifier():
+            yield part.value
 
 
 def _requests(workload: dict[Any, Any], path: str) -> dict[str, dict[str, Choices]]:
@@ -176,9 +189,21 @@ def with_declarations(spec: Spec, code: Code | None, is_trusted: bool) -> Spec:
         requests=book.requests,
         has_model=book.model is not None,
         has_assertions=_asserts(parts) > sum(_asserts(ast.walk(rule)) for rule in filter(_is_rule, parts)),
-        handles_members=any(getattr(part, "name", "") == "on_members_changed" for part in parts),
+        handles_members=_handles_members(parts),
     )
     return with_settings(spec, declared=declared.text)
+
+
+def _handles_members(parts: list[ast.AST]) -> bool:
+    """Whether the class has the hook. A method of its name may also handle a message, or be the class's own helper."""
+    name = "on_members_changed"
+    is_called = any(isinstance(part, ast.Call) and ast.unparse(part.func) == f"self.{name}" for part in parts)
+    for method in (part.args for part in parts if isinstance(part, ast.FunctionDef) and part.name == name):
+        parameters = [parameter.arg for parameter in (*method.posonlyargs, *method.args)]
+        takes_two = len(parameters) - len(method.defaults) == 3 or method.vararg
+        if "epoch" in parameters[2:] or (takes_two and not is_called):
+            return True
+    return False
 
 
 def _is_rule(part: ast.AST) -> bool:

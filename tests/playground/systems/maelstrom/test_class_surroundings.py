@@ -14,6 +14,7 @@ from helpers.own_nodes import failures, scenario, subclass, verdict
 
 from algorithms.machine import Note
 from nodes.observation import Turn
+from playground.cli.main import _main
 from playground.runs.measuring import run_scenario as run
 from playground.runs.run import Run
 from playground.systems.maelstrom.guests.attributes import LEFT_OUT, Copier, Fields, copy_of, value_of
@@ -156,3 +157,49 @@ def test_only_changed_attributes_are_copied_again() -> None:
     subject.term = 2
     del subject.gone
     assert copier.changes(subject) == [("gone", ""), ("term", "2")]
+
+
+def test_a_change_is_noticed_although_json_would_not_show_it() -> None:
+    @dataclass
+    class Account:
+        owner: str
+
+    subject, copier = Fields(account=Account("a"), votes=[1], limits=[None], keys={1: 0}), Copier()
+    copier.changes(subject)
+    subject.account.balance, subject.votes, subject.limits, subject.keys = 1, {1}, [float("inf")], {"1": 0}
+    assert list(dict(copier.changes(subject))) == ["account", "votes", "limits", "keys"]
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        echo("self.send('n0', 'members_changed')", more="def on_members_changed(self, m): assert m['src']"),
+        echo("self.send('n0', 'members_changed')"),
+        echo("self.on_members_changed({1}, {2})", more="def on_members_changed(self, old, new): new - old"),
+    ],
+)
+def test_the_name_of_the_hook_for_members_may_mean_something_else(source: str) -> None:
+    assert failures(run(scenario("echo", source))) == {}
+
+
+@pytest.mark.parametrize(
+    ("workload", "attribute", "first", "is_checked"),
+    [
+        ("g-set", "role", "leader", True),
+        ("g-set", "state", "follower", False),
+        ("lin-kv", "state", "leader", False),
+        ("lin-kv", "state", "follower", True),
+        ("election", "status", "leader", True),
+    ],
+)
+def test_an_inferred_role_is_checked_only_where_a_leader_is_elected(workload, attribute, first, is_checked) -> None:
+    start = f"def on_start(self): self.{attribute}, self.term = {first!r}, 1; self.set_timer('t', 0.1)\n"
+    result = verdict(scenario(workload, subclass("Echo", f"{start}def on_timer(self, _): self.{attribute} = 'leader'")))
+    assert ("one-leader" in failures(result)) == is_checked
+    assert ("unelected" in [remark.kind for remark in result.effort.remarks]) != is_checked
+
+
+@pytest.mark.parametrize(("stated", "code"), [("", 0), ("faults = 'partition'", 3)])
+def test_a_single_server_misses_partitions_only_if_it_asks_for_them(stated: str, code: int, tmp_path) -> None:
+    (tmp_path / "mine.py").write_text(subclass("Echo", f"workload = 'echo'\n{stated}"))
+    assert _main(["run", str(tmp_path / "mine.py")]) == code

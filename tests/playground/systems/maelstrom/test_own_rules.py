@@ -272,3 +272,22 @@ def test_the_rules_of_a_lab_run_outside_the_sandbox(lab: Path) -> None:
 def test_a_single_test_of_a_lab_has_its_rules(lab: Path, capsys) -> None:
     assert _main(["run", str(next(lab.glob("1-*/*.toml"))), "--node", str(lab.parent / "echo.py")]) == 1
     assert "nobody-counts-too-far" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize(
+    "members",
+    [
+        "total = 0\ndef note(self): type(self).total += 1",
+        "total = property(lambda self: self.load('total', 0))\ndef note(self): self.save('total', self.total + 1)",
+        "total = property(lambda self: len(SEEN))\ndef note(self): SEEN.append(1)",
+    ],
+)
+def test_a_rule_sees_the_current_value_of_a_property_or_class_variable(members: str) -> None:
+    body = f"{members}\ndef on_echo(self, m): self.note(); super().on_echo(m)\n"
+    source = f"{MARKS}SEEN = []\n" + subclass("Echo", f"{body}@always\ndef r(self): return self.total < 3")
+    assert "n0 has total=3" in failures(run(scenario("echo", source)))["r"]
+
+
+def test_a_property_that_no_rule_names_is_never_read() -> None:
+    rule = "@property\ndef next_id(self): self.count = -9\n@always\ndef r(self): return self.count >= 0"
+    assert failures(run(ruled(rule))) == {}
