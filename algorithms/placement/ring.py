@@ -22,7 +22,7 @@ from math import ceil, inf
 from algorithms.placement.hashing import hash_named
 from algorithms.placement.members import Member, check_known, check_removable, checked_length, checked_members
 
-__all__ = ["HashRing", "Member", "ring_of"]
+__all__ = ["HashRing", "InitialTokens", "Member", "ring_of"]
 
 MAX_RINGS = 64
 """How many rings `ring_of` keeps."""
@@ -30,6 +30,9 @@ MAX_TOKENS = 1_000_000
 """The most tokens of one member, so that a mistyped weight does not fill the memory."""
 KEPT_HOMES = 256
 """For how many keys a ring remembers the preference list."""
+
+InitialTokens = tuple[tuple[str, tuple[int, ...]], ...]
+"""Nodes, each with the positions that replace its first hashed tokens."""
 
 
 @dataclass(frozen=True, slots=True, repr=False)
@@ -46,6 +49,7 @@ class HashRing:
     hash: str = "blake2b"
     load_bound: float | None = None
     zones: bool = True
+    initial_tokens: InitialTokens = ()
     nodes: tuple[str, ...] = field(init=False, compare=False)
     """All nodes, by name."""
     position: Callable[[str], int] = field(init=False, compare=False)
@@ -67,16 +71,20 @@ class HashRing:
             raise ValueError(f"a node has at least 1 virtual node, not {self.virtual_nodes}")
         if self.load_bound is not None and not 1 < self.load_bound < inf:
             raise ValueError(f"the load bound is {self.load_bound:g}; it must be above 1, for example 1.25")
-        kind = hash_named(self.hash)
-        bounds, owners = continuum([(each.name, kind.tokens(each.name, self.tokens_of(each))) for each in members])
+        bounds, owners = continuum([(each.name, self._positions_of(each)) for each in members])
         self._keep("members", tuple(members))
         self._keep("nodes", tuple(member.name for member in members))
-        self._keep("position", kind.of)
+        self._keep("position", hash_named(self.hash).of)
         self._keep("bounds", bounds)
         self._keep("_owners", owners)
         self._keep("_zones", zones_of(self.members) if self.zones else None)
         self._keep("_lists", {})
         self._keep("_homes", {})
+
+    def _positions_of(self, member: Member) -> tuple[int, ...]:
+        count = self.tokens_of(member)
+        given = dict(self.initial_tokens).get(member.name, ())[:count]
+        return (*given, *islice(hash_named(self.hash).tokens(member.name, count), len(given), None))
 
     def _keep(self, name: str, value: object) -> None:
         object.__setattr__(self, name, value)
@@ -86,7 +94,7 @@ class HashRing:
 
     def __reduce__(self) -> tuple[Callable[..., HashRing], tuple[object, ...]]:
         """Pickle only what the ring was made from. Loading it returns the ring that the process has already."""
-        return ring_of, (self.members, self.virtual_nodes, self.hash, self.load_bound, self.zones)
+        return ring_of, (self.members, self.virtual_nodes, self.hash, self.load_bound, self.zones, self.initial_tokens)
 
     # ---------------------------------------------------------------- keys
 
@@ -173,7 +181,7 @@ class HashRing:
         return self._of(tuple(new))
 
     def _of(self, members: tuple[Member, ...]) -> HashRing:
-        return HashRing(members, self.virtual_nodes, self.hash, self.load_bound, self.zones)
+        return HashRing(members, self.virtual_nodes, self.hash, self.load_bound, self.zones, self.initial_tokens)
 
 
 def ring_of(
@@ -182,12 +190,13 @@ def ring_of(
     hash: str = "blake2b",
     load_bound: float | None = None,
     zones: bool = True,
+    initial_tokens: InitialTokens = (),
 ) -> HashRing:
     """The ring of these members. All callers share one value, because hundreds of machines may need it.
 
     The lookup compares every member, so keep the ring where it is needed for each key.
     """
-    return _made(members, virtual_nodes, hash, load_bound, zones)
+    return _made(members, virtual_nodes, hash, load_bound, zones, initial_tokens)
 
 
 _made = lru_cache(MAX_RINGS)(HashRing)

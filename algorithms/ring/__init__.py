@@ -6,7 +6,9 @@ To follow a request, read `coordinator` and then `writes` or `reads`, where both
 side are. Four modules repair what a request leaves behind: `handoff` delivers hints, `anti_entropy` compares replicas,
 `strays` hands on keys of other nodes, and `tombstones` drops deleted ones.
 
-To follow a change of members, read `epochs`, `agreement` and `range_transfer`. `swim` finds out which nodes are alive.
+To follow a change of members, read `epochs`, `agreement` and `range_transfer`. `swim` finds out which nodes are alive,
+and `eviction` removes those that stay dead.
+
 `state` has everything that a server knows, and `versions` what it knows of a key.
 
 Nothing here computes a key's place: that is `algorithms.placement`.

@@ -46,7 +46,7 @@ def change_request(state: State, source: str, message: ChangeRequest) -> None:
         return  # The network delivered the request twice.
     state.transition.pending.append(PendingChange(source, message, state.now + PATIENCE))
     if state.proposal is None:
-        _propose_next(state)
+        propose_next(state)
 
 
 def _is_done(ring: Ring, request: ChangeRequest) -> bool:
@@ -110,7 +110,15 @@ def _with_change(state: State, change: Change) -> Ring:
     changed = Ring(ring.epoch + 1, ring.members, () if goal == ring.members else goal, state.name, ring.departed)
     done = [each.request for each in state.transition.pending if _is_so(changed, each.request.change)]
     changes = reduce(add, map(_dot_of, done), ring.changes)
-    return msgspec.structs.replace(changed, changes=changes)
+    evicted = tuple(member for member in ring.evicted if member.name != change.node)
+    return msgspec.structs.replace(changed, changes=changes, evicted=evicted)
+
+
+def _with_automatic_change(state: State, change: Change) -> Ring:
+    """Like `_with_change`, but the table remembers a member that is removed, with its weight."""
+    changed = _with_change(state, change)
+    removed = tuple(member for member in state.ring.goal if member not in changed.goal)
+    return msgspec.structs.replace(changed, evicted=changed.evicted + removed)
 
 
 def _settled(state: State) -> Ring:
@@ -118,19 +126,22 @@ def _settled(state: State) -> Ring:
     ring = state.ring
     stay = [member.name for member in ring.coming]
     departed = tuple(sorted(name for name in dict.fromkeys((*ring.departed, *ring.names)) if name not in stay))
-    return Ring(ring.epoch + 1, ring.coming, (), state.name, departed, ring.changes)
+    return Ring(ring.epoch + 1, ring.coming, (), state.name, departed, ring.changes, ring.evicted)
 
 
 def _next_ring(state: State) -> Ring | None:
-    """The table to propose: the end of the move comes first, then the oldest pending change."""
+    """The table to propose: the end of the move comes first, then the oldest pending change, then the operator's."""
     if state.transition.settling and state.transition.waits_until <= state.now:
         return _settled(state)
     if state.transition.pending:
         return _with_change(state, state.transition.pending[0].request.change)
+    if (plan := state.transition.plan) and plan.is_confirmed:
+        return _with_automatic_change(state, plan.change)
     return None
 
 
-def _propose_next(state: State) -> None:
+def propose_next(state: State) -> None:
+    """Propose the next table, if there is a reason for one."""
     state.proposal = None
     ring = _next_ring(state)
     if ring is None:
@@ -197,6 +208,7 @@ def adopt(state: State, ring: Ring) -> None:
     state.proposal = None
     state.cancel_timer("proposal")
     state.transition.held, state.transition.settling = {}, False
+    state.transition.plan = None
     state.tombstones.ring_changed()
     anti_entropy.drop_all(state)
     range_transfer.ring_changed(state)
@@ -206,7 +218,7 @@ def adopt(state: State, ring: Ring) -> None:
     _answer_settled_requests(state)
     settle_if_all_hold(state)
     if state.proposal is None:
-        _propose_next(state)
+        propose_next(state)
 
 
 def _answer_settled_requests(state: State) -> None:
@@ -272,4 +284,4 @@ def settle(state: State) -> None:
     if state.transition.settling and state.transition.waits_until > state.now:
         state.set_timer("settle", state.transition.waits_until - state.now)
     elif state.transition.settling and state.proposal is None:
-        _propose_next(state)
+        propose_next(state)

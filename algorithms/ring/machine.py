@@ -29,6 +29,7 @@ from algorithms.ring import (
     anti_entropy,
     coordinator,
     epochs,
+    eviction,
     handoff,
     leaving,
     range_transfer,
@@ -72,6 +73,8 @@ class RingMachine:
             effects.append(Answer(event.request_id, Failed("a ring server takes requests as messages")))
         else:
             assert_never(event)
+        if state.settings.remove_dead_after:
+            eviction.watch(state)
         return effects
 
     def view(self) -> RingView:
@@ -180,6 +183,8 @@ HANDLERS = handlers(
     epochs.ring_is,
     epochs.accepted,
     epochs.ranges_held,
+    eviction.who_is_dead,
+    eviction.dead_nodes,
     leaving.hints_kept,
     which_ring,
     agreement.prepare,
@@ -235,6 +240,7 @@ TIMERS = {
     "unheard": range_transfer.retry_unheard,
     "settle": epochs.settle,
     "proposal": epochs.proposal_timed_out,
+    eviction.TIMER: eviction.poll,
 }
 NUMBERED_TIMERS: dict[str, Callable[[State, int], None]] = {
     "exchange": anti_entropy.timed_out,

@@ -65,7 +65,8 @@ class Membership:
     """Which nodes seem to be alive, the news to pass on, and the probes under way."""
 
     __slots__ = (
-        "asked_for", "flaps", "incarnation", "news", "order", "probes", "round", "sequence", "standing", "unreachable",
+        "asked_for", "dead", "flaps", "incarnation", "news", "order", "probes", "round", "sequence", "standing",
+        "unreachable",
     )  # fmt: skip
 
     def __init__(self) -> None:
@@ -73,6 +74,8 @@ class Membership:
         """The node's own number. Only the node itself raises it, to refute a suspicion (4.2)."""
         self.standing: dict[str, Status] = {}
         """The latest status of each node of which there was news. The others count as alive."""
+        self.dead: dict[str, None] = {}
+        """Those of them that count as dead."""
         self.news = News()
         self.order: list[str] = []
         """The nodes to probe in this round, the next one last (4.3)."""
@@ -92,6 +95,10 @@ class Membership:
         if status.status == ALIVE and not self.is_alive(status.node):
             self.flaps[status.node] = self.flaps.get(status.node, 0) + 1
         self.standing[status.node] = status
+        if status.status == DEAD:
+            self.dead[status.node] = None
+        else:
+            self.dead.pop(status.node, None)
 
     def is_alive(self, node: str) -> bool:
         """Whether the node is neither suspected nor dead."""

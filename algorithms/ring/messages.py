@@ -338,6 +338,19 @@ class Ack(Record, frozen=True):
     news: tuple[Status, ...]
 
 
+class WhoIsDead(Record, frozen=True):
+    """Ask a member what it knows, before a node is evicted or joins again."""
+
+    poll: int
+
+
+class DeadNodes(Record, frozen=True):
+    """The nodes that the sender takes for dead."""
+
+    poll: int
+    nodes: tuple[str, ...]
+
+
 Message = (
     ReadRequest
     | WriteRequest
@@ -364,5 +377,7 @@ Message = (
     | Ping
     | PingRequest
     | Ack
+    | WhoIsDead
+    | DeadNodes
 )
 """What a server can receive. Clients receive only `RingResponse` and `ClientAck`."""

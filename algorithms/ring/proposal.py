@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from algorithms.machine import Record
+from algorithms.ring.commands import AddNode, RemoveNode
 from algorithms.ring.messages import Ballot, ChangeRequest, Promise
 from algorithms.ring.table import Ring
 
@@ -46,14 +47,30 @@ class PendingChange:
         self.source, self.request, self.until = source, request, until
 
 
+class OperatorPlan:
+    """A change of members that the server wants to make without a request (`eviction`)."""
+
+    __slots__ = ("answers", "change", "is_confirmed", "poll")
+
+    def __init__(self, change: AddNode | RemoveNode) -> None:
+        self.change = change
+        self.poll = 0
+        """The number of the latest poll; 0 during the countdown."""
+        self.answers: dict[str, bool] = {}
+        """By member: whether it takes the node for dead."""
+        self.is_confirmed = False
+        """Whether the answers support the change, so that it may be proposed."""
+
+
 class Transition:
     """The intended content of the next epoch. None of it is on disk: clients and members ask again."""
 
-    __slots__ = ("held", "pending", "settling", "waits_until")
+    __slots__ = ("held", "pending", "plan", "settling", "waits_until")
 
     def __init__(self) -> None:
         self.pending: list[PendingChange] = []
         """In the order in which they were asked for."""
+        self.plan: OperatorPlan | None = None
         self.held: dict[str, None] = {}
         """The nodes that hold everything that they gain in this epoch."""
         self.settling = False

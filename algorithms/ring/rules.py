@@ -101,6 +101,13 @@ EPOCH_OF_NEW_SHARES = EPOCH.worded(
 EPOCH_REVERTED = EPOCH.worded(
     "@ enter[s] ring epoch {epoch}, which cancels a membership change. The members are still {members}."
 )
+EVICT = Rule(
+    "ring.operator",
+    "Ceph, mon_osd_down_out_interval",
+    "@ propose[s] to remove {peer} from the ring: the countdown is over, and a majority takes it for dead.",
+)
+"""A node that stays dead is removed without a request, and joins again when it is back."""
+REJOIN = EVICT.worded("@ propose[s] to join the ring again, after being removed as dead.")
 TRANSFER = Rule("ring.4.9.transfer", "Dynamo 4.9", "@ take[s] over {count:,} range(s) of keys.")
 """A node takes over the ranges that it gains."""
 RESUME_TRANSFER = TRANSFER.worded(

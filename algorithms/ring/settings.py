@@ -77,3 +77,9 @@ class RingSettings(Record, frozen=True):
     i to node i mod n, so a change of members moves most of the data."""
     buckets: int = 60
     """The number of buckets with `placement = "modulo"`."""
+    initial_tokens: tuple[str, ...] = ()
+    """Where a node's first tokens are, in percent of the way round the ring, as in `["n1=0 50", "n2=25 75"]`
+    (Cassandra's initial_token). All other tokens are hashed from their node's name."""
+    remove_dead_after: Microseconds = 0
+    """How long a node may count as dead before it is removed from the ring automatically (Ceph's
+    mon_osd_down_out_interval). It joins again when it is back. With 0, only `remove node` removes a node."""

@@ -12,9 +12,9 @@ from collections.abc import Callable, Mapping
 from functools import lru_cache
 
 from algorithms.machine import Record
-from algorithms.placement.fixed_buckets import buckets_of
+from algorithms.placement.fixed_buckets import TOP, buckets_of
 from algorithms.placement.hashing import hash_named
-from algorithms.placement.ring import HashRing, Member, ring_of
+from algorithms.placement.ring import HashRing, InitialTokens, Member, ring_of
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.versions import VectorClock
 
@@ -34,6 +34,8 @@ class Ring(Record, frozen=True):
     changes: VectorClock = VectorClock()
     """Every change request that led to this table, by client and sequence. A late copy of a request is recognized even
     if its change has been reverted since."""
+    evicted: tuple[Member, ...] = ()
+    """The nodes that were removed because they were dead, and not on request. They join again by themselves."""
 
     @property
     def names(self) -> tuple[str, ...]:
@@ -92,7 +94,16 @@ def placement(members: tuple[Member, ...], settings: RingSettings) -> HashRing:
     """The hash ring of these members. All callers share one value."""
     if settings.placement == "modulo":
         return buckets_of(members, settings.buckets, settings.hash)
-    return ring_of(members, settings.virtual_nodes, settings.hash)
+    return ring_of(
+        members, settings.virtual_nodes, settings.hash, initial_tokens=initial_tokens(settings.initial_tokens)
+    )
+
+
+@lru_cache(maxsize=16)
+def initial_tokens(entries: tuple[str, ...]) -> InitialTokens:
+    """The positions that entries such as `n1=0 50` stand for."""
+    pairs = (each.split("=") for each in entries)
+    return tuple((node, tuple(int(float(each) / 100 * TOP) for each in percents.split())) for node, percents in pairs)
 
 
 def position_of(settings: RingSettings) -> Callable[[str], int]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import TYPE_CHECKING
 
 from algorithms.machine import Record
@@ -18,12 +19,14 @@ if TYPE_CHECKING:
 RANGES: Ranges = {
     **dict.fromkeys(("n", "r", "w"), NODES),
     "virtual_nodes": Range(1, 1_000),
-    **dict.fromkeys(("hint_lifetime", "tombstone_grace"), TIME_OR_NONE),
+    **dict.fromkeys(("hint_lifetime", "tombstone_grace", "remove_dead_after"), TIME_OR_NONE),
     "buckets": Range(1, 10_000),
     "transfer_chunk": SOME,
     "preloaded_keys": Range(0, 10_000),
 }
 CLIENT_RANGES: Ranges = {"chunks_at_once": Range(1, 1_000)}
+
+TOKENS = re.compile(r"([^\s=]+)=((?: *[0-9]{1,2}(?:\.[0-9]{1,9})?(?= |$))+) *")
 
 VARIABLES = (
     Variable("n", "replicas (N)", "Each key is stored on so many machines.", flag="--n"),
@@ -47,6 +50,7 @@ def check(table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
         raise table.wrong("hash", str(error)) from None
     check_reach(table, settings.n, settings.r, settings.w, nodes)
     _check_zones(table, settings.zones, nodes)
+    _check_tokens(table, settings.initial_tokens)
 
 
 def check_reach(table: Table, n: int, r: int, w: int, nodes: tuple[str, ...]) -> None:
@@ -76,6 +80,21 @@ def _check_zones(table: Table, zones: tuple[str, ...], nodes: tuple[str, ...]) -
         if node in seen:
             raise table.wrong("zones", f"{node} is in two zones; a node is in one zone")
         seen[node] = None
+
+
+def _check_tokens(table: Table, entries: tuple[str, ...]) -> None:
+    """An entry may name any node, since it may be added later."""
+    owners: dict[float, str] = {}
+    for entry in entries:
+        if not (match := TOKENS.fullmatch(entry)):
+            sentence = f'"{entry}" is not a node with percentages below 100; write it like "n1=0 37.5"'
+            raise table.wrong("initial_tokens", sentence)
+        if match[1] in owners.values():
+            raise table.wrong("initial_tokens", f"{match[1]} has two entries; write all its tokens in one")
+        for percent in map(float, match[2].split()):
+            if percent in owners:
+                raise table.wrong("initial_tokens", f'"{entry}": {owners[percent]} already has a token at {percent:g}')
+            owners[percent] = match[1]
 
 
 def _nearest(word: str, nodes: tuple[str, ...]) -> str:

@@ -337,6 +337,7 @@ def _unrest(world: World, service: str) -> Iterator[str]:
         yield f"no server of {service} is up"
         return
     yield from (f"{name} is a member and is down" for name in ring.everyone if name not in states)
+    yield from (f"{each.name} has yet to join again" for each in ring.evicted if each.name in states)
     if ring.coming:
         yield f"ranges still move in epoch {ring.epoch}"
     for name, state in states.items():

@@ -11,6 +11,7 @@ from algorithms.ring.messages import (
     ClientAck,
     ClientPing,
     Compare,
+    DeadNodes,
     Differ,
     Fetch,
     Fetched,
@@ -30,6 +31,7 @@ from algorithms.ring.messages import (
     Store,
     Stored,
     WhichRing,
+    WhoIsDead,
     WriteRequest,
 )
 from tui.drawing.glyphs import Kind
@@ -42,6 +44,7 @@ KINDS: dict[type[Record], Kind] = {
     Compare: Kind.COMPARE, Differ: Kind.COMPARE, FetchKeys: Kind.KEYS, KeysFetched: Kind.KEYS,
     MayForget: Kind.COMPARE, StillKept: Kind.COMPARE,
     RingIs: Kind.TABLE, WhichRing: Kind.TABLE, RangesHeld: Kind.TABLE, HintsKept: Kind.TABLE,
+    WhoIsDead: Kind.TABLE, DeadNodes: Kind.TABLE,
     Prepare: Kind.PROPOSAL, Accept: Kind.PROPOSAL, Promise: Kind.AGREEMENT, Accepted: Kind.AGREEMENT,
     Ping: Kind.PING, PingRequest: Kind.PING, Ack: Kind.PING, ClientPing: Kind.PING, ClientAck: Kind.PING,
 }  # fmt: skip
@@ -113,6 +116,10 @@ def _ring_words(message: Record) -> str:
             return f"ping {target} for me"
         case Ack(node=node):
             return f"{node} lives"
+        case WhoIsDead():
+            return "who is dead?"
+        case DeadNodes(nodes=nodes):
+            return f"dead: {' '.join(nodes) or 'nobody'}"
         case RingIs(ring=ring):
             return f"epoch {ring.epoch}"
         case WhichRing(epoch=epoch):

@@ -128,7 +128,10 @@ class Epochs(Part):
                 self.broken(name, f"changes the owners in epoch {ring.epoch} before {who} holds its ranges", MOVES)
         if lost := [each for each in (*before.names, *before.departed) if each not in (*ring.names, *ring.departed)]:
             self.broken(name, f"forgets the former member {lost[0]} in epoch {ring.epoch}", MOVES)
-        if not within(before.changes, ring.changes) or (ring.goal != before.goal and ring.changes == before.changes):
+        if {*ring.evicted} - {*before.evicted} and len(ring.goal) < state.settings.n:
+            self.broken(name, f"evicts a node in epoch {ring.epoch}, and leaves fewer nodes than replicas", DURABILITY)
+        is_requested = ring.goal != before.goal and ring.evicted == before.evicted
+        if not within(before.changes, ring.changes) or (is_requested and ring.changes == before.changes):
             self.broken(name, f"enters epoch {ring.epoch} with a table that omits a completed request", PAXOS)
 
     # ------------------------------------------------------------ leaving

@@ -32,6 +32,8 @@ def needed_timers(state: State, indirect: Container[int]) -> Iterator[str]:
         yield "moving"
     if state.unheard:
         yield "unheard"
+    if state.transition.plan is not None and not state.transition.plan.is_confirmed:
+        yield "operator"
     if state.proposal is not None or state.transition.pending:
         yield "proposal"
     elif state.transition.settling:
