@@ -125,4 +125,5 @@ def test_no_record_of_a_replicated_log_has_a_later_field():
     for kind in RECORD_KINDS:
         if kind.__module__.startswith("algorithms.") and kind.__module__ in sys.modules:
             fields.learn(kind)
-    assert [tag for tag, *_ in fields._kinds if not tag.endswith(("Settings", "Request", "Response"))] == []
+    in_no_log = ("Settings", "Request", "Response", "Ring")  # The ring keeps its table in a cell of its own.
+    assert [tag for tag, *_ in fields._kinds if not tag.endswith(in_no_log)] == []
