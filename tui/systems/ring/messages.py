@@ -84,7 +84,7 @@ def ring_words(message: Record) -> str:
         case Fetched(key=key, versions=versions):
             return f"{key}: {counted(len(versions.siblings), 'version')}"
         case _:
-            return _range_words(message) or _ring_words(message)
+            return _range_words(message) or _failure_words(message) or _ring_words(message)
 
 
 def _range_words(message: Record) -> str:
@@ -107,8 +107,8 @@ def _range_words(message: Record) -> str:
             return ""
 
 
-def _ring_words(message: Record) -> str:
-    """Messages about membership and failures."""
+def _failure_words(message: Record) -> str:
+    """Messages about who is alive."""
     match message:
         case Ping() | ClientPing():
             return "ping"
@@ -120,6 +120,13 @@ def _ring_words(message: Record) -> str:
             return "who is dead?"
         case DeadNodes(nodes=nodes):
             return f"dead: {' '.join(nodes) or 'nobody'}"
+        case _:
+            return ""
+
+
+def _ring_words(message: Record) -> str:
+    """Messages about membership."""
+    match message:
         case RingIs(ring=ring):
             return f"epoch {ring.epoch}"
         case WhichRing(epoch=epoch):
