@@ -26,7 +26,13 @@ if hasattr(signal, "SIGHUP") and signal.getsignal(signal.SIGHUP) is signal.SIG_I
 
 NEED_LINUX = ["playground/cli/test_hostile_input.py", "playground/cli/test_unwanted_ends.py"]
 """They watch processes through /proc."""
-NEED_UNIX = ["test_install.py", "test_readme.py", "tui/test_monkey.py", "tui/test_terminal.py"]
+NEED_UNIX = [
+    "test_install.py",
+    "test_readme.py",
+    "test_released_manuals.py",
+    "tui/test_monkey.py",
+    "tui/test_terminal.py",
+]
 """They use pseudo-terminals or a POSIX shell."""
 collect_ignore = {"linux": [], "win32": NEED_LINUX + NEED_UNIX}.get(sys.platform, NEED_LINUX)
 

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import csv
 from contextlib import contextmanager, redirect_stderr, redirect_stdout
 from io import StringIO
+from pathlib import Path
 from typing import NamedTuple
 
 import pytest
@@ -56,3 +58,12 @@ def other_code(late_from=None):
         patch.setattr(release, "_code_hash", lambda: "0000beef")
         patch.setattr(nodes.environment.Environment, "_start_sync", late)
         yield
+
+
+def assert_same_marks(lab):
+    """Grading the folder `class` gives the columns and marks of `class.csv`."""
+    then = list(csv.DictReader(Path("class.csv").read_text("utf-8").splitlines()))
+    now = list(csv.DictReader(playground("grade", lab, "class", "--csv").out.splitlines()))
+    columns = [column for column in then[0] if column != "note"]
+    assert list(now[0])[: len(then[0])] == list(then[0])
+    assert [[row[column] for column in columns] for row in now] == [[row[column] for column in columns] for row in then]

@@ -1,12 +1,11 @@
 """The files of commit eb81e2bd open as the tables of its README in tests/released say."""
 
-import csv
 import re
 import shutil
 from pathlib import Path
 
 import pytest
-from helpers.releases import playground
+from helpers.releases import assert_same_marks, playground
 
 FOLDER = Path(__file__).parents[3] / "released" / "eb81e2bd"
 README = (FOLDER / "README.md").read_text("utf-8")
@@ -40,8 +39,4 @@ def test_the_failure_of_a_program_repeats(monkeypatch):
 
 @pytest.mark.slow
 def test_a_class_keeps_its_columns_and_marks():
-    then = list(csv.DictReader(Path("class.csv").read_text("utf-8").splitlines()))
-    now = list(csv.DictReader(playground("grade", "echo-lab", "class", "--csv").out.splitlines()))
-    columns = [column for column in then[0] if column != "note"]
-    assert list(now[0])[: len(then[0])] == list(then[0])
-    assert [[row[column] for column in columns] for row in now] == [[row[column] for column in columns] for row in then]
+    assert_same_marks("echo-lab")
