@@ -7,12 +7,22 @@ from collections.abc import Sequence
 import msgspec
 
 from playground.checks.verdict import CheckResult, Finding
-from playground.session.events.explanation import evidence, explanation
+from playground.runs.predicates import calls_in
+from playground.runs.results.run_result import STEPS, RunResult
+from playground.runs.run import Run
+from playground.session.events.explanation import LAST, evidence, explanation
 from playground.session.events.happening import Happening
 from playground.session.events.lines import event, text_lines
 from playground.session.events.run_log import RunLog
+from playground.session.language.conditions import Call, Word
+from playground.session.language.steps import Expect, ExpectFor
 from playground.session.recording import Recording
 from playground.session.session import Session, play_again
+
+FEW = 6
+"""How many events a report shows above the services' figures."""
+HARM = {"lost-writes": ("lost-write", "acknowledged-writes"), "stale-reads": ("fresh-reads", "linearizable")}
+"""By question: the checks that describe what it counts."""
 
 
 def first_violation(checks: Sequence[CheckResult]) -> tuple[CheckResult, Finding] | None:
@@ -30,7 +40,7 @@ def _order(found: tuple[CheckResult, Finding]) -> tuple[bool, bool, int]:
     return finding.at is None, finding.lasting, finding.at or 0
 
 
-def what_led(recording: Recording, checks: Sequence[CheckResult], given: str = "") -> list[str]:
+def what_led(recording: Recording, checks: Sequence[CheckResult], given: str = "", limit: int = LAST) -> list[str]:
     """The events before the first violation, with a heading. Repeats the run up to there.
 
     Where the violation only begins at its time, half of the events are those that follow it.
@@ -40,11 +50,46 @@ def what_led(recording: Recording, checks: Sequence[CheckResult], given: str = "
         return []
     check, finding = first
     log = replayed(recording, recording.until if finding.lasting or finding.at is None else finding.at, given)
-    events = explanation(log.lines, finding, check.service)
+    events = explanation(log.lines, finding, check.service, limit)
     at = "the end" if finding.at is None else f"{finding.at / 1e6:.3f} s"
     side = "around" if finding.lasting and finding.at is not None else "before"
     heading = f"what happened {side} {at}, when the check `{check.name}` failed (--events prints all events):"
     return [heading, *text_lines(events, len(recording.spec.services), rules=False)]
+
+
+def story_of(running: Run, result: RunResult) -> list[str]:
+    """What explains a failed run. A figure that was not as expected has its cause long before the `expect`."""
+    first = first_violation(result.checks)
+    unmet = first[1].which if first and first[0].name == STEPS else ""
+    for line in running.scenario.lines:
+        if unmet == f"line {line.number}" and isinstance(line.step, Expect | ExpectFor):
+            calls = list(calls_in(line.step.condition))
+            if len(calls) == 1 and (story := _behind_figure(calls[0], running, result)):
+                return story
+    return what_led(running.recording, result.checks, result.given, FEW if result.overview else LAST)
+
+
+def _behind_figure(call: Call, running: Run, result: RunResult) -> list[str]:
+    """The first lost write or stale read, or the events around the longest outage or wait. Empty if there is none."""
+    services = [name for name in running.histories if call.arguments[:1] in ((), (Word(name),))]
+    for check in result.checks:
+        if check.service in services and check.findings and check.name.endswith(HARM.get(call.function, ())):
+            return [f"  the first, in {check.service}: {check.findings[0].in_words}"]
+    waits: list[tuple[int, int, str]] = []
+    for name in services if call.function in ("outage", "availability", "latency") else ():
+        experience = running.experience(name)
+        if call.function == "outage":
+            waits += [(len(outage), outage.start, name) for outage in experience.outages]
+        else:
+            waits += [(slow.took, slow.began, name) for slow in filter(experience.is_troubled, experience.attempts)]
+    if not waits:
+        return []
+    took, since, service = max(waits)
+    log = replayed(running.recording, since + took - 1, result.given)
+    events = explanation(log.lines, Finding("", since + took), service, FEW)
+    what = "outage" if call.function == "outage" else "wait"
+    heading = f"the longest {what} at {service} lasted from {since / 1e6:.3f} s to {(since + took) / 1e6:.3f} s:"
+    return [heading, *text_lines(events, 1, rules=False)]
 
 
 def replayed(recording: Recording, until: int, given: str = "") -> RunLog:

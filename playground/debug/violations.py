@@ -39,7 +39,9 @@ def checked(run: Recording | Scenario) -> Run:
 
 def violation(running: Run, name: str = "", expect: Expectations = NO_EXPECTATIONS) -> CheckResult:
     """The check that `choose` takes among those of a run from `checked`. Raises BadInput if there is none."""
-    return choose([each for each in running.result().checks if each.verdict == "fail"], name, expect)
+    result = running.result()
+    failed = [check for check in result.checks if check.verdict == "fail" or check.name in result.excused]
+    return choose(failed, name, replace(expect, may_fail=(*expect.may_fail, *result.excused)))
 
 
 def choose(failed: Sequence[CheckResult], name: str, expect: Expectations, anyway: Collection[str] = ()) -> CheckResult:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 from decimal import Decimal
+from itertools import count
 from typing import assert_never
 
 from nodes.faults import Constant, Exponential, Latency, Uniform
@@ -121,6 +122,14 @@ def read_share(text: str) -> float:
 def write_share(share: float) -> str:
     """0.2 as "20%"."""
     return f"{_plain(Decimal(repr(share)) * 100)}%"
+
+
+def time_ticks(since: int, until: int, most: int) -> list[tuple[int, str]]:
+    """Up to `most` round instants (us) for an axis, with their labels."""
+    steps = (digit * 10**power for power in count() for digit in (1, 2, 5))
+    step = next(each for each in steps if each * max(1, most) > until - since)
+    digits = max(0, 7 - len(str(step)))
+    return [(at, f"{at / 1e6:.{digits}f} s") for at in range(-(-since // step) * step, until + 1, step)]
 
 
 def _read(text: str, units: dict[str, int], what: str, example: str, allowed: Range) -> int:

@@ -2,7 +2,8 @@
 
 Nobody knows in advance whether such a question will come, from a step or a lesson, and to measure and check every
 session would slow all of them down. So the first question starts a second run of the same spec, seed and interventions,
-with all instruments attached, and each later one lets that run catch up. It has the same history.
+with all instruments attached, and each later one lets that run catch up. It has the same history. The figures of the
+report come from the session's own run, if it has one.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ from nodes.observation import Observation, Turn
 from playground.io.errors import BadInput
 from playground.runs.inquiry import Answer, Inquiry
 from playground.runs.run import Run
-from playground.runs.statistics import latencies, percentile
+from playground.runs.statistics import latencies, percentile, without_polls
 from playground.runs.traffic import Traffic
 from playground.session.events.faults import fault_line
 from playground.session.events.happening import Sort
@@ -101,8 +102,47 @@ def _latency(inquiry: Inquiry, service: str, which: str) -> float | None:
     found = PERCENTILE.fullmatch(which)
     if found is None:
         raise BadInput(f'"{which}" is not a percentile; write p50, p99, p99.9 or p100')
-    took = latencies(_meter(inquiry).run.histories[inquiry.service(service)])
+    took = latencies(without_polls(_run(inquiry).histories[inquiry.service(service)], inquiry.system(service)))
     return percentile(took, float(found[1])) / 1_000 if took else None
+
+
+def _run(inquiry: Inquiry) -> Run:
+    return Run.around(inquiry.session) or _meter(inquiry).run
+
+
+def _of_clients(figure: str, inquiry: Inquiry, service: str) -> list[float]:
+    """A figure of one service, or of all that have it."""
+    values = (getattr(_run(inquiry).experience(name).figures(), figure) for name in inquiry.services(service))
+    return [value for value in values if value is not None]
+
+
+def _availability(inquiry: Inquiry, service: str = "") -> float | None:
+    return min(_of_clients("availability", inquiry, service), default=None)
+
+
+def _outage(inquiry: Inquiry, service: str = "") -> float | None:
+    """In milliseconds."""
+    return max((time / 1_000 for time in _of_clients("longest_outage", inquiry, service)), default=None)
+
+
+def _lost_writes(inquiry: Inquiry, service: str = "") -> int | None:
+    """A sum is unknown as soon as one service that was asked may have lost something."""
+    services = _run(inquiry).figures(*inquiry.services(service)).values()
+    counts = [figures.lost_writes for figures in services if figures.requests or figures.lost_writes]
+    return sum(filter(None, counts)) or (0 if counts and None not in counts else None)
+
+
+def _stale_reads(inquiry: Inquiry, service: str = "") -> int | None:
+    services = _run(inquiry).figures(*inquiry.services(service)).values()
+    counts = [figures.stale_reads for figures in services if figures.stale_reads is not None]
+    return sum(counts) if counts else None
+
+
+def _recovery(inquiry: Inquiry, service: str, work: str) -> int:
+    counts = _run(inquiry).recovery[inquiry.service(service)].counts()
+    if work not in counts:
+        raise BadInput(f'{service} counts no "{work}"; it counts {", ".join(counts) or "no work of recovery"}')
+    return counts[work]
 
 
 def _broken(inquiry: Inquiry, check: str) -> bool:
@@ -119,6 +159,11 @@ ANSWERS: dict[str, Answer] = {
     "requests": _requests,
     "rate": _rate,
     "latency": _latency,
+    "availability": _availability,
+    "outage": _outage,
+    "lost-writes": _lost_writes,
+    "stale-reads": _stale_reads,
+    "recovery": _recovery,
     "faults": lambda inquiry: _meter(inquiry).faults,
     "broken": _broken,
 }

@@ -31,6 +31,8 @@ if TYPE_CHECKING:
 
 __all__ = ["Bound", "Nodes", "Value", "evaluate", "explain", "holds", "look_up", "tell"]
 
+UNITS = {"outage": "ms", "latency": "ms", "availability": "%"}
+
 Bound = Mapping[str, tuple[str, ...]]
 """Names given by a scenario, with the nodes that they denote."""
 
@@ -82,7 +84,13 @@ def _sum(left: Value, sign: int, right: Value) -> Value:
 def explain(condition: Condition, session: Session, bound: Bound | None = None) -> str:
     """The current values of everything that the condition asks for: `role(n1) is follower, up(n2) is false`."""
     calls = dict.fromkeys(calls_in(condition))
-    return ", ".join(f"{write_term(call)} is {visible(tell(look_up(call, session, bound)))}" for call in calls)
+    return ", ".join(f"{write_term(call)} is {_with_unit(call, look_up(call, session, bound))}" for call in calls)
+
+
+def _with_unit(call: Call, value: Value) -> str:
+    if isinstance(value, float) and call.function in UNITS:
+        return f"{value:.3f}".rstrip("0").removesuffix(".") + UNITS[call.function]
+    return visible(tell(value))
 
 
 def calls_in(condition: Condition) -> Iterator[Call]:

@@ -10,33 +10,52 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
-from itertools import filterfalse
+from itertools import filterfalse, takewhile
+from weakref import WeakValueDictionary
 
 from msgspec.structs import replace
 
 from nodes.observation import Observer, Watch
-from playground.checks.histories.history import HistoryRecorder, Operation
+from playground.checks.histories.history import Operation
 from playground.checks.invariants import INVARIANTS
 from playground.checks.search import never
 from playground.checks.verdict import CheckResult
 from playground.io.deadline import check_time
 from playground.io.errors import BadInput, nearest
 from playground.runs.chaos.drawing import AT_THE_BUDGET
+from playground.runs.checked_service import CheckedService, checked_service
+from playground.runs.predicates import calls_in
 from playground.runs.real_clients import client_warnings
+from playground.runs.results.fault_spans import FaultSpan, fault_spans
+from playground.runs.results.figures import Experience, Overview, RecoveryWork, ServiceFigures, harm_of
 from playground.runs.results.run_result import EXERCISED, LIVENESS, STEPS, RunResult, expected
 from playground.runs.results.service_table import Tally, scoreboard
+from playground.runs.results.weaknesses import DesignFinding, design_findings, weaknesses_of
 from playground.runs.scenario import Scenario
 from playground.runs.script import Line, Script, failed_steps
 from playground.runs.settling import wait_until_settled, with_core
 from playground.runs.shown import GAP, ReportBlock
-from playground.runs.statistics import LeaderTerm, Statistics, Stats, longest_outage, longest_wait, unserved
+from playground.runs.statistics import (
+    Attempt,
+    LeaderTerm,
+    Statistics,
+    Stats,
+    longest_wait,
+    outages_among,
+    unserved,
+)
 from playground.session.digest import Digest
 from playground.session.failure import crash_handler
-from playground.session.language.steps import readers_of_input
+from playground.session.language import parse
+from playground.session.language.conditions import Both
+from playground.session.language.steps import Expect, Show, commands_in, readers_of_input
+from playground.session.language.table import FIGURES
 from playground.session.language.validity import checks_of
+from playground.session.language.values import Command
 from playground.session.language.wire import is_wire_line
+from playground.session.plugin.catalogue import HOSTS
 from playground.session.plugin.registry import system_of
-from playground.session.plugin.system import Checker, Section, System
+from playground.session.plugin.system import Section, System
 from playground.session.recording import Intervention, Recording
 from playground.session.session import Session
 from playground.session.spec import Spec
@@ -48,13 +67,8 @@ LOOK = 100_000
 Source = Scenario | Recording | Spec
 """What a run can be made of."""
 
-
-class CheckedService:
-    """A service in a run, with its history and its checkers."""
-
-    def __init__(self, name: str, kind: System, history: HistoryRecorder) -> None:
-        self.name, self.kind, self.history = name, kind, history
-        self.checkers: tuple[Checker, ...] = ()
+_RUNS: WeakValueDictionary[int, Run] = WeakValueDictionary()
+"""By the identity of its session, which a run keeps alive. A session is pickled, so it cannot refer to its run."""
 
 
 class Run:
@@ -83,7 +97,7 @@ class Run:
         self.given = given
         self._digest = Digest()
         spec = scenario.spec
-        self._services = [_checked_service(spec, service.name, system_of(service.kind)) for service in spec.services]
+        self._services = [checked_service(spec, service.name, system_of(service.kind)) for service in spec.services]
         self._statistics = Statistics()
         clients = frozenset(spec.clients)
         histories = (Watch(service.history.observe, service.name, clients) for service in self._services)
@@ -99,6 +113,8 @@ class Run:
         )
         self.session = Session(spec, self.seed, watching, given)
         self._attach_checkers()
+        self.recovery = {service.name: RecoveryWork(self.session, service.name) for service in self._services}
+        _RUNS[id(self.session)] = self
         self._script = Script(self.session, scenario.lines, scenario.where, scenario.fault_schedule(self.seed))
         self._recorded: Recording | None = None
         """The recording that takes the place of steps."""
@@ -159,6 +175,11 @@ class Run:
             running = cls.of(source, seed, observers=observers, given=given, settle=settle)
         with running.guard():
             yield running
+
+    @staticmethod
+    def around(session: Session) -> Run | None:
+        """The run whose session this is; None for a bare session, such as the screen's."""
+        return _RUNS.get(id(session))
 
     @contextmanager
     def guard(self) -> Iterator[None]:
@@ -236,6 +257,8 @@ class Run:
             yield self._now
         self._script.miss()
         yield from self.settle()
+        for line in _closing_expectations(self.scenario.lines):
+            self._script.reconsider(line)
 
     def follow(self, interventions: Iterable[Intervention], until: int) -> Iterator[int]:
         """Repeat commands like `replay`, and yield the virtual time at intervals."""
@@ -289,12 +312,17 @@ class Run:
     def result(self, expired: Callable[[], bool] = never, interrupted: bool = False) -> RunResult:
         """The verdict on the run so far; `expired` can end the search for a linearization."""
         world, expect = self.session.world, self.scenario.expect
+        results = {service.name: service.results(world, expired) for service in self._services}
         found = [
-            *self._verdicts(expired),
+            *self._verdicts(results),
             self._liveness or CheckResult(LIVENESS, "unknown", "the run did not come to its end"),
             self._steps(),
         ]
-        checks = tuple(expected(check, expect.fails, allowed_to_fail(self.scenario)) for check in found)
+        overview = self._overview(results) if _is_side_by_side(self.scenario) else None
+        by_design = self._by_design(found, overview.harmed if overview else [])
+        excused = (name for finding in by_design if finding.is_accepted for name in finding.checks)
+        allowed = (*_stated_allowances(self.scenario), *excused)
+        checks = tuple(expected(check, expect.fails, allowed) for check in found)
         return RunResult(
             scenario=self.scenario.name,
             title=self.scenario.title,
@@ -321,8 +349,58 @@ class Run:
             faults=tuple(filter(_is_fault, self._before_settling())),
             requests=tuple(filterfalse(_is_fault, self._before_settling())),
             has_random_faults=self.scenario.chaos is not None,
-            unserved=unserved(self._histories(), self._last_step[1] if self._liveness else world.now, self._patience),
+            unserved=unserved(self._histories(), self._healed_at, self._patience),
+            overview=overview,
+            by_design=by_design,
+            is_idle=all((operation.invoked_at or 0) >= self._healed_at for operation in self.operations),
         )
+
+    def _by_design(self, checks: list[CheckResult], harmed: list[str]) -> tuple[DesignFinding, ...]:
+        """Random faults excuse nothing, since they are chosen from those that the systems should survive."""
+        scenario = self.scenario
+        stated = (*scenario.expect.fails, *_stated_allowances(scenario))
+        failed = [check for check in checks if check.holds is False and check.name not in stated]
+        if not failed and not harmed:
+            return ()
+        commands = _scripted(scenario) if scenario.chaos else [parse(given.text) for given in self._before_settling()]
+        return tuple(design_findings(scenario.spec, commands, failed, harmed))
+
+    # ------------------------------------------------------------ figures
+
+    def figures(self, *services: str) -> dict[str, ServiceFigures]:
+        """The figures of the report's table so far, for these services or for all."""
+        chosen = (service for service in self._services if service.name in services or not services)
+        return self._overview({service.name: service.results(self.session.world) for service in chosen}).figures
+
+    def fault_spans(self) -> tuple[FaultSpan, ...]:
+        """When each fault was in force, up to the final healing."""
+        return fault_spans(self._before_settling(), self._healed_at)
+
+    def experience(self, name: str, spans: tuple[FaultSpan, ...] | None = None) -> Experience:
+        """What the clients of a service have got, up to the final healing."""
+        spans = self.fault_spans() if spans is None else spans
+        is_busy = self.scenario.spec.work(name) is not None
+        return Experience.of(self._attempts(name, self._healed_at), self._patience, spans, is_busy)
+
+    def _attempts(self, name: str, until: int) -> list[Attempt]:
+        return self._statistics.attempts(self.histories[name], self.session.system(name), until, self._patience)
+
+    def _overview(self, results: dict[str, list[CheckResult]]) -> Overview:
+        spans = self.fault_spans()
+        experiences, figures = {name: self.experience(name, spans) for name in results}, {}
+        for service in (service for service in self._services if service.name in results):
+            name = service.name
+            lost, stale = harm_of(service, results[name], self._healed_at)
+            recovery = self.recovery[name].counts()
+            figures[name] = replace(experiences[name].figures(), lost_writes=lost, stale_reads=stale, recovery=recovery)
+        return Overview(self._healed_at, spans, experiences, figures)
+
+    @property
+    def _healed_at(self) -> int:
+        """When the settle phase began; the present time until it has ended."""
+        return self._last_step[1] if self._liveness else self._now
+
+    # ------------------------------------------------------------ other parts of the result
 
     def _before_settling(self) -> list[Intervention]:
         return list(self.session.interventions[: self._last_step[0] if self._liveness else None])
@@ -371,15 +449,17 @@ class Run:
 
     def _stats(self) -> Stats:
         histories, world = self._histories(), self.session.world
-        outage = max(longest_outage(operations, system, self._patience, world) for operations, system in histories)
+        attempts = (self._attempts(service.name, world.now) for service in self._services)
+        outages = (outage for asked in attempts for outage in outages_among(asked, self._patience))
+        # One that begins with the probes of the settle phase would only measure how long the servers take to boot.
+        outage = max((len(outage) for outage in outages if outage.start < self._healed_at), default=0)
         wait = max(longest_wait(operations, system, world) for operations, system in histories)
         return self._statistics.stats(world.messages, self.operations, outage, self._leaders(), wait)
 
-    def _verdicts(self, expired: Callable[[], bool]) -> Iterator[CheckResult]:
+    def _verdicts(self, results: dict[str, list[CheckResult]]) -> Iterator[CheckResult]:
         """The results of the checkers, under the names in `check_names`."""
         kinds = {service.name: service.kind.name for service in self._services}
-        checkers = ((service.name, checker) for service in self._services for checker in service.checkers)
-        found = ((name, check) for name, checker in checkers for check in checker.results(self.session.world, expired))
+        found = ((name, check) for name, checks in results.items() for check in checks)
         for name, (service, check) in zip(check_names(self.scenario.spec), found, strict=False):
             assert name.endswith(check.name), f"The checker of {name} has reported {check.name}."
             rule = f"{kinds[service]}.{check.name}"
@@ -392,6 +472,28 @@ class Run:
             detail, findings = failed_steps(wrong, self.scenario.where)
             return CheckResult(STEPS, "fail", detail, findings, rule=STEPS, promise="all expected conditions come true")
         return CheckResult(STEPS, "pass", f"{len(claims)} of {len(claims)} expectations came true")
+
+
+def _is_side_by_side(scenario: Scenario) -> bool:
+    """Programs and real clients have reports of their own, and a history lacks many of their requests."""
+    spec = scenario.spec
+    is_simulated = not spec.gateways and not any(service.kind in HOSTS for service in spec.services)
+    return scenario.compare or (is_simulated and (len(spec.services) > 1 or spec.script_rules))
+
+
+def _closing_expectations(lines: tuple[Line, ...]) -> Iterator[Line]:
+    """The expectations of figures at the end. A write may turn out to be lost only when the faults are healed."""
+    for line in takewhile(lambda line: isinstance(line.step, Expect | Show) or not line.number, reversed(lines)):
+        if isinstance(line.step, Expect):
+            condition = line.step.condition
+            parts = condition.conditions if isinstance(condition, Both) else (condition,)
+            for part in parts:
+                if all(call.function in FIGURES for call in calls_in(part)):
+                    yield replace(line, step=Expect(part))
+
+
+def _scripted(scenario: Scenario) -> list[Command]:
+    return [command for line in scenario.lines for command in commands_in(line.step)]
 
 
 def _is_fault(command: Intervention) -> bool:
@@ -407,16 +509,6 @@ def _seed_of(source: Source, seed: int | str | None) -> int | str:
     if seed is not None:
         return seed
     return 1 if isinstance(source, Spec) else source.seed
-
-
-def _checked_service(spec: Spec, name: str, kind: System) -> CheckedService:
-    history = HistoryRecorder(name, spec.clients, kind.requests.reading)
-    # Clients may read what the disks held at the start. Several disks can hold one entry, which counts once.
-    presets = (preset for preset in spec.presets if spec.service_of(preset).name == name)
-    for _, _, command in dict.fromkeys(entry for preset in presets for entry in preset.entries()):
-        if command is not None:
-            history.assume(command)
-    return CheckedService(name, kind, history)
 
 
 def played(scenario: Scenario | Recording, observers: Iterable[Observer | Watch] = ()) -> Run:
@@ -436,7 +528,13 @@ def check_names(spec: Spec) -> tuple[str, ...]:
 
 
 def allowed_to_fail(scenario: Scenario) -> tuple[str, ...]:
-    """The checks that may fail in a scenario: its `may_fail`, and what follows from it.
+    """The checks that may fail in a scenario. In a script, they include those that a documented weakness can break."""
+    weaknesses = weaknesses_of(scenario.spec, _scripted(scenario)) if scenario.spec.script_rules else ()
+    return (*_stated_allowances(scenario), *(name for _, weakness in weaknesses for name in weakness.checks))
+
+
+def _stated_allowances(scenario: Scenario) -> tuple[str, ...]:
+    """The scenario's `may_fail`, and what follows from it.
 
     Where a guarantee is shown to fail, so may the steps of its proof. Under unfair faults, so may liveness.
     """

@@ -395,6 +395,13 @@ class Script:
             if any(isinstance(each, When) and self.session.world.awaits(each) for each in faults_of(parse(text))):
                 self._claim(line, False, "that has never happened")
 
+    def reconsider(self, line: Line) -> None:
+        """Evaluate an `expect` again. If it has held, and no longer does, it fails."""
+        assert isinstance(line.step, Expect), f"Only an expectation can be evaluated again, not {line.step}."
+        has_held = all(claim.held for claim in self.claims if claim.line == line.number)
+        if has_held and not self._holds(line.step.condition):
+            self._claim(line, False, f"after the final healing, {self._explain(line.step.condition)}")
+
     def checked_claims(self) -> list[Claim]:
         """All claims so far, and one for each request whose outcome its step either forbids or requires.
 

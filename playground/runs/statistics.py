@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from bisect import bisect_left, bisect_right
+from collections.abc import Iterable, Sequence
 from itertools import pairwise
 from operator import itemgetter
+from typing import NamedTuple
 
 from algorithms.machine import Record
+from nodes.faults import Kill, Pause, PowerLoss, Restart
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Watch
 from nodes.world import World
 from playground.checks.histories.history import Operation
@@ -50,6 +53,22 @@ class Stats(Record, frozen=True):
         return self.operations_refused
 
 
+class Attempt(NamedTuple):
+    """A request as its client lived through it (us). If it `is_open`, it was still unanswered at `ended`."""
+
+    client: str
+    began: int
+    ended: int
+    is_served: bool
+    is_open: bool
+    may_block: bool
+    """Whether it may take any time in a healthy service, as taking a lock does."""
+
+    @property
+    def took(self) -> int:
+        return self.ended - self.began
+
+
 class Statistics:
     """Give its `watches` to a world before it starts."""
 
@@ -57,6 +76,8 @@ class Statistics:
         self.lost: dict[str, int] = {}
         """The number of lost packets by reason."""
         self._faults = self._crashes = self._boots = 0
+        self._stops: dict[str, list[int]] = {}
+        """By node: the instants at which it went down or was paused."""
 
     def watches(self) -> tuple[Watch, ...]:
         """What is to be observed: whatever is no turn."""
@@ -66,12 +87,34 @@ class Statistics:
         match observation:
             case Lost():
                 self.lost[observation.reason] = self.lost.get(observation.reason, 0) + 1
-            case Injected():
+            case Injected(at, fault):
                 self._faults += 1
-            case Crashed():
+                if isinstance(fault, Kill | PowerLoss | Restart | Pause):
+                    self._stops.setdefault(fault.node, []).append(at)
+            case Crashed(at, node):
                 self._crashes += 1
+                self._stops.setdefault(node, []).append(at)
             case Booted():
                 self._boots += 1
+
+    def attempts(self, operations: Iterable[Operation], system: System, until: int, patience: int) -> list[Attempt]:
+        """The requests to one service as they stood at the instant `until`, without the polls of consumers.
+
+        A client stops waiting when it is killed or paused. An open request is left out until it is overdue.
+        """
+        found, blocking = [], state_of(system).blocking
+        for operation in without_polls(operations, system):
+            client, began, ended = operation.client, operation.invoked_at or 0, operation.ended_at
+            if began >= until or operation.process == f"preset/{operation.began}":
+                continue
+            stops, may_block = self._stops.get(client, []), operation.f in blocking
+            next_stop = bisect_right(stops, began) if ended is not None else bisect_left(stops, began)
+            horizon = min([until, *stops[next_stop : next_stop + 1]])
+            if ended is not None and ended <= horizon:
+                found.append(Attempt(client, began, ended, _is_served(operation, system), False, may_block))
+            elif horizon - began >= patience and not may_block:
+                found.append(Attempt(client, began, horizon, False, True, may_block))
+        return found
 
     def stats(
         self,
@@ -114,6 +157,12 @@ def _asked(operations: tuple[Operation, ...], system: System) -> list[Operation]
     """The requests that should end at once. No client waits for what a preset has put into the logs."""
     blocking = state_of(system).blocking
     return [each for each in operations if each.f not in blocking and each.process != f"preset/{each.began}"]
+
+
+def without_polls(operations: Iterable[Operation], system: System) -> tuple[Operation, ...]:
+    """A consumer's poll is meant to wait, and succeeds even if nothing works."""
+    polls_wait = "poll" in state_of(system).blocking
+    return tuple(operation for operation in operations if operation.f != "poll" or not polls_wait)
 
 
 def _is_served(operation: Operation, system: System) -> bool:
@@ -167,6 +216,20 @@ def longest_outage(
         else:
             outages.end(client, began, at := each.ended_at or 0, _is_served(each, system))
     return outages.longest(world.now if world and any(is_awaited(each, world) for each in asked) else at)
+
+
+def outages_among(attempts: Sequence[Attempt], patience: int) -> list[range]:
+    """The outages of one service. Requests that are open at the very end count as if they were answered then."""
+    asked, outages, found = [attempt for attempt in attempts if not attempt.may_block], Outages(patience), []
+    events = [(at, is_end, attempt) for attempt in asked for is_end, at in enumerate((attempt.began, attempt.ended))]
+    end = max((attempt.ended for attempt in asked), default=0)
+    for at, is_end, attempt in sorted(events, key=itemgetter(0)):
+        if is_end:
+            is_over = attempt.is_served or (attempt.is_open and at == end)
+            found.append(outages.end(attempt.client, attempt.began, at, is_over))
+        else:
+            found.append(outages.begin(attempt.client, at))
+    return [outage for outage in (*found, outages.unfinished(end)) if outage]
 
 
 def latencies(operations: tuple[Operation, ...], since: int = -1) -> list[int]:

@@ -251,9 +251,9 @@ def _notes(scenario: Scenario, seed: int | None) -> Notes:
 
 def _story(running: Run, result: RunResult) -> list[str]:
     """The events that led to a failure."""
-    from playground.debug.event_report import what_led
+    from playground.debug.event_report import story_of
 
-    return what_led(running.recording, result.checks, result.given)
+    return story_of(running, result)
 
 
 def _first_run() -> FirstRun:

@@ -6,12 +6,12 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
-from itertools import count
 from typing import Any
 
 import msgspec
 
 from playground.debug.causes.graph import DOWN, PAUSED, Flight, Graph, Point, clocks
+from playground.io.amounts import time_ticks
 from playground.io.escaping import visible
 from playground.io.svg import Svg, element, picture
 
@@ -118,10 +118,7 @@ class Diagram:
 
     def ticks(self, most: int) -> list[tuple[int, str]]:
         """Up to `most` round instants, with their labels."""
-        steps = (digit * 10**power for power in count() for digit in (1, 2, 5))
-        step = next(each for each in steps if each * max(1, most) > self.until - self.since)
-        digits = max(0, 7 - len(str(step)))
-        return [(at, f"{at / 1e6:.{digits}f} s") for at in range(-(-self.since // step) * step, self.until + 1, step)]
+        return time_ticks(self.since, self.until, most)
 
 
 # ---------------------------------------------------------------- SVG

@@ -18,10 +18,12 @@ from playground.debug.causes.diagram import Diagram, as_svg
 from playground.debug.causes.graph import Graph
 from playground.debug.causes.why import of_violation
 from playground.debug.event_report import first_violation
+from playground.debug.reports.latency_plot import LatencyPlot, fault_lanes
 from playground.debug.stored.saving import origin_of
 from playground.debug.travel.sharing import as_line, settings_tables
 from playground.io.pages import render
-from playground.runs.results.report_lines import check_lines, guarantee_words, summary_lines
+from playground.runs.results.figure_table import run_rows, sweep_rows
+from playground.runs.results.report_lines import caveat, check_lines, guarantee_words, idle_lines, summary_lines
 from playground.runs.results.report_terminal import MARKS
 from playground.runs.results.run_result import RunResult
 from playground.runs.run import Run, played
@@ -77,9 +79,19 @@ def chapter(
     service = (check and check.service) or recording.spec.services[0].name
     diagram = _diagram(graph, service, finding if check else None)
     answer = of_violation(graph, check) if check else None
+    overview, spans = result.overview, running.fault_spans()[:MOST_COMMANDS]
+    active = {flight.sender.node for flight in graph.flights.values() if flight.sender.service == service}
+    nodes = [node for node in graph.nodes if node in active or node not in recording.spec.clients]
     html = _render(
         "run.html",
         result=result,
+        caveat=caveat(result),
+        rows=run_rows(overview) if overview else (),
+        remarks=[
+            *(idle_lines(overview) if overview else ()),
+            *(line for found in result.by_design for line in found.lines()),
+        ],
+        plot=LatencyPlot(overview).svg() if overview else "",
         story=running.scenario.story,
         summary=summary_lines(replace(result, drawn=())),
         checks=[(each, *_worded(each)) for each in sorted(result.checks, key=lambda each: each.verdict)],
@@ -93,8 +105,8 @@ def chapter(
             for each in (explanation(observed.log.lines, finding, check.service) if check else ())
         ],
         service=service,
-        lanes={node: list(graph.bands(node, service)) for node in graph.nodes},
-        faults=graph.faults[:MOST_COMMANDS],
+        lanes={node: list(graph.bands(node, service)) for node in nodes},
+        faults=fault_lanes(spans, recording.until),
         served=_served(running.histories[service], recording.until),
         whole=Diagram(graph, 0, recording.until),
         diagram=diagram,
@@ -160,7 +172,8 @@ def sweep_page(sweep: Mapping[str, Any], failures: Sequence[object], first: Scen
     running = played(first) if first is not None else None
     chapters = [chapter(running, running.result())] if running is not None else []
     title = f"Sweep of {', '.join(each['scenario'] for each in sweep['scenarios']) or 'nothing'}"
-    return _render("sweep.html", title=title, sweep=sweep, failures=failures, chapters=chapters).encode()
+    tables = {total["scenario"]: sweep_rows(total["figures"]) for total in sweep["scenarios"] if total.get("figures")}
+    return _render("sweep.html", tables=tables, title=title, sweep=sweep, failures=failures, chapters=chapters).encode()
 
 
 def _render(template: str, **values: object) -> str:

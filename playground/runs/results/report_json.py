@@ -66,7 +66,11 @@ def _further(result: RunResult) -> dict[str, Any]:
         "missing": [gap.facts() for gap in result.gaps],
         "sometimes": dict(result.sometimes),
         "not_done": [plain(command) for command in result.not_done],
+        "by_design": plain(result.by_design),
     }
+    if overview := result.overview:
+        found["figures"] = {service: plain(figures) for service, figures in overview.figures.items()}
+        found |= {"figures_until": overview.until, "fault_spans": plain(overview.faults), "idle": overview.idle}
     return {key: value for key, value in found.items() if value}
 
 

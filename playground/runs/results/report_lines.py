@@ -12,9 +12,8 @@ from playground.checks.verdict import CheckResult, in_total
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.chaos.drawing import AT_THE_BUDGET
+from playground.runs.results.figures import Overview
 from playground.runs.results.run_result import LIVENESS, STEPS, RunResult
-from playground.runs.results.service_table import COLUMNS
-from playground.runs.statistics import Stats
 from playground.session.language import write_duration
 from playground.session.recording import Intervention
 
@@ -50,12 +49,14 @@ def verdict_line(result: RunResult, verbose: bool = False) -> str:
     kinds = Counter(
         "expected" if check.verdict == "pass" and check.is_expected_failure else check.sign for check in result.checks
     )
+    kinds.update({"expected": -len(result.excused), "design": len(result.excused)})
     verbs = {
         "fail": ("fails", "fail"),
         "unknown": ("is undecided", "are undecided"),
         "pass": ("passes", "pass"),
         "nothing": ("saw nothing", "saw nothing"),
         "expected": ("fails as expected", "fail as expected"),
+        "design": ("fails by design", "fail by design"),
     }
     parts: list[str] = []
     for kind, (one, many) in verbs.items():
@@ -70,6 +71,25 @@ def unserved_line(result: RunResult) -> str:
     """The warning for a run in which no request was served, so that its checks have little to go on."""
     made = "the only request" if result.unserved == 1 else f"all {result.unserved:,} requests"
     return f"No request succeeded before the final healing: {made} failed or waited in vain."
+
+
+def caveat(result: RunResult) -> str:
+    """What follows the title if the run shows less than its verdict suggests."""
+    if result.unserved:
+        return " (nothing was served)"
+    if overview := result.overview:
+        is_untested = bool(overview.faults) and len(overview.idle) == len(overview.figures)
+    else:
+        is_untested = result.is_idle and result.has_random_faults and result.effort is None and not result.clients
+    return " (nothing was sent under the faults; add a [workload])" if is_untested else ""
+
+
+def idle_lines(overview: Overview) -> Iterator[str]:
+    if idle := overview.idle:
+        when = "under the faults" if overview.faults else "before the last step"
+        yield f"idle: no client was sending to {listed(idle)} {when}."
+        if unloaded := [f"[workload.{name}]" for name in idle if not overview.experiences[name].has_workload]:
+            yield f"  For load, add {listed(unloaded)}."
 
 
 def check_lines(check: CheckResult, verbose: bool = False) -> list[str]:
@@ -131,16 +151,16 @@ def next_command(result: RunResult) -> str:
 # ---------------------------------------------------------------- what was done, and what came of it
 
 
-def brief_lines(result: RunResult) -> list[str]:
-    """The faults, what clients saw, and whatever else a reader must not miss. A comparison speaks for its services."""
-    lines = _fault_lines(result)
-    if not result.faults and (asked := _one_by_one(result.requests)):  # Then these are what was done.
+def brief_lines(result: RunResult, with_faults: bool = True) -> list[str]:
+    """The faults, what clients saw, and whatever else a reader must not miss. An overview speaks for its services."""
+    lines = _fault_lines(result) if with_faults or result.effort or result.stats.crashes else []
+    if with_faults and not result.faults and (asked := _one_by_one(result.requests)):  # Then these are what was done.
         lines.append(f"commands: {asked}")
-    if not any(block.columns == COLUMNS for block in result.shown):
+    if result.overview is None:
         lines += _leaders(result, FEW)
         for section in result.sections:
             lines += [f"{section.service}: {line}" for line in section.lines_in_brief]
-        lines += _clients(result.stats)
+        lines += _clients(result)
     lines += map(str, result.clients)
     lines += [_sometimes(text, held) for text, held in result.sometimes if text != AT_THE_BUDGET]
     lines += _not_done(result, FEW)
@@ -154,7 +174,7 @@ def summary_lines(result: RunResult) -> list[str]:
     lines += [*_fault_lines(result), *_leaders(result, MOST_LEADERS)]
     for section in result.sections:
         lines += [f"{section.service}: {line}" for line in section.lines]
-    lines += [*_clients(stats), *map(str, result.clients)]
+    lines += [*(() if result.overview else _clients(result)), *map(str, result.clients)]
     lines += [_sometimes(text, held) for text, held in result.sometimes]
     lines += [*_not_done(result, len(result.not_done)), *result.warnings, *_files(result)]
     return [*lines, f"network: {counted(result.messages, 'message')} sent, {stats.messages_lost:,} lost"]
@@ -226,10 +246,13 @@ def _leaders(result: RunResult, most: int) -> Iterator[str]:
         yield f"leaders: {', '.join(shown)}{more}"
 
 
-def _clients(stats: Stats) -> Iterator[str]:
+def _clients(result: RunResult) -> Iterator[str]:
+    stats = result.stats
     outage, wait = stats.longest_outage // MS * MS, stats.longest_wait // MS * MS
     lasted = f"the longest outage lasted {write_duration(outage)}" if outage else "there was no outage"
-    if not outage and wait >= LONG_WAIT:
+    if not outage and result.is_idle and result.faults and not result.clients:
+        lasted = "nobody asked before the final healing, so no outage was measured"
+    elif not outage and wait >= LONG_WAIT:
         lasted = f"{lasted} of the whole service, but a request waited {write_duration(wait)}"
     if not stats.operations_ok + stats.operations_refused + stats.operations_unknown:
         yield from [f"clients: {lasted}"] if outage else []

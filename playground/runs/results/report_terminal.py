@@ -15,9 +15,12 @@ from rich.text import Text
 from algorithms.machine import counted
 from playground.checks.verdict import CheckResult
 from playground.io.escaping import visible
+from playground.runs.results.figure_table import run_rows, table_lines
 from playground.runs.results.report_lines import (
     brief_lines,
+    caveat,
     check_lines,
+    idle_lines,
     next_command,
     seconds,
     size_line,
@@ -26,7 +29,8 @@ from playground.runs.results.report_lines import (
     verdict_line,
 )
 from playground.runs.results.run_result import RunResult
-from playground.runs.results.service_table import COLUMNS, HEADINGS, NARROW_HEADINGS, joined
+from playground.runs.results.service_table import COLUMNS, traffic_rows
+from playground.runs.results.strips import Strips
 from playground.runs.shown import ReportBlock
 from playground.session.events.notation import Notations
 
@@ -35,6 +39,10 @@ if TYPE_CHECKING:
 
 WIDE = 1_000
 """Columns in which every table fits."""
+PLAIN, WIDEST = 80, 140
+"""Columns of the overview in a file or a pipe, and at most on a terminal."""
+OVERVIEW_LINES = 17
+"""An overview of this height leaves room for the rest of a report and a prompt in 24 lines."""
 HANG = 4
 """Columns by which the rest of a wrapped line is indented."""
 MARKS = {
@@ -62,20 +70,27 @@ def print_report(
     """
     mark, colour = MARKS[result.outcome]
     ended = " (interrupted; checked up to that moment)" if result.interrupted else ""
-    empty = " (nothing was served)" if result.unserved else ""
-    heading = Text.assemble((f"{mark} {result.scenario}", colour), f": {result.title}{ended}", (empty, "yellow"))
+    # A script's title begins with its name.
+    is_named = result.title.partition(" ")[0] == result.scenario and "." in result.scenario
+    title = result.title.removeprefix(result.scenario) if is_named else f": {result.title}"
+    heading = Text.assemble((f"{mark} {result.scenario}", colour), title, ended, (caveat(result), "yellow"))
     console.print(heading, soft_wrap=not console.is_terminal)
     if result.unserved:
         _print_line(Text(unserved_line(result), "yellow"), console)
     _print_line(verdict_line(result, verbose), console)
+    _print_findings(result, console, accepted=False)
     notations = Notations()
     _print_checks(result, verbose, console, notations)
     for line in story:
         _print_line(line, console)
         _print_notation(notations.new_in([line]), console)
+    names_faults = _print_overview(result, console)
+    _print_findings(result, console, accepted=True)
     for shown in result.shown:
         _print_shown(shown, verbose, console)
-    lines = (*summary_lines(result), size_line(result, wall_seconds)) if verbose else brief_lines(result)
+    lines = (
+        (*summary_lines(result), size_line(result, wall_seconds)) if verbose else brief_lines(result, not names_faults)
+    )
     for line in lines:
         _print_line(visible(line), console)
         _print_notation(notations.new_in([line]), console)
@@ -85,6 +100,30 @@ def print_report(
     console.print(Text(f"  digest {result.digest}", "dim"), soft_wrap=True)
     if result.typed:
         console.print(Text(f"  repeat: {result.repeat}", "dim"), soft_wrap=True)
+
+
+def _print_overview(result: RunResult, console: Console) -> bool:
+    """Print the services side by side, if the run has several. Returns whether the picture has named every fault."""
+    if (overview := result.overview) is None:
+        return False
+    width = (min(console.width, WIDEST) if console.is_terminal else PLAIN) - 2
+    for line in idle_lines(overview):
+        _print_line(Text(line, "yellow"), console)
+    strips = Strips(overview, width)
+    picture, table = list(strips.lines()), table_lines([*run_rows(overview), *traffic_rows(result.shown)], width)
+    for text in picture:
+        _print_line(text, console)
+    if len(picture) + len(table) < OVERVIEW_LINES:
+        console.print()
+    for number, line in enumerate(table):
+        _print_line(Text(line, "" if number else "bold"), console)
+    return strips.names_faults
+
+
+def _print_findings(result: RunResult, console: Console, accepted: bool) -> None:
+    for finding in result.by_design:
+        for line in finding.lines() if finding.is_accepted == accepted else ():
+            _print_line(Text(line, "yellow"), console)
 
 
 def _print_line(line: str | Text, console: Console, indent: int = 2) -> None:
@@ -110,6 +149,7 @@ def _print_checks(result: RunResult, verbose: bool, console: Console, notations:
         _print_passing(passing, console)
     are_several = len({check.service for check in result.checks if check.service}) > 1
     expected = [check for check in result.checks if check.verdict == "pass" and check.is_expected_failure]
+    expected = [check for check in expected if verbose or check.name not in result.excused]
     if expected:  # The reason comes first, so that a tick beside a failure is no surprise.
         verb = "expects" if any(check.expected == "fail" for check in expected) else "allows"
         subject = "a check" if len(expected) == 1 else "some checks"
@@ -156,17 +196,19 @@ def _print_shown(shown: ReportBlock, verbose: bool, console: Console) -> None:
         for value in shown.answers:
             _print_line(visible(_measurement(shown.label, value, seconds(shown.at))), console)
         return
-    label = f"{visible(shown.label)}, as of {seconds(shown.at)}:"
-    compares = shown.columns == COLUMNS
-    _print_line("how each service did under the same faults:" if compares else label, console)
-    table = _table(map(joined, shown.rows), HEADINGS, 2) if compares else _table(shown.rows, shown.columns, 2)
+    if shown.columns == COLUMNS:  # The overview has its figures.
+        for line in shown.lines if verbose else ():
+            _print_line(visible(line), console)
+        return
+    _print_line(f"{visible(shown.label)}, as of {seconds(shown.at)}:", console)
+    table = _table(shown.rows, shown.columns, 2)
     width = console.measure(table, options=console.options.update(max_width=WIDE)).maximum
     if not console.is_terminal:
         table.width = width
     elif width > console.width:
-        table = _table(shown.rows, NARROW_HEADINGS if compares else shown.columns, 1)
+        table = _table(shown.rows, shown.columns, 1)
     console.print(table, crop=console.is_terminal)
-    for line in shown.lines if verbose or not compares else ():
+    for line in shown.lines:
         _print_line(visible(line), console)
 
 

@@ -14,6 +14,8 @@ from playground.checks.holds import Verdict
 from playground.checks.verdict import CheckResult
 from playground.io.escaping import as_argument
 from playground.runs.real_clients import ClientReport
+from playground.runs.results.figures import Overview
+from playground.runs.results.weaknesses import DesignFinding
 from playground.runs.shown import ReportBlock
 from playground.runs.statistics import LeaderTerm, Stats
 from playground.session.plugin.system import Section
@@ -74,6 +76,17 @@ class RunResult(Record, frozen=True):
     """If no request succeeded before the settle phase: how many were made in vain."""
     gaps: tuple[Remark, ...] = ()
     """What the evidence lacks, if that has made the run undecided."""
+    overview: Overview | None = None
+    """The services side by side, if there are several."""
+    by_design: tuple[DesignFinding, ...] = ()
+    """The documented weaknesses that explain failed checks, unless the scenario itself expects or allows these."""
+    is_idle: bool = False
+    """Whether no client has sent a request before the settle phase."""
+
+    @property
+    def excused(self) -> list[str]:
+        """The checks whose failure is reported as a finding."""
+        return [name for finding in self.by_design if finding.is_accepted for name in finding.checks]
 
     @property
     def held(self) -> bool | None:

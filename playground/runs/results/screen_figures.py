@@ -15,12 +15,11 @@ from playground.checks.histories.history import Operation
 from playground.checks.stale_reads import stale_reads
 from playground.checks.verdict import CheckResult
 from playground.io.escaping import visible
+from playground.runs.results.fault_spans import resized_service
 from playground.runs.run import Run
 from playground.runs.statistics import is_awaited, latencies, longest_of, longest_outage
-from playground.session.language import Ask, parse
-from playground.session.language.requests import request_of
 from playground.session.plugin.system import Holdings
-from playground.session.recording import Intervention, Recording
+from playground.session.recording import Recording
 from playground.session.session import Session
 from playground.session.timelines import state_of, title_of
 from playground.status.timeline import Timeline
@@ -177,18 +176,9 @@ def replay_and_measure(run: Run, recording: Recording) -> dict[str, float]:
         return session.system(service).inspection.holdings(session.world, service, before.get(service))
 
     for command in recording.interventions:
-        if (service := _changed_by(command)) and service not in before:
+        if (service := resized_service(command)) and service not in before:
             run.replay((), command.at)
             before[service] = holdings(service)
         run.replay((command,), command.at)
     run.replay((), recording.until)
     return {name: now.moved for name, old in before.items() if old is not None and (now := holdings(name)) is not None}
-
-
-def _changed_by(command: Intervention) -> str:
-    """The service whose members the command changes; empty if there is none."""
-    ask = parse(command.text) if command.is_request else None
-    if not isinstance(ask, Ask):
-        return ""
-    row = request_of(type(ask.request))
-    return (ask.service or "") if row is not None and row.nodes else ""

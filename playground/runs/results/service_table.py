@@ -1,7 +1,8 @@
 """A table that compares the services of a run under the same faults.
 
 All services are measured in the same way: by what their servers and clients sent, by the answers that clients got, and
-by the leaders in their timelines. A scenario asks for the table with `compare = true`.
+by the leaders in their timelines. A scenario asks for it with `compare = true`. JSON has the whole table; people get
+its `traffic_rows` below the figures of every run with several services.
 """
 
 from __future__ import annotations
@@ -24,25 +25,7 @@ from playground.status.timeline import Timeline
 COLUMNS = (
     "service", "no ok for", "reigns", "messages", "kB moved", "ok", "refused", "unknown", "p50", "p99",
 )  # fmt: skip
-HEADINGS = (
-    "service", "longest outage", "leaders elected", "messages", "inter-server kB", "requests ok/failed/unknown",
-    "median/p99 latency",
-)  # fmt: skip
-"""What people read in place of the names of the columns, which programs know from the JSON.
-
-The last two headings each stand over several columns, which `joined` puts into one cell.
-"""
-NARROW_HEADINGS = (
-    "service", "outage", "leaders", "messages", "server kB", "ok", "failed", "unknown", "p50", "p99",
-)  # fmt: skip
-"""One heading for each column, for a terminal in which `HEADINGS` do not fit."""
 KILO = 1_000
-
-
-def joined(row: Sequence[str]) -> tuple[str, ...]:
-    """The cells of a row as they stand under `HEADINGS`."""
-    *others, ok, failed, unknown, median, p99 = row
-    return (*others, f"{ok} / {failed} / {unknown}", f"{median} / {p99}")
 
 
 class Tally:
@@ -95,6 +78,16 @@ def scoreboard(
     )
     lines = tuple(f"{tally.service}: {tally.kind.guarantee}" for tally in tallies)
     return ReportBlock(at, "the same faults, side by side", COLUMNS, rows, lines)
+
+
+def traffic_rows(shown: Sequence[ReportBlock]) -> list[tuple[str, ...]]:
+    """What the scoreboard among these blocks adds to the table of figures, with a column for each service."""
+    return [
+        (label, *(row[COLUMNS.index(column)] for row in block.rows))
+        for block in shown
+        if block.columns == COLUMNS
+        for column, label in (("messages", "messages"), ("kB moved", "inter-server kB"))
+    ]
 
 
 def _leaders(tally: Tally, timeline: Timeline | None) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import pickle
 import platform
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from functools import lru_cache
 from socket import gethostname
 from time import process_time
@@ -21,6 +21,8 @@ from playground.io.escaping import visible_lines
 from playground.io.garbage import with_lazy_collector
 from playground.io.release import hash_of_files, this_release
 from playground.runs.measuring import ProgramWatcher, evidence_of
+from playground.runs.results.figures import ServiceFigures
+from playground.runs.results.weaknesses import DesignFinding
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
 from playground.search.causes import cause_of, failed_checks
@@ -42,6 +44,8 @@ class Details(NamedTuple):
     """A request that is not simulated, and may be why the programs have failed."""
     is_undecided: bool = False
     """Whether it has not passed although no check has failed."""
+    figures: Mapping[str, ServiceFigures] = {}
+    by_design: tuple[DesignFinding, ...] = ()
 
 
 class SeedResult(NamedTuple):
@@ -155,6 +159,8 @@ def _checked(scenario: Scenario, seed: int, observers: Sequence[Observer]) -> Se
             result.sometimes,
             programs.gap(result),
             result.is_undecided,
+            result.overview.figures if result.overview else {},
+            result.by_design,
         ),
     )
 

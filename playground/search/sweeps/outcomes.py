@@ -7,15 +7,20 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from msgspec.structs import asdict, replace
+
 from algorithms.machine import counted
 from playground.checks.decision import Decision, decide
 from playground.checks.evidence import Evidence
 from playground.checks.holds import Verdict
 from playground.io.escaping import visible
 from playground.runs.measuring import refuse_gap
+from playground.runs.results.figure_table import Spread, sweep_rows, table_lines
+from playground.runs.results.weaknesses import DesignFinding
 from playground.search.causes import new_causes
 from playground.search.sweeps.batch import SeedResult
 
+TABLE_WIDTH = 78
 MOST_CAUSES = 1_000
 """Further ones are counted together. A program can make up names of promises without end."""
 
@@ -43,6 +48,9 @@ class Outcomes:
         """By cause: the runs that have failed for known causes only."""
         self.sometimes = Counter[str]()
         """In how many runs each condition has been true."""
+        self._spread = Spread()
+        self._by_design: dict[tuple[str, str], DesignFinding] = {}
+        """By service and explanation, each with the checks that it has broken in any run."""
 
     def cause(self, result: SeedResult) -> str:
         """The most telling cause of a run that is not known; empty if there is none.
@@ -60,6 +68,11 @@ class Outcomes:
         self.evidence = self.evidence.plus(details.evidence)
         self.virtual_time += details.virtual_time
         self.sometimes.update({name: int(held) for name, held in details.sometimes})
+        self._spread.add(details.figures, result.seed, result.repeat)
+        for finding in details.by_design:
+            key = finding.service, finding.explanation
+            checks = {*finding.checks, *self._by_design.get(key, finding).checks}
+            self._by_design[key] = replace(finding, checks=tuple(sorted(checks)))
         if cause := self.cause(result):
             is_listed = cause in self.groups or len(self.groups) < MOST_CAUSES
             group = self.groups.setdefault(cause if is_listed else "other causes", Group(result))
@@ -82,6 +95,11 @@ class Outcomes:
             ended = "left undecided" if group.first.details.is_undecided else "failed for"
             yield f"{counted(group.runs, 'seed')} {ended} {visible(cause)}; the first: {group.first.repeat}"
         yield from self.known_lines()
+        if figures := self._spread.facts():
+            yield "each figure as median/worst, and the #seed of the worst run:"
+            yield from table_lines(sweep_rows(figures), TABLE_WIDTH)
+        for key in sorted(self._by_design):
+            yield from self._by_design[key].lines()
         yield from self.evidence.lines()
 
     def known_lines(self) -> Iterator[str]:
@@ -96,6 +114,8 @@ class Outcomes:
         ]
         decision = self.decision
         tried = {"tried": self.evidence.facts(), "causes": causes, "known": dict(self.known)}
+        tried["figures"] = self._spread.facts()
+        tried["by_design"] = [asdict(self._by_design[key]) for key in sorted(self._by_design)]
         return {**tried, "empty": decision.reason, **decision.facts()}
 
     def _by_frequency(self) -> list[tuple[str, Group]]:

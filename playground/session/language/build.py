@@ -14,7 +14,7 @@ from lark.tree import Meta
 from msgspec.structs import replace
 
 from nodes import faults
-from playground.io.amounts import write_duration, write_size
+from playground.io.amounts import write_duration, write_share, write_size
 from playground.io.ranges import PERIOD, Range
 from playground.session.language import conditions, steps, values
 from playground.session.language.faults import BY_RULE
@@ -248,6 +248,9 @@ class Builder(Words):
 
     def size_in_bytes(self, size: int) -> conditions.Term:
         return conditions.Constant(size, write_size(size))
+
+    def percentage(self, share: float) -> conditions.Term:
+        return conditions.Constant(round(share * 100, 9), write_share(share))
 
     def cause(self, *words: Token) -> conditions.Term:
         return conditions.Word(" ".join(words))

@@ -20,7 +20,7 @@ class Constant(Record, frozen=True):
 
     value: kv.Value
     with_unit: str = ""
-    """How a time or a size was written; `value` is its milliseconds or bytes."""
+    """How a time, a size or a share was written; `value` is its milliseconds, bytes or percent."""
 
 
 class Call(Record, frozen=True):

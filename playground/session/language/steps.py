@@ -117,13 +117,17 @@ class Show(Record, frozen=True):
 Step = Now | At | After | Every | Changes | Wait | WaitUntil | Expect | ExpectFor | Sometimes | Let | Show
 
 
-def requests(step: Step) -> tuple[Ask, ...]:
-    """The client requests in this step."""
+def commands_in(step: Step) -> tuple[Command, ...]:
     match step:
         case Now(actions) | At(_, actions) | After(_, actions) | Every(_, _, actions) | Changes(_, actions):
-            return tuple(action.command for action in actions if isinstance(action.command, Ask))
+            return tuple(action.command for action in actions)
         case _:
             return ()
+
+
+def requests(step: Step) -> tuple[Ask, ...]:
+    """The client requests in this step."""
+    return tuple(command for command in commands_in(step) if isinstance(command, Ask))
 
 
 def introduced(step: Step) -> tuple[str, ...]:

@@ -46,6 +46,26 @@ MOST_ARGUMENTS = 16
 CAUSES = ("cut", "loss", "full queue", "dead")
 """Why a packet can be lost."""
 
+FIGURES = {
+    name: Question(name, 0, 1, f"{name}([SERVICE])", meaning, example, gives=NUMBER)
+    for name, meaning, example in (
+        ("availability", "the percentage of requests served so far", "availability(raft) >= 95%"),
+        ("outage", "the longest outage so far; nothing if no client was asking", "outage(raft) < 1s"),
+        ("lost-writes", "the number of acknowledged writes that are gone", "lost-writes() == 0"),
+        ("stale-reads", "the number of reads that missed an acknowledged write", "stale-reads(raft) == 0"),
+    )
+}
+"""The questions about the table of a report, by name."""
+FIGURES["recovery"] = Question(
+    "recovery",
+    2,
+    2,
+    "recovery(SERVICE, WORK)",
+    "the number of elections, leader-changes, rebalances, reassignments, hints or copied-keys so far",
+    "recovery(raft, elections) <= 2",
+    gives=NUMBER,
+)
+
 _QUESTIONS: tuple[Question, ...] = (
     Question(
         "role", 1, 2, "role(NODE [, SERVICE])", "the role of the node", "role(n3) == follower", gives=Gives("role")
@@ -170,6 +190,7 @@ _QUESTIONS: tuple[Question, ...] = (
         "latency(raft, p99) < 50ms",
         gives=NUMBER,
     ),
+    *FIGURES.values(),
     Question(
         "faults", 0, 0, "faults()", "the number of commands so far that broke something", "faults() <= 3", gives=NUMBER
     ),

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Any, Protocol
+from collections.abc import Callable, Iterable, Sequence
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 from nodes.observation import Observation, Observer
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
 from playground.checks.invariants import INVARIANTS, ProtocolInvariants
 from playground.checks.verdict import CheckResult
+from playground.session.language.values import Command, OnNodes
 
 if TYPE_CHECKING:
     from playground.session.plugin.running import Running
@@ -92,6 +93,26 @@ class AllUp:
         return [name for name in self._world.names if not self._world.node(name).up]
 
 
+class Weakness(NamedTuple):
+    """A documented way in which a system breaks some `checks` although it works as designed."""
+
+    checks: tuple[str, ...]
+    explanation: str
+    """A short clause."""
+    prevention: str = ""
+    """The setting of the service that prevents it, as in `sloppy_quorum=false`."""
+
+
+def injects(commands: Iterable[Command], fault: str) -> bool:
+    """Whether one of the commands is this fault of nodes, such as `power-loss`."""
+    return any(isinstance(command, OnNodes) and command.fault == fault for command in commands)
+
+
+def erases_disks(commands: Sequence[Command]) -> bool:
+    """Whether the commands can make a disk lose what it has synced."""
+    return injects(commands, "disk wipe") or (injects(commands, "disk lie") and injects(commands, "power-loss"))
+
+
 class Checking:
     """Creates what checks a service."""
 
@@ -104,6 +125,8 @@ class Checking:
     """The module whose function `models` returns the small clusters for model checking, by name."""
     planted_bugs = ""
     """The module whose `COLLECTION` has the bugs that can be planted to test the checkers."""
+    durability: tuple[str, ...] = ()
+    """The checks that together show that no acknowledged write was lost, if no check counts such writes."""
 
     def checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
@@ -131,6 +154,17 @@ class Checking:
         if self.invariants is None or any(INVARIANTS in each.names for each in own):
             return own
         return (*own, self.invariants(world, service.name))
+
+    def weaknesses(self, service: ServiceSpec, workload: Any, commands: Sequence[Command]) -> Iterable[Weakness]:
+        """What the service does not guarantee with its settings, its workload (or None) and the user's commands."""
+        return ()
+
+    def lost_writes(self, checkers: Sequence[Checker], results: Sequence[CheckResult]) -> int | None:
+        """How many acknowledged writes are known to be gone; None if the checks cannot tell."""
+        by_name = {result.name: result for result in results}
+        if counting := by_name.get("lost-write"):
+            return 0 if counting.holds else counting.total or None
+        return 0 if self.durability and all(by_name[name].holds for name in self.durability) else None
 
     def watcher(self, world: World, service: str) -> Watcher:
         """What watches the service's invariants from now on, for the screen."""

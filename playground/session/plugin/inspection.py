@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from algorithms import kv
 from algorithms.machine import Record
-from nodes.observation import Observation
+from nodes.observation import Observation, Turn
 from nodes.random_streams import RandomStream
 from nodes.world import World
 from playground.io.errors import BadInput
@@ -89,6 +89,8 @@ class Inspection:
     """Simple questions, which conditions ask as `NAME(SERVICE)`. Each function gets the world and the service."""
     is_sharded = False
     """Whether the nodes hold different data, which `holdings` then describes."""
+    recovery: tuple[str, ...] = ()
+    """The kinds of work that `recovery_in` finds, as plurals. Elections and changes of leaders are always counted."""
     state: type[ServiceState] = ServiceState
     """Says what a service looks like now: its members, its leaders and its health."""
     narrator: type[Narrator] = Narrator
@@ -158,6 +160,10 @@ class Inspection:
     def ledger(self, world: World, service: str, clients: tuple[str, ...]) -> Ledger | None:
         """Create what a session remembers of the service, for questions about the past."""
         return None
+
+    def recovery_in(self, turn: Turn) -> Iterable[str]:
+        """One of `recovery` for each piece of such work in a server's turn."""
+        return ()
 
     def section(self, world: World, service: str, ledger: Any) -> Section | None:
         """What a report says of this service, beyond what it says of every service."""

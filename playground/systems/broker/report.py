@@ -10,6 +10,7 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from algorithms.broker import rules
 from algorithms.broker.client.consumer import Consumer
 from algorithms.broker.commands import (
     ExternalProduce,
@@ -20,7 +21,7 @@ from algorithms.broker.commands import (
 )
 from algorithms.broker.groups.group import Group
 from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
-from algorithms.machine import Answer, Asked, Invoke, Record, counted
+from algorithms.machine import Answer, Asked, Invoke, Note, Record, counted
 from algorithms.units import MS
 from nodes.observation import Crashed, Injected, Observation, Turn
 from nodes.world import World
@@ -275,6 +276,18 @@ class BrokerLedger:
             if sent_to == topic and value in excess:
                 excess[value] -= count
         return sum(max(0, count) for count in excess.values())
+
+
+RECOVERY = {
+    rules.STABLE_GROUP.id: "rebalances",
+    rules.TARGET.id: "rebalances",
+    rules.FINISH_REASSIGNMENT.id: "reassignments",
+}
+
+
+def recovery_in(turn: Turn) -> list[str]:
+    """The new assignments of consumer groups, under either protocol, and the completed moves of partitions."""
+    return [RECOVERY[effect.rule] for effect in turn.effects if type(effect) is Note and effect.rule in RECOVERY]
 
 
 MOST = 6

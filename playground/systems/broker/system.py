@@ -33,6 +33,7 @@ from playground.session.plugin.system import (
 from playground.systems.broker import checks
 from playground.systems.broker.checks.reading import BrokerReading, answer
 from playground.systems.broker.checks.watcher import BrokerWatcher
+from playground.systems.broker.checks.weaknesses import weaknesses
 from playground.systems.broker.faults import variations as group_variations
 from playground.systems.broker.faults.kinds import faults_for
 from playground.systems.broker.faults.live import LiveBrokerFaults, operator_of
@@ -41,7 +42,7 @@ from playground.systems.broker.language.consumers import consumers
 from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.language.welcome import welcome
 from playground.systems.broker.lookup import brokers, carried, controllers, groups, has_diverging_follower, newest_image
-from playground.systems.broker.report import BrokerLedger, section_of
+from playground.systems.broker.report import BrokerLedger, recovery_in, section_of
 from playground.systems.broker.settings import CLIENT_RANGES, RANGES, REAL_TIMINGS, VARIABLES, check, implied
 from playground.systems.broker.showing import SHOWING
 from playground.systems.broker.state.service import BrokerState
@@ -109,6 +110,8 @@ class BrokerMessaging(Messaging):
 class BrokerInspection(Inspection):
     stand_ins = {"leader": controllers}
     selectors = PLACES
+    recovery = ("rebalances", "reassignments")
+    recovery_in = staticmethod(recovery_in)
     state, narrator = BrokerState, BrokerNarrator
     select = staticmethod(place)
     welcome = staticmethod(welcome)
@@ -141,6 +144,7 @@ class BrokerChecking(Checking):
     names = (*checks.NAMES, INVARIANTS)
     planted_bugs = "playground.systems.broker.checks.planted_bugs"
     watcher = staticmethod(BrokerWatcher)
+    weaknesses = staticmethod(weaknesses)
     settling = staticmethod(BrokerSettling)
     repair_time = staticmethod(repair_time)
 

@@ -160,6 +160,7 @@ class KeeperInspection(Inspection):
 class KeeperChecking(Checking):
     names = (*checks.NAMES, INVARIANTS)
     models = "playground.systems.keeper.checks.models"
+    durability = checks.NAMES
     planted_bugs = "playground.systems.keeper.checks.planted_bugs"
     watcher = staticmethod(KeeperWatcher)
     settling = staticmethod(KeeperSettling)

@@ -123,6 +123,7 @@ class PaxosInspection(LogInspection):
 
 class PaxosChecking(LogChecking):
     names = (*NAMES, SAME_STORE, LINEARIZABLE, INVARIANTS)
+    durability = NAMES
     planted_bugs = "playground.systems.paxos.checks.planted_bugs"
     watcher = staticmethod(PaxosWatcher)
 

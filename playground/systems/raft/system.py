@@ -31,6 +31,7 @@ from playground.session.plugin.system import (
 from playground.session.workload import KvWorkload
 from playground.systems.raft.checks.checker import CHECKS, AlwaysTrue
 from playground.systems.raft.checks.safety import RaftInvariants
+from playground.systems.raft.checks.weaknesses import weaknesses
 from playground.systems.raft.state import RaftSettling, RaftState
 from playground.systems.raft.story import RaftLog, RaftNarrator
 from playground.systems.replicated.checks.checker import OneCopy, SameStore
@@ -119,6 +120,8 @@ class RaftChecking(LogChecking):
     names = (*CHECKS, INVARIANTS)
     models = "playground.systems.raft.checks.models"
     planted_bugs = "playground.systems.raft.checks.planted_bugs"
+    durability = ("leader-completeness", "state-machine-safety", "committed-is-kept")
+    weaknesses = staticmethod(weaknesses)
     settling = staticmethod(RaftSettling)
     watcher = staticmethod(RaftInvariants)
 

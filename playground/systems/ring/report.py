@@ -5,12 +5,15 @@ Counts of work are for each node's current life.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 
-from algorithms.machine import Record, counted
+from algorithms.machine import Received, Record, Save, counted
 from algorithms.placement.buckets import Modulo
+from algorithms.ring.hints import Hint
+from algorithms.ring.messages import FetchKeys, KeysFetched
 from algorithms.ring.versions import size_of
 from algorithms.ring.view import HotKey, RingView
+from nodes.observation import Turn
 from nodes.world import World
 from playground.io.amounts import write_bytes
 from playground.session.plugin.system import Holdings, Section
@@ -77,6 +80,15 @@ def section_of(world: World, service: str, ledger: None = None) -> Section | Non
     moved = f"{write_bytes(facts.bytes_taken)} of data moved between nodes; the ring has {size} at the end"
     tombstones = sum(len(each.tombstones.since) for each in servers(world, service).values())
     return Section(service, _lines(facts, tombstones), facts, (moved,) if facts.bytes_taken else ())
+
+
+def recovery_in(turn: Turn) -> Iterator[str]:
+    """The hints that a server stores, and the keys that it gets when ranges move or replicas are compared."""
+    if type(turn.event) is Received and isinstance(turn.event.message, (FetchKeys, KeysFetched)):
+        yield from ["copied-keys"] * len(turn.event.message.keys)
+    for effect in turn.effects:
+        if type(effect) is Save and type(effect.value) is Hint:
+            yield "hints"
 
 
 def _facts(view: RingView, weights: dict[str, float]) -> NodeFacts:

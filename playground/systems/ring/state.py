@@ -27,7 +27,7 @@ from playground.status.servers import SPLIT
 from playground.status.state import Member, Past, ServiceState
 from playground.status.values import SENTENCE, Health, Status
 from playground.status.words import lasting, listed, they
-from playground.systems.ring.lookup import Store, alive, deleted_keys, servers, store_of, table
+from playground.systems.ring.lookup import PROBE_KEY, Store, alive, deleted_keys, servers, store_of, table
 from playground.systems.ring.movement import Change, copies_of, movement
 
 if TYPE_CHECKING:
@@ -413,9 +413,9 @@ class RingSettling:
     def _request(self) -> None:
         """Send a write, and then a read that must find it."""
         if self._written:
-            outcome = self._probe.ask("get settled")
+            outcome = self._probe.ask(f"get {PROBE_KEY}")
             self._read = isinstance(outcome, Found) and str(self._written_at) in outcome.values
-        elif isinstance(self._probe.ask(f'put settled "{self._session.world.now}"'), Ok):
+        elif isinstance(self._probe.ask(f'put {PROBE_KEY} "{self._session.world.now}"'), Ok):
             self._written, self._written_at = True, self._probe.asked_at
             self._probe.hurry()
 

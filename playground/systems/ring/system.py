@@ -21,6 +21,7 @@ from nodes.node import Factory
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
 from playground.checks.invariants import INVARIANTS
+from playground.checks.verdict import CheckResult
 from playground.session.language.values import Ask
 from playground.session.plugin.system import (
     Checker,
@@ -35,11 +36,14 @@ from playground.session.plugin.system import (
     Welcome,
 )
 from playground.systems.ring import checks
+from playground.systems.ring.checks.acknowledged import count_lost
+from playground.systems.ring.checks.checker import RingChecker
 from playground.systems.ring.checks.reading import RingReading, answer
 from playground.systems.ring.checks.watcher import RingWatcher
+from playground.systems.ring.checks.weaknesses import weaknesses
 from playground.systems.ring.faults.kinds import HastyRingFaults, RingFaults
 from playground.systems.ring.lookup import servers, store_of, value
-from playground.systems.ring.report import holdings, section_of
+from playground.systems.ring.report import holdings, recovery_in, section_of
 from playground.systems.ring.settings import CLIENT_RANGES, RANGES, VARIABLES, check
 from playground.systems.ring.showing import SHOWING
 from playground.systems.ring.state import RingSettling, RingState
@@ -120,6 +124,8 @@ class RingMessaging(Messaging):
 class RingInspection(Inspection):
     selectors = ("owner", "replica", "outsider")
     is_sharded = True
+    recovery = ("hints", "copied-keys")
+    recovery_in = staticmethod(recovery_in)
     state, narrator = RingState, RingNarrator
     select = staticmethod(place)
     value = staticmethod(value)
@@ -147,6 +153,7 @@ class RingChecking(Checking):
     names = (*checks.NAMES, INVARIANTS)
     planted_bugs = "playground.systems.ring.checks.planted_bugs"
     watcher = staticmethod(RingWatcher)
+    weaknesses = staticmethod(weaknesses)
     settling = staticmethod(RingSettling)
 
     def checkers(
@@ -156,6 +163,9 @@ class RingChecking(Checking):
 
         assert isinstance(service.settings, RingSettings), f"A ring is set by RingSettings, not by {service.settings}."
         return (*checks.checkers(world, service.name, service.settings, clients), RingInvariants(world, service.name))
+
+    def lost_writes(self, checkers: Sequence[Checker], results: Sequence[CheckResult]) -> int:
+        return sum(count_lost(checker.evidence) for checker in checkers if isinstance(checker, RingChecker))
 
 
 class RingFaultModel(FaultModel):

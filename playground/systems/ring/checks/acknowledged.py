@@ -31,6 +31,13 @@ def acknowledged_writes(evidence: Evidence) -> CheckResult:
     return found.result()
 
 
+def count_lost(evidence: Evidence) -> int:
+    """How many acknowledged writes are lost, including those whose quorum was too small to promise anything."""
+    found = Findings(evidence)
+    writes = (written for known in evidence.ledger.writes.values() for written in known.values())
+    return sum(written.acked_at is not None and found.is_lost(written) for written in writes)
+
+
 def watch_for_drops(evidence: Evidence, node: str, key: str, held: Versions) -> None:
     """For last-write-wins stores, record the acknowledged writes that are lost because the node now stores `held`.
 
@@ -65,12 +72,18 @@ class Findings:
         """Classify one acknowledged write."""
         if not written.guaranteed:
             self.unguaranteed += 1
-        elif written.dropped:
+        elif self.is_lost(written):
             self.lost.append(written)
-        elif not written.replaced and not self.evidence.covered(written, self.evidence.held(written.key)):
-            (self.under_way if self._may_come(written) else self.lost).append(written)
+        elif self._is_away(written):
+            self.under_way.append(written)
         else:
             self.counts["stale" if written.stale else "stable" if written.read else "never read"] += 1
+
+    def is_lost(self, written: Written) -> bool:
+        return bool(written.dropped) or (self._is_away(written) and not self._may_come(written))
+
+    def _is_away(self, written: Written) -> bool:
+        return not written.replaced and not self.evidence.covered(written, self.evidence.held(written.key))
 
     def _may_come(self, written: Written) -> bool:
         """Whether another node still has the write, and has not had enough time to hand it over."""

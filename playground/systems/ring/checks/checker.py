@@ -270,6 +270,10 @@ class RingChecker:
         if isinstance(machine, RingMachine):
             self._table(node, machine.state.ring)
 
+    @property
+    def stale_reads(self) -> int:
+        return self.reads.stale
+
     def results(self, world: World, expired: Callable[[], bool] = never) -> tuple[CheckResult, ...]:
         """The current verdicts of all checks, in the order of `names`."""
         self._looked_at = -LOOK

@@ -19,6 +19,7 @@ from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.ledger import Asking, Written, overlap
 from playground.systems.ring.checks.revivals import Revivals
 from playground.systems.ring.checks.sentences import as_hint, found, moment, names, values, version
+from playground.systems.ring.lookup import PROBE_KEY
 
 FRESH_READS = "fresh-reads"
 NO_RESURRECTION = "no-resurrection"
@@ -32,23 +33,29 @@ class Reads:
         self.evidence, self.revivals = evidence, revivals
         self.found = Findings(evidence.world)
         self.count = 0
+        self.stale = 0
+        """The reads that missed an acknowledged write, whether or not their quorum promised it."""
 
     def came_back(
         self, asking: Asking, source: str, response: RingResponse, at: int, answered: tuple[str, ...] = ()
     ) -> None:
         """Compare a read with what was acknowledged when it began. `answered` are the replicas that it has heard."""
         self.count += 1
-        versions, missed = response.versions, []
+        versions, missed, is_stale = response.versions, [], False
         for written in asking.frontier:
             guaranteed = asking.is_guaranteed(written)
             written.guaranteed = written.guaranteed or guaranteed
             if self.evidence.covered(written, versions.siblings):
                 written.read = True
             else:
-                written.stale = True
+                written.stale = is_stale = True
                 missed += [written] if guaranteed else []
                 self._look_for_a_loss(asking, source, versions, at, written)
             self._look_for_the_dead(asking, source, versions, at, written)
+        # The settle phase repeats its own read until the ring has recovered, which a sloppy quorum need not have yet.
+        if asking.key == PROBE_KEY and self.evidence.calm_since is not None and self.evidence.settings.sloppy_quorum:
+            return
+        self.stale += is_stale
         if missed:
             strict = [written for written in missed if self._is_strict(asking, written)]
             for check, writes in ((FRESH_READS, missed), (STRICT_READS, strict)):

@@ -1,0 +1,86 @@
+"""Plots the latency of each request over time, for each service, under labelled bands for the faults."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from math import ceil, log10
+
+from algorithms.units import MS, SECOND
+from playground.io.amounts import time_ticks
+from playground.io.svg import Svg, element, picture
+from playground.runs.results.fault_spans import FaultSpan
+from playground.runs.results.figures import Experience, Overview
+from playground.status.words import fitted, lasting
+
+LEFT, WIDTH, RIGHT = 60, 1_060, 30
+LANE, TITLE, HEIGHT = 20, 34, 96
+LETTER = 7
+"""These are pixels: the plot and its margins, a lane of faults, a service's heading and plot, and a character."""
+MOST_LANES, LONGEST_LABEL = 10, 40
+
+
+def fault_lanes(faults: Sequence[FaultSpan], end: int) -> list[list[tuple[FaultSpan, str]]]:
+    """The faults with their labels, in lanes in which none overlap. Those without room share a lane, unlabelled."""
+    lanes: list[list[tuple[FaultSpan, str]]] = [[] for _ in range(MOST_LANES + 1)]
+    free_from = [0] * MOST_LANES
+    for fault in faults:
+        label = fitted(fault.command, LONGEST_LABEL)
+        number = next((number for number, at in enumerate(free_from) if at <= fault.since), MOST_LANES)
+        if number < MOST_LANES:
+            free_from[number] = max(fault.until, fault.since + (len(label) + 1) * LETTER * end // WIDTH)
+        lanes[number].append((fault, label if number < MOST_LANES else ""))
+    return [lane for lane in lanes if lane]
+
+
+class LatencyPlot:
+    """All services share the axis of time, and a logarithmic scale from 1 ms up. The page's styles colour it."""
+
+    def __init__(self, overview: Overview) -> None:
+        self._overview = overview
+        waits = (attempt.took for experience in overview.experiences.values() for attempt in experience.attempts)
+        self._decades = ceil(log10(max([SECOND, *waits]) / MS))
+
+    def svg(self) -> Svg:
+        overview, parts, top = self._overview, list[Svg](), 0
+        for lane in fault_lanes(overview.faults, overview.until):
+            for fault, label in lane:
+                x = min(self._x(fault.since) + 4, LEFT + WIDTH + RIGHT - len(label) * LETTER)
+                parts.append(self._band(fault.since, fault.until, top, LANE - 3, "fault", fault.command))
+                parts.append(element("text", label, x=x, y=top + 13))
+            top += LANE
+        for name, experience in overview.experiences.items():
+            parts += self._service(name, experience, top + TITLE)
+            top += TITLE + HEIGHT
+        for at, label in time_ticks(0, overview.until, 12):
+            parts.append(element("text", label, x=self._x(at), y=top + 24, text_anchor="middle"))
+        return picture("The latency of each request over time", (LEFT + WIDTH + RIGHT, top + 30), *parts, class_="plot")
+
+    def _x(self, at: int) -> float:
+        return LEFT + WIDTH * at / max(1, self._overview.until)
+
+    def _rise(self, took: int) -> float:
+        return HEIGHT * log10(max(1, took / MS)) / self._decades
+
+    def _band(self, since: int, until: int, y: int, height: int, kind: str, label: str) -> Svg:
+        tip = element("title", f"{label}: {since / SECOND:.3f} s to {until / SECOND:.3f} s")
+        width = max(2, self._x(until) - self._x(since))
+        return element("rect", tip, x=self._x(since), y=y, width=width, height=height, class_=kind)
+
+    def _service(self, name: str, experience: Experience, top: int) -> Iterator[Svg]:
+        bottom = top + HEIGHT
+        yield element(
+            "text", name if experience.attempts else f"{name}: nobody asked", x=LEFT, y=top - 7, font_weight=700
+        )
+        for fault in self._overview.faults:
+            yield self._band(fault.since, fault.until, top, HEIGHT, "shade", fault.command)
+        for outage in experience.outages:
+            yield self._band(outage.start, outage.stop, bottom + 1, 6, "outage", "outage")
+        for took in (MS * 10**power for power in range(self._decades + 1)):
+            y = bottom - self._rise(took)
+            yield element("line", x1=LEFT, x2=LEFT + WIDTH, y1=y, y2=y)
+            yield element("text", lasting(took), x=LEFT - 6, y=y + 4, text_anchor="end")
+        # Requests on the same pixel share a mark, which bounds the size of a long run's page.
+        for kind, shape, is_served in (("answered", "h0", True), ("unanswered", "m-3-3l6 6m0-6l-6 6", False)):
+            attempts = (attempt for attempt in experience.attempts if attempt.is_served == is_served)
+            marks = (f"M{self._x(one.began):.0f} {bottom - self._rise(one.took):.0f}{shape}" for one in attempts)
+            yield element("path", d="".join(dict.fromkeys(marks)), class_=kind)

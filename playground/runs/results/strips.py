@@ -1,0 +1,105 @@
+"""Draws a run over time in a few lines of text: its faults, and what the clients of each service got."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from rich.text import Text
+
+from playground.io.amounts import time_ticks
+from playground.io.escaping import visible
+from playground.runs.results.figures import Experience, Overview
+from playground.status.words import fitted
+
+FINE, TROUBLE, OUTAGE, QUIET = "▇", "▄", "_", "·"
+SIGNS = {
+    FINE: ("served", "green"),
+    TROUBLE: ("some slow or failed", "yellow"),
+    OUTAGE: ("outage", "bold red"),
+    QUIET: ("nobody asked", "dim"),
+}
+MOST_LANES = 3
+LONG_LABEL, SHORT_LABEL, LONGEST_NAME = 32, 12, 18
+PAUSE = 500_000
+"""A shorter time between two requests that fared alike is drawn as they are (us). Every workload has such pauses."""
+
+
+class Strips:
+    """The picture, `width` columns wide. If the faults are too many for labels, they share one lane."""
+
+    def __init__(self, overview: Overview, width: int) -> None:
+        self._overview = overview
+        self._margin = min(LONGEST_NAME, max(map(len, ("faults", *overview.experiences)))) + 2
+        self._cells = width - self._margin
+        self._lanes = self._labelled_lanes(LONG_LABEL)
+        self.names_faults = 0 < len(self._lanes) <= MOST_LANES
+        if not self.names_faults:
+            self._lanes = self._labelled_lanes(SHORT_LABEL)
+
+    def lines(self) -> Iterator[Text]:
+        yield self._line("", self._axis(), "dim")
+        for number, lane in enumerate(self._lanes if len(self._lanes) <= MOST_LANES else [self._shared_lane()]):
+            yield self._line("" if number else "faults", lane, "magenta")
+        strips = {name: self._strip(experience) for name, experience in self._overview.experiences.items()}
+        used = "".join(strips.values())
+        legend = "  ".join(f"{sign} {meaning}" for sign, (meaning, _) in SIGNS.items() if sign in used)
+        for name, strip in (*strips.items(), ("", legend)):
+            text = Text(strip)
+            for sign, (_, style) in SIGNS.items():
+                text.highlight_regex(f"{sign}+", style)
+            yield self._line(name, "") + text
+
+    def _line(self, name: str, text: str, style: str = "") -> Text:
+        return Text.assemble(fitted(name, LONGEST_NAME).ljust(self._margin), (text, style))
+
+    def _cell(self, at: int) -> int:
+        return at * self._cells // (self._overview.until + 1)
+
+    def _covered(self, since: int, until: int) -> range:
+        return range(self._cell(since), self._cell(until) + 1)
+
+    def _axis(self) -> str:
+        axis = ""
+        for at, label in time_ticks(0, self._overview.until, self._cells // 8):
+            if len(axis) <= self._cell(at) <= self._cells - len(label):
+                axis = f"{axis.ljust(self._cell(at))}{label} "
+        return axis.rstrip()
+
+    def _labelled_lanes(self, longest: int) -> list[str]:
+        """Each fault goes into the first lane with room. Its label is inside its bar, or else beside it."""
+        lanes: list[str] = []
+        for fault in self._overview.faults:
+            start = self._cell(fault.since)
+            inner = self._cell(fault.until) - start - (1 if fault.until == self._overview.until else 2)
+            label = fitted(visible(fault.command), max(inner, longest))
+            bar = f"├{'─' * inner}┤" if inner >= 0 else "│"
+            if len(label) <= inner:
+                text = f"├{label.ljust(inner, '─')}┤"
+            elif (room := self._cells - start - len(bar)) >= min(start, len(label)):
+                text = bar + label[:room]
+            else:
+                text, start = label[:start] + bar, max(0, start - len(label))
+            number = next((number for number, lane in enumerate(lanes) if len(lane) <= start), len(lanes))
+            if number == len(lanes):
+                lanes.append("")
+            lanes[number] = lanes[number].ljust(start) + text + ("" if text.endswith("┤") else " ")
+        return [lane.rstrip() for lane in lanes]
+
+    def _shared_lane(self) -> str:
+        faults = self._overview.faults
+        signs = {cell: "─" for fault in faults for cell in self._covered(fault.since, fault.until)}
+        signs |= {self._cell(fault.since): "├" for fault in faults}
+        return "".join(signs.get(cell, " ") for cell in range(self._cells)).rstrip()
+
+    def _strip(self, experience: Experience) -> str:
+        served = {self._cell(attempt.ended) for attempt in experience.attempts if attempt.is_served}
+        signs: dict[int, str] = {}
+        for attempt in sorted(experience.attempts, key=experience.is_troubled):
+            sign = TROUBLE if experience.is_troubled(attempt) else FINE
+            signs |= dict.fromkeys(self._covered(attempt.began, attempt.ended), sign)
+        for outage in experience.outages:
+            signs |= {cell: OUTAGE for cell in self._covered(outage.start, outage.stop) if cell not in served}
+        strip = "".join(signs.get(cell, QUIET) for cell in range(self._cells))
+        pause = rf"([{FINE}{TROUBLE}]){QUIET}{{0,{min(self._cells, self._cell(PAUSE))}}}(?=\1)"
+        return re.sub(pause, lambda found: found[1] * len(found[0]), strip)

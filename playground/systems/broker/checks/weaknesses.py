@@ -1,0 +1,44 @@
+"""What the brokers do not guarantee, depending on their settings and on those of the producers."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Any
+
+from playground.checks.invariants import INVARIANTS
+from playground.session.language.values import Ask, Command
+from playground.session.plugin.checking import Weakness, erases_disks, injects
+from playground.session.spec import ServiceSpec
+
+LOSS = ("lost-write", "inconsistent-offsets", "nonmonotonic-send")
+"""What clients see when records are lost, and their offsets are given out again."""
+COMMITTED_LOSS = (
+    *LOSS, "equal-replicas", "committed-stays", "high-watermark", "contiguous-offsets", "unseen", "nonmonotonic-poll",
+    "committed-offsets", INVARIANTS,
+)  # fmt: skip
+"""The same for committed records, which replicas and consumers have already built on."""
+RETRIES = ("duplicate", "nonmonotonic-send")
+
+
+def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command]) -> Iterator[Weakness]:
+    settings: Any = service.settings
+    client: Any = service.client
+    requests = [command.request for command in commands if isinstance(command, Ask)]
+    for source in (workload, *requests, client, *(special.settings for special in service.special)):
+        if (acks := getattr(source, "acks", "")) in ("0", "1"):
+            explanation = f"with acks={acks}, records can be lost, repeated or reordered"
+            yield Weakness((*LOSS, *RETRIES), explanation, "client.acks=all" if source is client else "")
+    if not client.enable_idempotence:
+        yield Weakness(RETRIES, "without idempotence, a retry is a new record", "client.enable_idempotence=true")
+    if settings.unclean_leader_election_enable or any(getattr(request, "unclean", False) for request in requests):
+        prevention = "unclean_leader_election_enable=false" if settings.unclean_leader_election_enable else ""
+        yield Weakness(COMMITTED_LOSS, "an unclean election picks a leader that lacks records", prevention)
+    if settings.truncation != "leader_epoch":
+        yield Weakness(COMMITTED_LOSS, "older Kafka truncates logs at the wrong offset", "truncation=leader_epoch")
+    if not settings.fence_old_generations:
+        checks = ("committed-offsets", "nonmonotonic-poll", INVARIANTS)
+        yield Weakness(checks, "a replaced consumer can commit old offsets", "fence_old_generations=true")
+    if erases_disks(commands):
+        yield Weakness(COMMITTED_LOSS, "records are gone if the in-sync replicas lose their disks")
+    if injects(commands, "power-loss"):
+        yield Weakness(COMMITTED_LOSS, "records are acknowledged unsynced, so a power loss can take them")

@@ -1,0 +1,30 @@
+"""What Raft does not guarantee once one of its rules is turned off, or one of its assumptions is broken."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Any
+
+from playground.checks.invariants import INVARIANTS
+from playground.checks.verdict import LINEARIZABLE
+from playground.session.language.values import Command
+from playground.session.plugin.checking import Weakness, erases_disks
+from playground.session.spec import ServiceSpec
+from playground.systems.raft.checks.checker import CHECKS
+
+
+def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command]) -> Iterator[Weakness]:
+    settings: Any = service.settings
+    everything = (*CHECKS, INVARIANTS)
+    if settings.reads == "local":
+        yield Weakness((LINEARIZABLE,), "a server that reads its own store may be behind", "reads=read_index")
+    if settings.reads == "lease" and settings.lease_clock == "wall":
+        checks = (LINEARIZABLE, "leases-exclusive", INVARIANTS)
+        yield Weakness(checks, "a lease lasts too long if the wall clock is set back", "lease_clock=monotonic")
+    if not getattr(service.client, "sessions", True):
+        yield Weakness((LINEARIZABLE,), "without sessions, a retry can be applied twice", "client.sessions=true")
+    if not settings.commit_only_current_term:
+        explanation = "an old term's entry can be overwritten although a majority has it"
+        yield Weakness(everything, explanation, "commit_only_current_term=true")
+    if erases_disks(commands):
+        yield Weakness(everything, "Raft is safe only as long as disks keep what they synced")

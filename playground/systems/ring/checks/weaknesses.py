@@ -1,0 +1,30 @@
+"""What a ring does not guarantee, depending on its settings."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Any
+
+from algorithms.ring.settings import RingSettings
+from playground.session.language.values import Command
+from playground.session.plugin.checking import Weakness, erases_disks
+from playground.session.spec import ServiceSpec
+
+LOSS = ("acknowledged-writes", "fresh-reads", "no-resurrection")
+
+
+def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command]) -> Iterator[Weakness]:
+    settings: Any = service.settings
+    if settings.r + settings.w <= settings.n:
+        yield Weakness((), "unless R + W > N, a read can miss an acknowledged write")
+    if settings.sloppy_quorum:
+        yield Weakness(("fresh-reads",), "a sloppy quorum's read can miss an acknowledged write", "sloppy_quorum=false")
+    if settings.conflicts == "last_write_wins":
+        yield Weakness(LOSS, "last-write-wins drops one of two concurrent writes", "conflicts=vector_clocks")
+    if erases_disks(commands):
+        yield Weakness((*LOSS, "durable-copies"), "a quorum's copies are gone if disks lose synced data")
+    if settings.membership == "gossip":
+        checks = ("one-owner", "least-moved", "durable-copies", *LOSS)
+        yield Weakness(checks, "with gossip, each side of a partition makes its own ring", "membership=agreed")
+    if settings.tombstone_grace < RingSettings().tombstone_grace:
+        yield Weakness(LOSS, "a deleted key returns if a replica is away for longer than tombstone_grace")
