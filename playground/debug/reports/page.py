@@ -77,11 +77,11 @@ def chapter(
     observed, recording = observed or RunTrace.again(running), running.recording
     graph, (check, finding) = observed.graph, first_violation(result.checks) or (None, Finding(""))
     service = (check and check.service) or recording.spec.services[0].name
-    diagram = _diagram(graph, service, finding if check else None)
     answer = of_violation(graph, check) if check else None
     overview, spans = result.overview, running.fault_spans()[:MOST_COMMANDS]
     active = {flight.sender.node for flight in graph.flights.values() if flight.sender.service == service}
-    nodes = [node for node in graph.nodes if node in active or node not in recording.spec.clients]
+    idle = [client for client in recording.spec.clients if client not in active]
+    diagram = _diagram(graph, service, finding if check else None, idle)
     html = _render(
         "run.html",
         result=result,
@@ -105,7 +105,7 @@ def chapter(
             for each in (explanation(observed.log.lines, finding, check.service) if check else ())
         ],
         service=service,
-        lanes={node: list(graph.bands(node, service)) for node in nodes},
+        lanes={node: list(graph.bands(node, service)) for node in diagram.rows},
         faults=fault_lanes(spans, recording.until),
         served=_served(running.histories[service], recording.until),
         whole=Diagram(graph, 0, recording.until),
@@ -129,8 +129,8 @@ def _worded(check: CheckResult) -> tuple[list[str], str]:
     return (lines[:2], "\n".join(lines[2:])) if "\n" in check.printable else (lines, "")
 
 
-def _diagram(graph: Graph, service: str, finding: Finding | None) -> Diagram:
-    """The time that leads to the finding, or else the time that follows the first fault."""
+def _diagram(graph: Graph, service: str, finding: Finding | None, idle: Sequence[str]) -> Diagram:
+    """The time that leads to the finding, or else the time that follows the first fault, without `idle` nodes."""
     end = graph.recording.until
     if finding is None:
         at = next((each.at for each in graph.faults if each.command != "calm"), 0)
@@ -139,7 +139,8 @@ def _diagram(graph: Graph, service: str, finding: Finding | None) -> Diagram:
     before, after = (NEAR, FAR) if finding is None or finding.lasting else (FAR, NEAR)
     times = [0, *(each.at for each in graph.flights.values() if each.sender.service == service), end]
     place = bisect_right(times, at)
-    return Diagram(graph, times[max(0, place - before)], times[min(place + after, len(times) - 1)], service)
+    only = " ".join((service, *(f"-{node}" for node in idle)))
+    return Diagram(graph, times[max(0, place - before)], times[min(place + after, len(times) - 1)], only)
 
 
 def _served(operations: Sequence[Operation], end: int) -> list[int]:

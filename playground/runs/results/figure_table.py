@@ -39,11 +39,23 @@ def _written(figure: str, value: float | None) -> str:
     return FIGURES[figure][1](value) if figure in FIGURES else f"{value:,}"
 
 
-def run_rows(overview: Overview) -> list[Row]:
+def run_rows(overview: Overview, with_recovery: bool = True) -> list[Row]:
     """The headings, and a row for each figure. Recovery takes as many rows as it needs."""
     labels = ("", "served", "longest outage", "latency p50/p99", "lost writes", "stale reads", "recovery")
     columns = ((name, *_cells(overview, name)) for name in overview.figures)
-    return list(zip_longest(labels, *columns, fillvalue=""))
+    return list(zip_longest(labels, *columns, fillvalue=""))[: None if with_recovery else len(labels) - 1]
+
+
+def recovery_sentence(overview: Overview) -> str:
+    """The last rows of the table in less room."""
+    works = ((name, ", ".join(_work(figures))) for name, figures in overview.figures.items())
+    return f"recovery: {'; '.join(f'{name} {work}' for name, work in works if work) or 'none'}"
+
+
+def _work(figures: ServiceFigures) -> list[str]:
+    return [
+        counted(count, kind.replace("-", " ").removesuffix("s")) for kind, count in figures.recovery.items() if count
+    ]
 
 
 def _cells(overview: Overview, service: str) -> Iterator[str]:
@@ -61,8 +73,7 @@ def _cells(overview: Overview, service: str) -> Iterator[str]:
     yield f"{text['latency_p50']}/{text['latency_p99']}" if figures.served else "-"
     yield "unknown" if figures.lost_writes is None and figures.requests else text["lost_writes"]
     yield text["stale_reads"]
-    work = [(count, kind.replace("-", " ").removesuffix("s")) for kind, count in figures.recovery.items() if count]
-    yield from [counted(count, noun) for count, noun in work] or ["none" if figures.recovery else "-"]
+    yield from _work(figures) or ["none" if figures.recovery else "-"]
 
 
 def table_lines(rows: Sequence[Row], width: int) -> list[str]:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Sequence
+from textwrap import wrap
 from typing import TYPE_CHECKING
 
 from rich.console import Console
@@ -15,7 +16,7 @@ from rich.text import Text
 from algorithms.machine import counted
 from playground.checks.verdict import CheckResult
 from playground.io.escaping import visible
-from playground.runs.results.figure_table import run_rows, table_lines
+from playground.runs.results.figure_table import recovery_sentence, run_rows, table_lines
 from playground.runs.results.report_lines import (
     brief_lines,
     caveat,
@@ -41,8 +42,10 @@ WIDE = 1_000
 """Columns in which every table fits."""
 PLAIN, WIDEST = 80, 140
 """Columns of the overview in a file or a pipe, and at most on a terminal."""
-OVERVIEW_LINES = 17
-"""An overview of this height leaves room for the rest of a report and a prompt in 24 lines."""
+HEIGHT, FIXED_LINES = 24, 6
+"""The lines that a passing report aims at, and those of its verdict, axis, legend, digest and command."""
+FEWEST_LANES = 3
+ROOMY_COLUMN = 19
 HANG = 4
 """Columns by which the rest of a wrapped line is indented."""
 MARKS = {
@@ -109,11 +112,15 @@ def _print_overview(result: RunResult, console: Console) -> bool:
     width = (min(console.width, WIDEST) if console.is_terminal else PLAIN) - 2
     for line in idle_lines(overview):
         _print_line(Text(line, "yellow"), console)
-    strips = Strips(overview, width)
-    picture, table = list(strips.lines()), table_lines([*run_rows(overview), *traffic_rows(result.shown)], width)
-    for text in picture:
+    is_roomy = (len(overview.figures) + 1) * ROOMY_COLUMN <= width
+    table = table_lines([*run_rows(overview, is_roomy), *traffic_rows(result.shown)], width)
+    if not is_roomy:
+        table += wrap(recovery_sentence(overview), width, subsequent_indent="  ")
+    spare = HEIGHT - FIXED_LINES - len(overview.figures) - len(table) - 2 * len(result.by_design)
+    strips = Strips(overview, width, max(FEWEST_LANES, spare))
+    for text in strips.lines():
         _print_line(text, console)
-    if len(picture) + len(table) < OVERVIEW_LINES:
+    if strips.names_faults and len(strips.lanes) < spare:
         console.print()
     for number, line in enumerate(table):
         _print_line(Text(line, "" if number else "bold"), console)

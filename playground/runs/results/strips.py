@@ -19,27 +19,28 @@ SIGNS = {
     OUTAGE: ("outage", "bold red"),
     QUIET: ("nobody asked", "dim"),
 }
-MOST_LANES = 3
 LONG_LABEL, SHORT_LABEL, LONGEST_NAME = 32, 12, 18
 PAUSE = 500_000
 """A shorter time between two requests that fared alike is drawn as they are (us). Every workload has such pauses."""
 
 
 class Strips:
-    """The picture, `width` columns wide. If the faults are too many for labels, they share one lane."""
+    """The picture, `width` columns wide. If the faults need more than `most_lanes`, they share one without labels."""
 
-    def __init__(self, overview: Overview, width: int) -> None:
+    def __init__(self, overview: Overview, width: int, most_lanes: int) -> None:
         self._overview = overview
         self._margin = min(LONGEST_NAME, max(map(len, ("faults", *overview.experiences)))) + 2
         self._cells = width - self._margin
-        self._lanes = self._labelled_lanes(LONG_LABEL)
-        self.names_faults = 0 < len(self._lanes) <= MOST_LANES
+        self.lanes = self._labelled_lanes(LONG_LABEL)
+        self.names_faults = 0 < len(self.lanes) <= most_lanes
         if not self.names_faults:
-            self._lanes = self._labelled_lanes(SHORT_LABEL)
+            self.lanes = self._labelled_lanes(SHORT_LABEL)
+        if len(self.lanes) > most_lanes:
+            self.lanes = [self._shared_lane()]
 
     def lines(self) -> Iterator[Text]:
         yield self._line("", self._axis(), "dim")
-        for number, lane in enumerate(self._lanes if len(self._lanes) <= MOST_LANES else [self._shared_lane()]):
+        for number, lane in enumerate(self.lanes):
             yield self._line("" if number else "faults", lane, "magenta")
         strips = {name: self._strip(experience) for name, experience in self._overview.experiences.items()}
         used = "".join(strips.values())
