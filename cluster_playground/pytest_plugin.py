@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 USUAL_SEEDS = 20
 MARKERS = (
     "cluster(scenario=None, seed=1, workload=None, may_fail=(), settle='5s', limit='10min', **settings): what the "
-    "fixture `cluster` is made of; the settings are those of a scenario's table [cluster]",
+    "fixture `cluster` is made of, such as 'side-by-side'; the settings are those of a scenario's table [cluster]",
     f"chaos(seeds={USUAL_SEEDS}, profile='swarm', **settings): run the test under a storm for each seed; the settings "
     "are those of a scenario's table [chaos]",
     "served_cluster(*systems_or_scenario, nodes=3, settings={}, chaos='', seed=1, real_timings=False, may_fail=()): "

@@ -428,6 +428,8 @@ async def _show(app: PlaygroundApp, ending: Ending) -> int:
     if ending.number:
         _tell(ending, how_to_see(app.main.run.session.recording()))
         return ending.code
+    if not app.main.tools.irreplaceable and (kept := app.main.tools.saving.on_quitting()):
+        say(kept)
     return app.return_code or 0
 
 

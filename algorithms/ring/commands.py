@@ -87,6 +87,13 @@ class Found(Record, frozen=True):
 
     values: tuple[Value, ...] = ()
 
+    @property
+    def value(self) -> Value | None:
+        """The only value, or None if the key does not exist, as in `Ok`. Raises ValueError if there are siblings."""
+        if len(self.values) > 1:
+            raise ValueError(f"concurrent writes have left the siblings {self.values!r}; choose among them in .values")
+        return self.values[0] if self.values else None
+
 
 class FileFound(Record, frozen=True):
     """What reading a file found. A chunk is None if it could not be read."""

@@ -49,7 +49,18 @@ def encoding_of(head: bytes) -> str:
 
 def read_text(path: str | os.PathLike[str], most: int = TEXT) -> str:
     """The text of a file. Raises BadInput."""
-    content = read_bytes(path, most)
+    return _decoded(read_bytes(path, most), path)
+
+
+def read_standard_input(most: int = TEXT) -> str:
+    """Like `read_text`."""
+    content = standard_input().read(most + 1)
+    if len(content) > most:
+        raise BadInput(f"standard input is too large: the limit is {written(most)}")
+    return _decoded(content, "standard input")
+
+
+def _decoded(content: bytes, path: str | os.PathLike[str]) -> str:
     encoding = encoding_of(content)
     if encoding == "utf-8" and str(path).lower().endswith(".py"):
         with suppress(SyntaxError):  # It declares no coding, or one that Python will complain about.

@@ -41,6 +41,13 @@ def read_toml(source: str, where: str) -> Table:
         raise BadInput(f"{where} is not valid TOML: {error}") from None
 
 
+def merged(usual: Any, own: Any) -> Any:
+    """The values of `own`, and those of `usual` that it lacks, also in tables inside them."""
+    if not isinstance(usual, dict) or not isinstance(own, dict):
+        return own
+    return usual | {key: merged(usual.get(key), value) for key, value in own.items()}
+
+
 def _refuse_long_keys(source: str, where: str) -> None:
     """Refuse `a.a.a...`, for which tomllib takes quadratic time."""
     for number, line in enumerate(source.splitlines(), 1):

@@ -2,8 +2,8 @@
 
     async def main():
         async with open_cluster(Spec(), seed=7) as cluster:
-            await cluster.until(lambda: cluster.leader("raft") is not None, within=2.0)
-            await cluster.kill(cluster.leader("raft"))
+            leader = await cluster.until("leader(raft)", within=2.0)
+            await cluster.kill(leader)
             assert await cluster.call("raft", Put("x", 1)) == Ok(None)
 
     run(main)
@@ -14,11 +14,11 @@ saved and replayed.
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
 from contextlib import asynccontextmanager, nullcontext
 from contextvars import ContextVar
 from functools import partial, wraps
-from typing import TypeVar, TypeVarTuple
+from typing import Any, TypeVar, TypeVarTuple
 
 import trio
 
@@ -28,9 +28,13 @@ from nodes.host import Host, Pace, SteppingClock, open_host
 from nodes.observation import Observer
 from nodes.world import World
 from playground.io.errors import BadInput
-from playground.session.language import Ask
-from playground.session.language.names import no_such
-from playground.session.language.values import Reach
+from playground.runs.growth import carry_out
+from playground.runs.questions import TextQuestion, names_now
+from playground.runs.script import Script, failed_steps, until_elected
+from playground.runs.script_file import read_steps, without_comments
+from playground.session.language import Ask, Command, bind, parse
+from playground.session.language.names import IT, no_such
+from playground.session.language.values import Group, Reach
 from playground.session.session import Session
 from playground.session.spec import Spec
 
@@ -49,6 +53,8 @@ class Cluster:
 
     def __init__(self, session: Session) -> None:
         self.session = session
+        self._names: dict[str, Group] = {}
+        """The names given by `let`, and `it`."""
 
     @asynccontextmanager
     async def opened(self) -> AsyncIterator[None]:
@@ -80,28 +86,61 @@ class Cluster:
         return self.world.now / SECOND
 
     async def do(self, line: str) -> Record | None:
-        """Carry out one line of the command language. Returns the outcome of a request, and None for other commands."""
-        done = self.session.do(line, "do")
+        """Carry out a command, or any lines of a script. Returns the outcome of a single request, and otherwise None.
+
+        Raises BadInput for a mistake, and AssertionError if an `expect`, a `wait until` or another step fails.
+        """
+        try:
+            parse(line)
+        except BadInput:
+            await self._play(line)
+            return None
+        command: str | Command = line
+        if self.session.spec.script_rules:
+            command = parse(line, "do", names=names_now(self.session, self._names))
+            for at in until_elected(self.session, bind(command, self._names)):
+                await self.host.sleep(at - self.world.now)
+        done = carry_out(self.session, command, "do", self._names)
+        if done.nodes:
+            self._names[IT] = done.nodes
         if done.request_id is None:
             await trio.lowlevel.checkpoint()
             return None
         return await self._answer(done.request_id)
 
+    async def _play(self, text: str) -> None:
+        """Return when the steps have ended, and also what they began with `every`. `at` counts from this call."""
+        __tracebackhide__ = True
+        names = names_now(self.session, self._names)
+        lines = tuple(read_steps(without_comments(text.splitlines()), self.session.spec, "do", names))
+        if not lines:
+            raise BadInput('do: the command is empty; write one such as "kill n1"')
+        script = Script(self.session, lines, "do", names=self._names)
+        while (at := script.next_at()) is not None and all(claim.held for claim in script.claims):
+            await self.host.sleep(at - self.world.now)
+            script.advance()
+        if wrong := [claim for claim in script.checked_claims() if not claim.held]:
+            raise AssertionError(failed_steps(wrong, "do")[0])
+
+    def ask(self, question: str) -> Any:
+        """The answer to a question such as `leader(raft)`: a name, a number, a truth value, a list or None."""
+        return TextQuestion(question, self.session, self._names).answer()[0]
+
     async def kill(self, *nodes: str) -> None:
         """Kill the processes of these nodes."""
-        await self.do(f"kill {' '.join(nodes)}")
+        await self.do(f"kill {_listed(nodes)}")
 
     async def restart(self, *nodes: str) -> None:
         """Boot these nodes."""
-        await self.do(f"restart {' '.join(nodes)}")
+        await self.do(f"restart {_listed(nodes)}")
 
     async def partition(self, *groups: tuple[str, ...]) -> None:
         """Separate these groups; a node in two of them is a bridge."""
-        await self.do("partition " + " | ".join(" ".join(group) for group in groups))
+        await self.do("partition " + " | ".join(_listed(group) for group in groups))
 
     async def cut(self, source: str, target: str) -> None:
         """Drop all packets from `source` to `target`; the other direction is not affected."""
-        await self.do(f"cut {source} -> {target}")
+        await self.do(f"cut {_listed([source])} -> {_listed([target])}")
 
     async def heal(self) -> None:
         """Restore every link to its initial state."""
@@ -128,10 +167,24 @@ class Cluster:
         """Let virtual time pass."""
         await self.host.sleep(round(seconds * SECOND))
 
-    async def until(self, condition: Callable[[], bool], within: float, what: str = "the condition") -> None:
-        """Wait until `condition()` holds, checking it every virtual millisecond. Raises TimeoutError after `within`
-        seconds."""
-        await self.host.until(condition, round(within * SECOND), what)
+    async def until(
+        self, condition: str | Callable[[], bool], within: float = 10.0, what: str = "the condition"
+    ) -> Any:
+        """Wait until a condition holds, checking it every virtual millisecond. It is a function, or a text such as
+        `leader(raft)`, whose answer is returned. Raises TimeoutError after `within` seconds."""
+        if isinstance(within, str):
+            raise BadInput("within is a number of seconds, as in within=2")
+        if callable(condition):
+            return await self.host.until(condition, round(within * SECOND), what)
+        if not isinstance(condition, str):
+            raise BadInput(f'until takes a function, or a text such as "leader(raft)", not the value {condition!r}')
+        question = TextQuestion(condition, self.session, self._names)
+        try:
+            await self.host.until(question.holds, round(within * SECOND))
+        except TimeoutError:
+            raise question.timeout(within) from None
+        question.refuse_if_impossible()
+        return question.answer()[0]
 
     async def spawn(self, node: str, task: Callable[[*Ts], Awaitable[object]], *args: *Ts) -> None:
         """Start a task on `node`. A crash of the node cancels it."""
@@ -162,6 +215,16 @@ class Cluster:
         return self.session.leader(service)
 
 
+def _listed(nodes: Iterable[str]) -> str:
+    """The names as a command has them. Raises BadInput for the None of a service without a leader."""
+    names = [nodes] if isinstance(nodes, str) else list(nodes)
+    for name in names:
+        if not isinstance(name, str):
+            wait = '; if there is no leader yet, use leader = await cluster.until("leader(raft)")'
+            raise BadInput(f'a node has a name such as "n1", not {name!r}{wait if name is None else ""}')
+    return " ".join(names)
+
+
 @asynccontextmanager
 async def open_cluster(
     spec: Spec | None = None, seed: int | str = 1, observers: tuple[Observer, ...] = ()
@@ -170,6 +233,9 @@ async def open_cluster(
 
     This requires a `SteppingClock`: use `run` below, or a pytest-trio fixture that returns one.
     """
+    if not isinstance(trio.lowlevel.current_clock(), SteppingClock):
+        ways = "use the fixture `cluster` in pytest, without autojump_clock, or else playground.run_simulated(main)"
+        raise BadInput(f"a cluster needs its own virtual clock; {ways}")
     cluster = Cluster(Session(spec or Spec(), seed, observers))
     async with cluster.opened():
         yield cluster

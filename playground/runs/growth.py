@@ -19,7 +19,7 @@ from playground.session.plugin.running import Done
 from playground.session.session import Session
 
 
-def carry_out(session: Session, command: Command, where: str, names: Mapping[str, Group]) -> Done:
+def carry_out(session: Session, command: str | Command, where: str, names: Mapping[str, Group]) -> Done:
     """As `Session.do`, but under the rules of scripts an `add node` that names no service concerns all of them."""
     if not (session.spec.script_rules and isinstance(command, Ask) and command.service is None and adds_node(command)):
         return session.do(command, where, names)

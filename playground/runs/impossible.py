@@ -25,6 +25,8 @@ from playground.session.language.conditions import (
     ValueComparison,
     Word,
 )
+from playground.session.language.names import IT, Names
+from playground.session.language.steps import Expect, ExpectFor, Step, WaitUntil
 from playground.session.language.table import language, question_for
 from playground.session.language.write import write_term
 from playground.session.plugin.catalogue import BUILT_IN, OWN_CODE
@@ -48,6 +50,23 @@ def impossible(condition: Condition, session: Session, names: Collection[str] = 
     `names` denote nodes, besides those that exist now.
     """
     return "; ".join(dict.fromkeys(_Examination(session, names).of_condition(condition)))
+
+
+def asks_nothing(step: Step, names: Names) -> bool:
+    """Whether the step's condition has neither a question nor two nodes to compare, as in `expect healthy`.
+
+    Unlike `impossible`, this needs no running cluster.
+    """
+    if not isinstance(step, Expect | ExpectFor | WaitUntil):
+        return False
+    match step.condition:
+        case ValueComparison(_, Word(left), Word(right)):
+            return not {left, right} <= {*names.nodes, IT}
+        case Word() | Negation(Word()):
+            return True
+        case ValueComparison(_, Word(left), Constant()):
+            return left not in (*names.nodes, IT)
+    return False
 
 
 class _Examination:

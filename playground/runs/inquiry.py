@@ -20,6 +20,7 @@ from playground.session.language.values import Ask
 from playground.session.plugin.catalogue import all_forms, cached_per_language
 from playground.session.plugin.registry import system_of
 from playground.session.requests import comparable, reason_of
+from playground.status.state import Health
 
 if TYPE_CHECKING:
     from playground.session.plugin.forms import Question
@@ -162,6 +163,11 @@ def _term(inquiry: Inquiry, subject: str, service: str = "") -> int | None:
     return max((term for term in found if term is not None), default=None)
 
 
+def _health(inquiry: Inquiry, service: str = "") -> str:
+    found = (inquiry.session.state(each).status.health for each in inquiry.services(service))
+    return max(found, key=list(Health).index).value
+
+
 def _up(inquiry: Inquiry, node: str) -> bool:
     return inquiry.world.node(inquiry.node(node)).up
 
@@ -198,6 +204,7 @@ def _refused(inquiry: Inquiry, client: str = "") -> bool:
 ANSWERS: dict[str, Answer] = {
     "role": _role,
     "term": _term,
+    "health": _health,
     "up": _up,
     "paused": _paused,
     "linked": _linked,

@@ -8,6 +8,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Iterable, Iterator
+from contextlib import suppress
 from pathlib import Path
 
 from msgspec import field
@@ -18,25 +19,31 @@ from cluster_playground.renamed_fields import AcceptsOldField
 from playground.checks.retired import successors
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import as_argument, visible, visible_lines
-from playground.io.input_file import read_text
+from playground.io.folders import state_folder
+from playground.io.input_file import read_standard_input, read_text
 from playground.io.notices import inform
-from playground.io.ranges import PERIOD, STEPS
-from playground.io.tables import Table, read_toml
+from playground.io.ranges import NODES, PERIOD, STEPS
+from playground.io.tables import Table, merged, read_toml
 from playground.runs.chaos.drawing import SwarmDraw, draw, draw_for_programs
 from playground.runs.chaos.profiles import CHOICES, PROFILES, PROGRAMS, UNIFORM, Chaos, profile_of, with_profile
 from playground.runs.chaos.subject import kinds_for, survived_kinds
 from playground.runs.script import Line
-from playground.runs.script_file import is_script, read_script, read_steps, without_comments
+from playground.runs.script_file import SCRIPT_SUFFIX, is_script, read_script, read_steps, with_waits, without_comments
 from playground.runs.titles import LABS, SUFFIX, built_in, lab_rules, source_of
+from playground.session.default_cluster import CLUSTERS, named_cluster
 from playground.session.language import introduced, write_step
 from playground.session.language.names import no_such
 from playground.session.language.steps import requests
 from playground.session.language.validity import checks_of
 from playground.session.own_code import OPTIONS, hosting, is_hosted, listed, programs_of
 from playground.session.plugin.catalogue import HOSTS, INTRODUCTIONS, OWN_CODE, PROGRAM, other_names, system_called
+from playground.session.plugin.faults import write_list
+from playground.session.recording import cluster_table, workload_table
+from playground.session.saved_files import keep_new
 from playground.session.spec import Spec
-from playground.session.spec_tables import read_spec, with_workloads
+from playground.session.spec_tables import read_names, read_spec, with_workloads
 from playground.session.timings import time_to_settle
+from playground.session.variation import varied
 
 __all__ = ["Expectations", "Scenario", "built_in", "load", "read_scenario"]
 
@@ -150,6 +157,8 @@ def load(name: str) -> Scenario:
 
 def _find(name: str) -> Scenario:
     """The scenario that a name stands for: a lab's test by its path, a built-in one, a system's first, or a file."""
+    if name == "-":
+        return _from_standard_input()
     if re.fullmatch(r"[\w-]+(/[\w-]+)+", name) and os.path.isfile(test := LABS / f"{name}{SUFFIX}"):
         return _in_lab(replace(read_scenario(read_text(test), name, test.name), typed=name), name.rpartition("/")[0])
     if name in built_in():
@@ -168,6 +177,18 @@ def _find(name: str) -> Scenario:
     for file in lab_rules(part) if OPTIONS.get().node and is_hosted(found.spec) else ():
         inform(f"the lab's rules in {visible(str(file))} run with your rights")
     return _in_lab(replace(found, typed=as_argument(name)), part)
+
+
+def _from_standard_input() -> Scenario:
+    """A script is kept in the user's own folder, so that the commands which a report suggests can find it again."""
+    source, path = read_standard_input(), "-"
+    found = _read_file(source, "stdin")
+    if programs := programs_of(found.spec):
+        inform(f"stdin starts {listed(programs)}")
+    if is_script(source, path):
+        with suppress(BadInput):
+            path = str(keep_new(state_folder() / "saved", "stdin", SCRIPT_SUFFIX, source.encode()))
+    return replace(found, typed=as_argument(path))
 
 
 def _in_lab(test: Scenario, part: str) -> Scenario:
@@ -203,17 +224,34 @@ def read_scenario(source: str, name: str, where: str) -> Scenario:
     """Parse a scenario. Raises BadInput."""
     root = read_toml(source, where)
     title, story, seed = root.line("title"), visible_lines(root.text("story", "")), root.whole("seed", 1)
+    if root.has("use"):
+        _fill_in_cluster(root)
     spec = read_spec(root.table("cluster"))
     spec = hosting().with_defaults(spec) if is_hosted(spec) else spec
     if root.has("workload"):
         spec = with_workloads(spec, root.table("workload"))
     lines = tuple(read_steps(_written(root), spec, where))
+    lines = with_waits(lines) if root.has("use") else lines
     _refuse_draws_of_unknown_nodes(root, spec, lines)
     chaos = _chaos_of(root, spec) if root.has("chaos") else None
     expect = _expectations(root.table("expect"), checks_of(spec), time_to_settle(spec, SETTLE))
     compare = root.flag("compare", False)
     root.finish()
     return Scenario(name, where, title, story.strip(), seed, spec, lines, chaos, expect, compare)
+
+
+def _fill_in_cluster(root: Table) -> None:
+    """Give [cluster] and [workload] the values of the cluster that `use` names, where they have none of their own."""
+    base, cluster = named_cluster(root.one_of("use", CLUSTERS), root.where), root.table("cluster")
+    if cluster.has("nodes"):  # Other settings follow, such as the number of controllers.
+        base = varied(base, [f"nodes={write_list(read_names(cluster, 'nodes', 'n', 0, NODES))}"], root.where)
+    if cluster.has("services"):
+        raise cluster.wrong("services", '"use" has chosen the services already; leave out one of the two')
+    workload = root.table("workload")
+    if plain := next((key for key, value in workload.values.items() if not isinstance(value, dict)), None):
+        where = f"[workload.{base.services[0].name}]"
+        raise workload.wrong(plain, f'with "use", each service has its own workload; set this in one such as {where}')
+    root.values = merged({"cluster": cluster_table(base), "workload": workload_table(base)}, root.values)
 
 
 def _refuse_draws_of_unknown_nodes(root: Table, spec: Spec, lines: tuple[Line, ...]) -> None:

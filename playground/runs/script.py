@@ -19,6 +19,7 @@ import msgspec
 
 from algorithms.machine import Record
 from nodes.faults import When
+from nodes.random_streams import RandomStream
 from playground.checks.histories.history import NotDone
 from playground.checks.verdict import Finding
 from playground.io.errors import BadInput
@@ -31,7 +32,8 @@ from playground.runs.shown import ReportBlock, Showing
 from playground.session.language import faults_of, parse, write_duration, write_step
 from playground.session.language.conditions import Condition, asks
 from playground.session.language.names import IT
-from playground.session.language.resolve import bind_node
+from playground.session.language.requests import request_of
+from playground.session.language.resolve import NoLeader, bind, bind_node, resolve
 from playground.session.language.steps import (
     After,
     At,
@@ -49,7 +51,7 @@ from playground.session.language.steps import (
     WaitUntil,
     introduced,
 )
-from playground.session.language.values import Group, Named, OnNodes, OnPoint, Who, names_in
+from playground.session.language.values import Ask, Command, Group, Named, OnNodes, OnPoint, Who, names_in
 
 if TYPE_CHECKING:
     from playground.session.session import Session
@@ -59,6 +61,9 @@ GRID = 1_000
 
 LONGEST_LOOK = 100_000
 """How long a step that waits for a change waits at most before it looks again, microseconds."""
+
+LONGEST_WAIT = 5_000_000
+"""How long a command of a chaos script waits for the leader that it names, or for its answer, microseconds."""
 
 MOST_NAMED = 1_000
 """How many failed steps a report names. The limit is only for generated scenarios."""
@@ -291,6 +296,7 @@ class Script:
         match line.step:
             case Now(actions):
                 yield from self._actions(actions, self._names, line)
+                yield from self._until_answered(actions[-1].command)
             case At(at, actions):
                 yield max(self.now, self.start + at)
                 yield from self._actions(actions, self._names, line)
@@ -328,6 +334,7 @@ class Script:
             if action.delay:
                 yield self.now + action.delay
             if line is not None:
+                yield from until_elected(self.session, bind(action.command, names))
                 self.actions_done, self.since = self.actions_done + 1, self.now
             try:
                 done = carry_out(self.session, action.command, self.where, names)
@@ -352,6 +359,18 @@ class Script:
                 self._awaited.append((line, done.text))
             if done.nodes:
                 names[IT] = done.nodes
+
+    def _until_answered(self, command: Command) -> Thread:
+        """Under the rules of scripts, a `get` comes after the `put` above it. A change of members is not waited for."""
+        if not (self.session.spec.script_rules and isinstance(command, Ask) and self.asked):
+            return
+        row, answers, latest = request_of(type(command.request)), self.session.answers, self.now + LONGEST_WAIT
+        if row is None or row.nodes or row.picks_client:
+            return
+        while self.now < latest and answers.outcome(self.asked[-1].request_id) is None:
+            yield self._next_look(latest)
+            answers = self.session.answers  # The script may have moved to another session.
+            answers.look(self.session.world)
 
     def _meant(self, who: Who) -> str:
         return self.session.pick(bind_node(who, self._names))
@@ -439,13 +458,32 @@ class Script:
         later = (name for line in self.left for name in introduced(line.step))
         return impossible(condition, self.session, (*self._names, *later))
 
+    def _has_just_acted(self) -> bool:
+        return self.session.spec.script_rules and any(each.at == self.now for each in self.session.interventions[-1:])
+
     def _claim(self, line: Line, held: bool, detail: str) -> None:
         condition = line.step.condition if isinstance(line.step, Expect | ExpectFor | WaitUntil) else None
         if held and self.asked and condition is not None and asks(condition, OF_THE_NEWEST):
             self.asked[-1] = msgspec.structs.replace(self.asked[-1], is_expected=True)
         if condition is not None and (mistake := self._impossible(condition)):
             held, detail = False, mistake
+        elif not held and isinstance(line.step, Expect) and self._has_just_acted():
+            patient = write_step(WaitUntil(line.step.condition, LONGEST_WAIT))
+            detail += f"; no time has passed since the last command, so try: {patient}"
         self.claims.append(Claim(line.number, write_step(line.step), self.now - self.start, held, detail))
+
+
+def until_elected(session: Session, command: Command) -> Thread:
+    """Under the rules of scripts, wait for the leader that the command names, as a person at the dashboard would."""
+    world, latest = session.world, session.world.now + LONGEST_WAIT
+    while session.spec.script_rules and world.now < latest:
+        try:
+            resolve(command, world, session.spec, RandomStream(session.seed, "dry run"))
+            return
+        except NoLeader:
+            yield world.now + GRID
+        except BadInput:  # Carrying it out reports that.
+            return
 
 
 def failed_steps(wrong: list[Claim], where: str) -> tuple[str, tuple[Finding, ...]]:

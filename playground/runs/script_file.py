@@ -12,10 +12,15 @@ from typing import NamedTuple
 from algorithms.units import SECOND
 from playground.io.errors import BadInput
 from playground.io.ranges import STEPS, WHOLE
+from playground.runs.growth import adds_node
+from playground.runs.impossible import asks_nothing
 from playground.runs.script import Line
 from playground.session.default_cluster import FOR_SCRIPTS, named_cluster
-from playground.session.language import introduced, names_of, parse_step
-from playground.session.language.steps import After, At, Changes, Expect, ExpectFor, Let, Now, Show, Wait
+from playground.session.language import Names, Step, introduced, names_of, parse_step
+from playground.session.language.names import next_name
+from playground.session.language.requests import nodes_of
+from playground.session.language.steps import After, At, Changes, Expect, ExpectFor, Let, Now, Show, Wait, requests
+from playground.session.language.values import Named
 from playground.session.spec import Spec
 from playground.session.variation import varied
 
@@ -100,13 +105,33 @@ def without_comments(texts: Iterable[str], first: int = 1) -> Iterator[NumberedT
     return ((number, text) for number, text in enumerate(texts, first) if text.split("#")[0].strip())
 
 
-def read_steps(texts: Iterable[NumberedText], spec: Spec, where: str) -> Iterator[Line]:
-    """Each step may use the names that earlier ones have given. Raises BadInput."""
-    names = names_of(spec)
+def read_steps(texts: Iterable[NumberedText], spec: Spec, where: str, names: Names | None = None) -> Iterator[Line]:
+    """Each step may use the `names`, by default the cluster's, and those from earlier steps. Raises BadInput."""
+    names = names or names_of(spec)
     for number, text in texts:
-        step = parse_step(text, where, number, names)
-        names = names.and_nodes(introduced(step))
+        try:
+            step = parse_step(text, where, number, names)
+            if spec.script_rules and asks_nothing(step, names):
+                raise BadInput(f"{where}, line {number}: this asks no question, so its outcome can never change")
+        except BadInput as mistake:
+            raise _with_advice(mistake, text, spec, names) if spec.script_rules else mistake from None
+        names = names_after(step, names, spec)
         yield Line(number, step)
+
+
+def _with_advice(mistake: BadInput, text: str, spec: Spec, names: Names) -> BadInput:
+    from playground.runs.console.script_advice import advise  # A correct script needs none of it.
+
+    return BadInput(advise(text, mistake, spec, names))
+
+
+def names_after(step: Step, names: Names, spec: Spec) -> Names:
+    """The names with those that the step gives. An `add node` without one takes the next that is free."""
+    names = names.and_nodes(introduced(step))
+    for ask in requests(step):
+        if adds_node(ask) and nodes_of(ask.request) == (Named(""),):
+            names = names.and_nodes([next_name(spec.nodes[-1], names.nodes)])
+    return names
 
 
 def with_waits(lines: tuple[Line, ...]) -> tuple[Line, ...]:

@@ -9,8 +9,9 @@ from msgspec.structs import replace
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
 from playground.runs.scenario import Scenario
+from playground.runs.script_file import names_after
 from playground.runs.shown import GAP
-from playground.session.language import introduced, names_of, parse_step, write_step
+from playground.session.language import names_of, parse_step, write_step
 from playground.session.language.names import no_such
 from playground.session.language.steps import Show
 from playground.session.language.validity import checks_of
@@ -70,7 +71,7 @@ def _check(scenario: Scenario, spec: Spec, where: str) -> None:
         except BadInput as error:
             reason = str(error).removeprefix(scenario.where).partition(": ")[2].partition("; did you mean")[0]
             raise BadInput(f'{where}: the scenario\'s step "{text}" is impossible then: {reason}') from None
-        names = names.and_nodes(introduced(line.step))
+        names = names_after(line.step, names, spec)
     checks = checks_of(spec)
     if gone := [each for each in scenario.expect.fails if each in checks_of(scenario.spec) and each not in checks]:
         raise BadInput(

@@ -7,19 +7,15 @@ import time
 from collections import deque
 from collections.abc import Callable
 from concurrent.futures import Future
+from functools import cache
 from typing import Any, TypeVar
 
 from algorithms.machine import Failed, Ok, Record, Unknown
-from playground.io.errors import BadInput
-from playground.runs.impossible import impossible
-from playground.runs.predicates import Nodes, evaluate, explain, look_up, tell
+from playground.runs.questions import TextQuestion
 from playground.runs.results.report_json import as_json
 from playground.runs.results.run_result import RunResult
 from playground.runs.run import Run
-from playground.runs.script import named
 from playground.serving.server import Server, real_now
-from playground.session.language import names_of, parse_condition
-from playground.session.language.conditions import Call, Condition, Constant, Sum, Word
 from playground.session.language.names import IT
 from playground.session.language.values import Group
 from playground.session.plugin.running import Done
@@ -131,38 +127,21 @@ class Remote:
 
     def ask(self, question: str) -> tuple[Any, str]:
         """The answer to a question or a condition, as a plain value and as text. Raises BadInput."""
-        condition = self._parsed(question)
-        if not isinstance(condition, Word | Constant | Call | Sum):
-            self._refuse_impossible(condition)
-            return (held := evaluate(condition, self.session, named(self._names))), tell(held)
-        value = look_up(condition, self.session, named(self._names))
-        if isinstance(value, Nodes):
-            return next(iter(value.names), None) if value.single else list(value.names), tell(value)
-        return value, tell(value)
+        return TextQuestion(question, self.session, self._names).answer()
 
     def until(self, text: str, within: float) -> Callable[[], tuple[Any, str]]:
         """What to submit to wait for a condition. It returns like `ask`, and raises TimeoutError after `within` s."""
-        end, parsed = real_now() + within * 1_000_000, list[Condition]()
+        end = real_now() + within * 1_000_000
+        question = cache(lambda: TextQuestion(text, self.session, self._names))  # Only the serving thread may read it.
 
         def look() -> tuple[Any, str]:
-            parsed[:] = parsed or [self._parsed(text)]
-            if evaluate(parsed[0], self.session, named(self._names)):
-                return self.ask(text)
+            if question().holds():
+                return question().answer()
             if real_now() < end:
                 raise NotYet
-            self._refuse_impossible(parsed[0])
-            state = explain(parsed[0], self.session, named(self._names))
-            raise TimeoutError(f"{text} did not come true within {within:g} s{': ' if state else ''}{state}")
+            raise question().timeout(within)
 
         return look
-
-    def _refuse_impossible(self, condition: Condition) -> None:
-        if mistake := impossible(condition, self.session, self._names):
-            raise BadInput(mistake)
-
-    def _parsed(self, text: str) -> Condition:
-        names = names_of(self.session.spec).and_nodes((*self.session.world.names, *self._names))
-        return parse_condition(text, "the condition", 1, names)
 
 
 def _ending(session: Session, done: Done, outcome: Record) -> tuple[str, Any]:

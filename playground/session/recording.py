@@ -333,6 +333,28 @@ def _settings(settings: Record, usual: Record) -> dict[str, Any]:
     }
 
 
+def differences(spec: Spec, base: Spec) -> dict[str, Any]:
+    """The values for `changed`, by key, in which a cluster differs from one with the same services.
+
+    The settings of single clients and the presets are left out.
+    """
+    found: dict[str, Any] = {}
+    own, usual = (cluster_table(msgspec.structs.replace(each, services=(), presets=())) for each in (spec, base))
+    for key, value in own.items():
+        if value != usual.get(key):
+            found |= {f"{key}.{name}": value[name] for name in value} if isinstance(value, dict) else {key: value}
+    for service, other in zip(spec.services, base.services, strict=True):
+        records = {
+            service.name: (service.settings, other.settings),
+            f"{service.name}.client": (service.client, other.client),
+            f"workload.{service.name}": (spec.work(service.name), base.work(service.name)),
+        }
+        for path, (record, before) in records.items():
+            if record is not None and before is not None:
+                found |= {f"{path}.{name}": value for name, value in _settings(record, before).items()}
+    return found
+
+
 def changed(spec: Spec, settings: Sequence[str], where: str = "--set") -> Spec:
     """The cluster with lines like `raft.pre_vote=false` or `workload.raft.rate=50`. Raises BadInput."""
     tables = {"cluster": cluster_table(spec), "workload": workload_table(spec)}

@@ -40,7 +40,11 @@ def keep_recording(recording: Recording, origin: Origin | None = None) -> Path:
 def _keep(recording: Recording, suffix: str, content: bytes) -> Path:
     seed = re.sub(r"[^\w.-]", "_", str(recording.seed))[:LONGEST_SEED]
     stem = f"seed-{seed}-at-{recording.until / 1e6:.6f}s"
-    folder = state_folder() / "saved"
+    return keep_new(state_folder() / "saved", stem, suffix, content)
+
+
+def keep_new(folder: Path, stem: str, suffix: str, content: bytes) -> Path:
+    """Write a file, with a number after the stem if another has that name. Raises BadInput."""
     try:
         folder.mkdir(parents=True, exist_ok=True)
         for number in count(1):
@@ -58,7 +62,7 @@ def _written(path: Path, content: bytes) -> bool:
         with path.open("xb") as file:
             file.write(content)
     except FileExistsError:
-        return _inputs(path.read_bytes()) == _inputs(content)
+        return path.is_file() and _inputs(path.read_bytes()) == _inputs(content)
     return True
 
 

@@ -13,11 +13,14 @@ from msgspec.structs import replace
 
 from playground.io.errors import BadInput
 from playground.io.input_file import read_text
-from playground.io.tables import read_toml
+from playground.io.tables import merged, read_toml
 from playground.runs.scenario import Scenario, built_in, load, read_scenario
+from playground.runs.script_file import is_script
 from playground.runs.titles import source_of
+from playground.session.default_cluster import CLUSTERS
 from playground.session.language import read_duration
 from playground.session.own_code import hosting
+from playground.session.recording import cluster_table, workload_table
 
 CHAOS_SETTINGS = {"profile": "swarm", "start": "0s", "duration": "10s", "longest": "2s"}
 """A test begins at once, and is short."""
@@ -36,10 +39,12 @@ def read_markers(
     own_seed, limit = given.pop("seed", base.get("seed", 1)), read_duration(str(given.pop("limit", LIMIT)))
     expect = {key: value for key, value in base.get("expect", {}).items() if key == "settle"}
     tables = {"title": file.name, "seed": own_seed if seed is None else seed}
+    if use := given.pop("use", base.get("use")):
+        tables["use"] = use
     tables["expect"] = expect | {key: given.pop(key) for key in ("settle", "may_fail") if key in given}
     if (workload := given.pop("workload", base.get("workload"))) is not None:
         tables["workload"] = workload
-    tables["cluster"] = _merged(base.get("cluster", {}), given)
+    tables["cluster"] = merged(base.get("cluster", {}), given)
     if chaos is not None:
         own = (each for each in ("network", "disk", "workload") if each in cluster)
         usual = CHAOS_SETTINGS | {"fixed": [*FIXED, *own]} | base.get("chaos", {})
@@ -58,9 +63,14 @@ def _base(file: Path, scenario: object) -> tuple[str, dict[str, Any]]:
     """The file that paths start from, and the tables of the scenario if one is named. Its steps are not played."""
     if scenario is None:
         return str(file), {}
+    if scenario in CLUSTERS:
+        return str(file), {"use": scenario}
     path = beside(file, scenario)
-    load(path)  # For its errors, which have their lines.
-    return path, read_toml(source_of(path) if path in built_in() else read_text(path), path).values
+    found = load(path)  # Its errors have their lines.
+    source = source_of(path) if path in built_in() else read_text(path)
+    if is_script(source, path):
+        return path, {"seed": found.seed, "cluster": cluster_table(found.spec), "workload": workload_table(found.spec)}
+    return path, read_toml(source, path).values
 
 
 def beside(file: Path, name: object) -> str:
@@ -79,9 +89,3 @@ def _node(file: Path, node: object) -> str:
         return path
     found = [beside(file, each) for each in words]
     return path if found == words else shlex.join(found)
-
-
-def _merged(usual: Any, own: Any) -> Any:
-    if not isinstance(usual, dict) or not isinstance(own, dict):
-        return own
-    return usual | {key: _merged(usual.get(key), value) for key, value in own.items()}

@@ -1,4 +1,4 @@
-"""Work that can take long, and that no key may disturb, such as loading a run. Questions are in `background`."""
+"""Work that can take long, such as loading or saving a run. Questions are in `background`."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ T = TypeVar("T")
 
 
 class Jobs:
-    """Runs one job at a time, beside the screen."""
+    """Runs jobs beside the screen."""
 
     def __init__(self, screen: DOMNode, playback: Playback, voice: Voice) -> None:
         self._screen, self._playback, self._voice = screen, playback, voice
@@ -37,3 +37,23 @@ class Jobs:
         self._playback.stand_still()
         app.push_screen(Waiting(doing, job, lambda: voice.attempt(lambda: voice.say(then(job.result())))))
         return f"{doing} ..."
+
+    def meanwhile(self, doing: str, job: Job[T], then: Callable[[T], str]) -> str:
+        """As `work_out`, for a job that needs no waiting for: the run and the keys go on."""
+        from tui.dialogs.progress import INTERVAL
+        from tui.dialogs.waiting import Waiting
+
+        if job.has_ended(within=Waiting.after):
+            return then(job.result())
+
+        def look() -> None:
+            if job.has_ended():
+                timer.stop()
+                self._voice.attempt(tell)
+
+        def tell() -> None:
+            if words := then(job.result()):
+                self._voice.tell(words, good=True)
+
+        timer = self._screen.set_interval(INTERVAL, look)
+        return doing

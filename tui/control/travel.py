@@ -176,7 +176,7 @@ class Travel:
         if form is None:
             return None
         argument = argument.strip().strip('"') if argument.lstrip().startswith('"') else argument.strip()
-        if bool(argument) != (" " in form.form):
+        if bool(argument) != (" " in form.form) and not form.form.startswith(f"{verb} ["):
             raise BadInput(f'write {form.form}, as in "{form.example}"')
         self._run.note_branch()
         return self.verbs[verb](argument)

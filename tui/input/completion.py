@@ -36,7 +36,7 @@ TRAVEL = (
     Form("switch", "switch BRANCH", "show the same instant of another branch", "switch main"),
     Form("rename", "rename NAME", "name this branch", "rename no-crash"),
     Form("prune", "prune BRANCH", "forget a branch", "prune b1"),
-    Form("save", "save FILE", "write this branch, up to this moment, as a scenario", "save mine.toml"),
+    Form("save", "save [FILE]", "write this branch so far as a script, or as TOML for FILE.toml", "save mine.chaos"),
     Form("export", "export FILE", "write a page that plays all branches in a browser", "export run.html"),
     Form("share", "share", "copy a command that opens this moment elsewhere", "share"),
 )

@@ -138,7 +138,7 @@ def _saved_at(scenario: Scenario) -> int:
             case At(at):
                 end = max(end, at)
             case Wait(duration):
-                end += duration
+                end += duration if line.number else 0  # Not the wait that a script gets after its last line.
             case _:
                 return 0
     return end

@@ -9,26 +9,26 @@ import os
 import re
 from collections.abc import Callable
 from functools import partial
-from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from textual.app import App
 from textual.message import Message
 from textual.screen import Screen
 
-from playground.io.browser import IN_BROWSER, download, hint, tell_page
+from playground.io.browser import IN_BROWSER, hint, tell_page
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
 from playground.io.output_file import Output
 from playground.runs.scenario import Scenario, load
 from playground.session.origin import Origin
 from playground.session.recording import Recording
-from playground.session.saved_files import keep_picture, keep_recording
+from playground.session.saved_files import keep_picture
 from tui.control.console import verbs
 from tui.control.controls import Controls
 from tui.control.refusals import refuse_programs
 from tui.drawing.theme import OWN
 from tui.live.runs import keep_branches
+from tui.screens.saving import Saving, saved
 
 if TYPE_CHECKING:
     from playground.teaching.lessons.progress import Sitting
@@ -68,6 +68,7 @@ class Tools:
         self.irreplaceable = ""
         """Why no other run can be loaded into this screen; empty if one can."""
         self.has_library = True
+        self.saving = Saving(controls)
         self.help: Callable[[], Screen[None]] = self._usual_help
         """Makes the window with help."""
         controls.console.readers.append(verbs(load=self._load, quit=self._quit, exit=self._quit))
@@ -180,26 +181,10 @@ class Tools:
         self._voice.say(saved(path, f"picture saved: {path}"), "$text-success")
 
     def action_save(self) -> None:
-        self._voice.attempt(lambda: self._voice.say(self._keep(), "$text-success"))
-
-    def _keep(self) -> str:
-        """The inputs are saved at once. Digests, verdict and events need a replay, which the user may cancel."""
-        from playground.debug.stored.saving import origin_of
-
-        run = self._recording
-        doing = hint(f"saved: {keep_recording(run)}; adding its digests and events", "saving the run")
-
-        def finish(origin: Origin) -> str:
-            path = keep_recording(run, origin)
-            return saved(path, f"saved: {path}")
-
-        return self._controls.jobs.work_out(doing, partial(origin_of, run), finish)
+        self._voice.attempt(lambda: self._voice.say(self.saving.save(), "$text-success"))
 
     def _save(self, path: str) -> str:
-        from playground.debug.travel.sharing import as_scenario
-
-        _new_file("save", path).write(as_scenario(self._recording, "A session on the screen").encode())
-        return saved(path, f"saved: playground run {as_argument(path)}")
+        return self.saving.save_as(_new_file("save", path)) if path else self.saving.save()
 
     def _export(self, path: str) -> str:
         from playground.debug.export.page import page
@@ -238,11 +223,6 @@ def _new_file(verb: str, path: str) -> Output:
     if os.path.lexists(path):
         raise BadInput(f"{path} exists already; choose another name")
     return Output(verb, path)
-
-
-def saved(path: Path | str, words: str) -> str:
-    """A text file has been written. A terminal shows `words`, and a page downloads the file."""
-    return download(Path(path).name, Path(path).read_text(encoding="utf-8")) if IN_BROWSER else words
 
 
 def copied(app: App[Any], text: str) -> str:

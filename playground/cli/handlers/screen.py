@@ -38,6 +38,8 @@ def show_cluster(
     settings: Sequence[str] = (),
 ) -> int:
     """Show the screen until the person leaves it. Returns the exit code."""
+    if scenario == "-":
+        raise BadInput('the screen reads its keys from standard input; name a file, as in "playground play my.chaos"')
     loaded = load(scenario) if scenario else None
     if settings:
         _try(loaded, settings)

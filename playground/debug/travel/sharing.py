@@ -65,11 +65,6 @@ def read_line(line: str) -> StoredRun:
 
 def as_scenario(run: Recording, title: str, settle: int = Expectations().settle, story: str = "") -> str:
     """The TOML of a scenario that has the same history up to the run's end, and then settles within `settle` (us)."""
-    steps = [
-        f"at {write_duration(each.at)} {each.text}{' refused' if each.reason else ''}" for each in run.interventions
-    ]
-    if rest := run.until - (run.interventions[-1].at if steps else 0):
-        steps.append(f"wait {write_duration(rest)}")
     tables = {
         **settings_tables(run.spec),
         "expect": {"settle": write_duration(settle)} if settle != Expectations().settle else {},
@@ -78,11 +73,21 @@ def as_scenario(run: Recording, title: str, settle: int = Expectations().settle,
         "title": title,
         **({"story": story} if story else {}),
         "seed": run.seed,
-        "steps": "".join(f"{step}\n" for step in steps),
+        "steps": timed_steps(run),
     }
     text = tomli_w.dumps(head | {name: table for name, table in tables.items() if table}, multiline_strings=True)
     planting = f", with --plant {visible(run.plant)}" if run.plant else ""
     return text.replace("\nseed = ", f"\n{SIGNATURE} {this_release()}{planting}.\nseed = ", 1)
+
+
+def timed_steps(run: Recording) -> str:
+    """A line for each command, with its time, and a last one that waits for the run's end."""
+    steps = [
+        f"at {write_duration(each.at)} {each.text}{' refused' if each.reason else ''}" for each in run.interventions
+    ]
+    if rest := run.until - (run.interventions[-1].at if steps else 0):
+        steps.append(f"wait {write_duration(rest)}")
+    return "".join(f"{step}\n" for step in steps)
 
 
 def tidied(toml: str) -> str:

@@ -59,6 +59,7 @@ NOUNS = {
     "answer": "the answer",
     "value": "{0}{on}",
     "data": "{0}{on}",
+    "health": "the health{of}",
     "role": "the role of {0}",
     "session": "the session of {0}",
     "promised": "the ballot that {0} has promised",

@@ -49,7 +49,7 @@ def advise(situation: Situation, typed: str, mistake: BadInput) -> str:
         return sentence(told)
     if verb == "load":
         return _by_intent(situation, typed, told) or sentence(told)
-    if verb == "follow" and (rest := typed[len(verb) :].strip()) and not _intent(situation, typed):
+    if verb == "follow" and (rest := typed[len(verb) :].strip()) and not intent_of(situation, typed):
         return sentence(told) if situation.accepts(rest) else _followed(advise(situation, rest, mistake))
     if situation.is_the_screens(typed) and not re.search("no command|step of scenarios", told):
         return _by_intent(situation, typed, told) or sentence(told)
@@ -73,7 +73,7 @@ def _after_mending(situation: Situation, typed: str, problem: str) -> str:
             return said
         if mended := _with_known_verb(situation, line):
             verb = verb or _verb(line)
-        elif not (mended := _mended(line, problem)):
+        elif not (mended := as_hinted(line, problem)):
             break
         line = tidied(situation, mended)
     if verb and not synonym_of(verb) and line != _verb(line):  # Nothing shows that it was a slip for that verb.
@@ -118,7 +118,7 @@ def _with_known_verb(situation: Situation, line: str) -> str:
     return meant and re.sub(rf"(?i)(?<!\S){re.escape(verb)}", meant, line, count=1)
 
 
-def _mended(line: str, problem: str) -> str:
+def as_hinted(line: str, problem: str) -> str:
     """The line as the parser's hint would have it; empty if there is none that keeps the intent."""
     if found := LINE_HINT.search(problem):
         return "" if re.search(r"\badd node [a-z]{2,}$", found[1]) else found[1]  # `add partition` names no machine.
@@ -213,7 +213,7 @@ def _no_command(verb: str) -> str:
 # ---------------------------------------------------------------- what the user wants
 
 
-def _intent(situation: Situation, line: str) -> Intent | None:
+def intent_of(situation: Situation, line: str) -> Intent | None:
     def any_of(names: list[str]) -> str:
         return f"(?:{'|'.join(re.escape(name.lower()) for name in names)})"
 
@@ -225,7 +225,7 @@ def _intent(situation: Situation, line: str) -> Intent | None:
 
 
 def _by_intent(situation: Situation, line: str, problem: str) -> str:
-    if (intent := _intent(situation, line)) is None:
+    if (intent := intent_of(situation, line)) is None:
         return ""
     choices = parts_of(situation, line)
     obstacles: list[str] = []

@@ -62,6 +62,10 @@ LISTED = 8
 """How many messages under way, or names on a disk, are listed when a wrong one is named."""
 
 
+class NoLeader(BadInput):
+    """Raised for a command that names the leader of a service while it has none."""
+
+
 def resolve(command: Command, world: World, spec: Spec, rng: RandomStream) -> Command:
     """Resolve selectors and fill in what was omitted. Raises BadInput."""
     return Resolution(world, spec, rng).command(command)
@@ -444,7 +448,8 @@ class Resolution:
         found = self._all_in_role(role, service)
         free = tuple(name for name in found if name not in self.taken)
         if not free:
-            raise BadInput(f"there is no {'other ' if found else ''}{role} of {service} now")
+            error = NoLeader if role == "leader" and not found else BadInput
+            raise error(f"there is no {'other ' if found else ''}{role} of {service} now")
         return free[0] if role == "leader" else self._any(free)
 
     def _placed(self, placed: PlaceSelector) -> str:

@@ -202,6 +202,29 @@ _CONDITIONS = (
     Spelling(r"!(?!=)|\b(NOT|Not)\b", " not "),
 )
 
+_CLUSTER = r"(?:the )?(?:cluster|everything|all(?: systems| services)?)"
+_SUBJECT = r"(?:the )?\b(?!(?:expect|until|wait|for|and|or|not|no|is|an?|one|new)\b)(\w+)"
+_IS = r"(?: is| are| to be)?"
+
+_IN_ENGLISH = (
+    Spelling(rf"{_SUBJECT}(?: has| to have)?(?: a)? leader{_ENDS}", r"leader(\1)"),
+    Spelling(rf"{_SUBJECT} (?:has|to have) no leader\b", r"not leader(\1)"),
+    Spelling(rf"\b{_CLUSTER}{_IS} healthy\b", 'health() == "ok"'),
+    Spelling(rf"{_SUBJECT}{_IS} healthy\b", r'health(\1) == "ok"'),
+    Spelling(r"\bhealthy\((\w*)\)", r'health(\1) == "ok"'),
+    Spelling(rf"{_SUBJECT}{_IS} available\b", r'health(\1) != "down"'),
+    Spelling(rf"{_SUBJECT}{_IS} unavailable\b", r'health(\1) == "down"'),
+    Spelling(r"\b([a-z]+\d+)(?: is)? (?:up|alive|running)\b", r"up(\1)"),
+    Spelling(r"\b([a-z]+\d+)(?: is)? (?:down|dead)\b", r"not up(\1)"),
+    Spelling(r"\b(?:no (?:data )?loss|no lost (?:writes|data))\b", "lost-writes() == 0"),
+    Spelling(r"\b(?:nothing|no data|no writes?)(?: is| are| was| were)? lost\b", "lost-writes() == 0"),
+    Spelling(r"\bno stale reads\b", "stale-reads() == 0"),
+    Spelling(r"\b(lost|stale)[ _](writes|reads)(?=\()", r"\1-\2"),
+    Spelling(r"\b(lost|stale) (writes|reads)\b", r"\1-\2()"),
+    Spelling(rf"{_SUBJECT}(?:'s)? (outage|availability|term){_ENDS}", r"\2(\1)"),
+)
+"""Conditions as sentences. They come before `_CONDITIONS`, which would make a comparison of each "is"."""
+
 _WORDS = (
     *(
         Spelling(rf"{_VERB_BEGINS}(?i:{each}){_ENDS}", verb)
@@ -246,6 +269,8 @@ _AMONG_NODES = (
     Spelling(rf"{_BEGINS}(from|vs){_ENDS}", "|", _PARTITION),
     Spelling(rf"{_BEGINS}from{_ENDS}", "--", r"\bcut\s"),
     Spelling(rf"{_BEGINS}(between|by)\s+", "", _LINK_VERBS),
+    Spelling(rf"{_SUBJECT}(?:'s)? (leader|follower|controller){_ENDS}", r"\2(\1)", _OF_COMMANDS),
+    Spelling(rf"(?:(?<=\ball )|(?<=\brandom ))(?:nodes?|servers?){_ENDS}", ""),
     Spelling(rf"{_BEGINS}except{_ENDS}", "but"),
     Spelling(r"\b[A-Z]\w*", lambda found: found[0].lower()),
 )
@@ -254,7 +279,7 @@ _AMONG_NODES = (
 CERTAIN = (
     *_SIGNS,
     *_AMOUNTS,
-    *(each._replace(line=_OF_CONDITIONS) for each in _CONDITIONS),
+    *(each._replace(line=_OF_CONDITIONS) for each in (*_IN_ENGLISH, *_CONDITIONS)),
     *_WORDS,
     *_TEXTS,
     *(each._replace(is_the_mistake=True) for each in _AMONG_NODES),

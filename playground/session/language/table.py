@@ -79,6 +79,15 @@ _QUESTIONS: tuple[Question, ...] = (
         "term(raft) > 3",
         gives=NUMBER,
     ),
+    Question(
+        "health",
+        0,
+        1,
+        "health([SERVICE])",
+        "ok; degraded while a server, a link or a copy is missing; or down. Without a service, the worst of all",
+        "health(raft) == ok",
+        gives=Gives("word", ("ok", "degraded", "down")),
+    ),
     Question("up", 1, 1, "up(NODE)", "whether the node is up", "not up(n3)", gives=TRUTH),
     Question("paused", 1, 1, "paused(NODE)", "whether the node is paused", "paused(n3)", gives=TRUTH),
     Question(

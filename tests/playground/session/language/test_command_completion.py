@@ -129,6 +129,7 @@ def test_roles_are_offered_of_services_that_have_some(ring: Session, both: Sessi
 def test_behind_show_come_holdings_and_questions(ring: Session) -> None:
     assert offered_in(ring, "show h", "step") == [
         "holdings",
+        "health(",
         "holds(",
         "hint-age(",
         "hints(",
