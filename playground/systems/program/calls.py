@@ -248,6 +248,12 @@ class Imported(Message):
     library: str
 
 
+class StoodIn(Message):
+    """The program has imported a library, and got the runtime's stand-in for it."""
+
+    library: str
+
+
 class Offer(Message):
     """The commands for which a client's script has functions."""
 
@@ -268,6 +274,9 @@ class Exit(Message):
     failure: str
 
 
+Casualty = Literal["thread", "task", "gRPC handler", "gRPC callback"]
+
+
 class Raised(Message):
     """An exception has ended a thread, or a task whose result nobody reads. The program lives on.
 
@@ -275,7 +284,7 @@ class Raised(Message):
     `is_network` if it, or what has caused it, is how a peer's absence shows: an OSError, a timeout or an EOFError.
     """
 
-    what: Literal["thread", "task"]
+    what: Casualty
     failure: str
     is_own: bool
     is_network: bool
@@ -391,7 +400,7 @@ class Typed(Message):
 
 Both = Bytes | End | Room | Packet | Sync | Piped
 Report = Print | Imported | Offer | Reply | Exit | Raised | Timeout | Unread | Waiting | PassedOver | Prompt | Refuse
-Call = Both | Port | Hidden | Used | Connect | Close | SetKeepAlive | Store | Report
+Call = Both | Port | Hidden | Used | Connect | Close | SetKeepAlive | Store | StoodIn | Report
 News = Both | Accepted | Connected | Broken | Host | Neighbours | Request | Terminated | Where | Debug | Typed
 
 Question = tuple[int, int, list[News]]

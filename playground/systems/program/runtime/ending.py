@@ -9,6 +9,8 @@ from typing import NoReturn
 from playground.systems.program.calls import Exit, Refuse
 from playground.systems.program.failures import ALTERNATIVE, Frame, first_of, place, sentence
 from playground.systems.program.runtime import output
+from playground.systems.program.runtime.edition import EDITION
+from playground.systems.program.runtime.grpc import stubs
 from playground.systems.program.runtime.scheduler import SCHEDULER
 
 
@@ -49,8 +51,11 @@ def described(error: BaseException) -> str:
 
 
 def refuse_if_needed(error: BaseException) -> None:
-    """End the run if nobody has caught the import of a library that cannot be simulated."""
+    """End the run if nobody has caught the import of a library that cannot be simulated, or of missing stubs."""
     first = first_of(error)
     for each in (first, first.__cause__):
         if isinstance(each, NotSimulated):
             refuse(each.action, place(frames_of(first)))
+    if not EDITION.is_first and (refusal := stubs.refusal_for(first, frames_of(first))):
+        output.finish()
+        SCHEDULER.finish(refusal)

@@ -58,7 +58,7 @@ if sys.platform == "linux":
     import resource
 
 WITH_OWN_IO = {
-    "uvloop": "uvloop", "winloop": "winloop", "confluent_kafka": "librdkafka", "grpc": "gRPC", "zmq": "ZeroMQ",
+    "uvloop": "uvloop", "winloop": "winloop", "confluent_kafka": "librdkafka", "grpc_tools": "protoc", "zmq": "ZeroMQ",
     "gevent": "gevent", "eventlet": "eventlet", "pycares": "c-ares", "pycurl": "libcurl", "curl_cffi": "libcurl",
     "psycopg2": "libpq", "psycopg": "libpq", "MySQLdb": "MySQL's client", "pyodbc": "ODBC", "pylibmc": "libmemcached",
     "pulsar": "Pulsar's client", "granian": "Granian", "lmdb": "LMDB", "plyvel": "LevelDB", "rocksdb": "RocksDB",

@@ -46,6 +46,7 @@ from playground.systems.program.runtime import (
 )
 from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.ending import described, end, refuse_if_needed
+from playground.systems.program.runtime.grpc import finder as grpc_finder
 from playground.systems.program.runtime.requests import Requests
 from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.tree import DATA, TREE
@@ -66,6 +67,7 @@ def prepare_with_real_files() -> None:
     for each in (clocks, entropy, threads, descriptors, polling, names, sockets, output, signals, guards, loops):
         each.install()
     event_loop.install()
+    grpc_finder.install()
     uncaught.install()
     waits.install()
     breakpoints.install()

@@ -12,18 +12,23 @@ import threading
 import traceback
 from collections.abc import Iterable
 from concurrent.futures import Future
-from typing import Any, Literal
+from typing import Any
 from weakref import ref
 
-from playground.systems.program.calls import Raised
+from playground.systems.program.calls import Casualty, Raised
 from playground.systems.program.failures import first_of, is_own
 from playground.systems.program.runtime.ending import described, end, frames_of, refuse_if_needed
 from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.stand_ins import replace
 
+
+class CallFailed(Exception):
+    """The base of the errors with which the stand-in for a library says that a call of a peer has failed."""
+
+
 SLIPS = (NameError, AttributeError, TypeError, ImportError, ZeroDivisionError, AssertionError)
 """No program expects these from a task that it will ask later."""
-ABSENCES = (OSError, EOFError, queue.Empty)
+ABSENCES = (OSError, EOFError, queue.Empty, CallFailed)
 """What a program gets when a peer does not answer. A TimeoutError is an OSError."""
 GRACE = 2_000_000
 """Microseconds in which a program may still ask a task or a future that it keeps for any other exception."""
@@ -40,7 +45,7 @@ _real_create_task = asyncio.BaseEventLoop.create_task
 _real_set_exception, _real_exception = Future.set_exception, Future.exception
 
 
-def note_uncaught(what: Literal["thread", "task"], error: BaseException, is_handled: bool = False) -> None:
+def note_uncaught(what: Casualty, error: BaseException, is_handled: bool = False) -> None:
     """An `assert` of the program's own is a check, so it ends the program even if a handler of its own has taken it."""
     refuse_if_needed(error)
     frames = frames_of(first := first_of(error))
@@ -50,7 +55,7 @@ def note_uncaught(what: Literal["thread", "task"], error: BaseException, is_hand
         _tell(what, error)
 
 
-def _tell(what: Literal["thread", "task"], error: BaseException) -> None:
+def _tell(what: Casualty, error: BaseException) -> None:
     first = first_of(error)
     if not isinstance(first, SystemExit | asyncio.CancelledError) and TOLD not in vars(error):
         vars(error)[TOLD] = True

@@ -70,7 +70,7 @@ def test_a_program_cannot_catch_its_refusal(code, action):
 
 
 @pytest.mark.parametrize(
-    ("name", "library"), [("uvloop", "uvloop"), ("confluent_kafka", "librdkafka"), ("grpc", "gRPC")]
+    ("name", "library"), [("uvloop", "uvloop"), ("confluent_kafka", "librdkafka"), ("zmq", "ZeroMQ")]
 )
 def test_a_library_with_its_own_io_is_missing_and_ends_a_program_that_needs_it(name, library):
     Path(f"{name}.py").write_text("print('this stand-in was imported')", encoding="utf-8")
