@@ -112,6 +112,7 @@ nav:
       - reference/protocols.md
       - reference/compared.md
       - reference/programs.md
+      - reference/grpc.md
       - reference/limits.md
       - reference/api.md
       - reference/compatibility.md

@@ -28,6 +28,8 @@ class Activity:
         self.timeouts: list[Timeout] = []
         self.imported: list[str] = []
         """The client libraries that it has imported, unless its warm parent had."""
+        self.stand_ins: list[str] = []
+        """The libraries in whose place it has got the runtime's own."""
         self.crashes: list[str] = []
         """What has ended the program each time. A supervisor may have started it again."""
         self.raised: list[Raised] = []

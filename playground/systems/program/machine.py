@@ -237,6 +237,8 @@ class ProgramMachine(WallClock):
         match call:
             case calls.Imported(library):
                 self.activity.imported.append(library)
+            case calls.StoodIn(library):
+                self.activity.stand_ins.append(library)
             case calls.Timeout():
                 self.activity.timeouts.append(call)
             case calls.PassedOver(place):

@@ -59,10 +59,12 @@ def _logged(life: Activity) -> int:
 
 def _remarks(node: str, life: Activity) -> Iterator[Remark]:
     yield from life.breakpoints
+    for library in life.stand_ins:
+        yield Remark("stand-in", f"a simulated {library} took the place of the real library")
     for failure in life.crashes[:1]:
         yield Remark("crash", f"the program on {node} crashed: {brief(failure, LONGEST_FAILURE)}")
     for raised in life.raised[:1]:
-        owner = "" if raised.is_own else " of a library"
+        owner = " of a library" if raised.what in ("thread", "task") and not raised.is_own else ""
         yield Remark("lost-thread", f"a {raised.what}{owner} died on {node}: {brief(raised.failure, LONGEST_FAILURE)}")
     if _logged(life):
         yield Remark("traceback", f"{node} logged a traceback: {brief(life.tracebacks.first, LONGEST_FAILURE)}")

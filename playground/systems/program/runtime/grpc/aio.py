@@ -30,6 +30,7 @@ from playground.systems.program.runtime.grpc.handling import (
 from playground.systems.program.runtime.grpc.listener import Incoming
 from playground.systems.program.runtime.grpc.poller import POLLER, seconds_until
 from playground.systems.program.runtime.grpc.status import (
+    AbortError,
     ChannelConnectivity,
     Codec,
     Pairs,
@@ -92,6 +93,8 @@ class Metadata:
 
 
 class AioRpcError(RpcError):
+    __module__ = "grpc.aio"  # Tracebacks show this.
+
     def __init__(
         self,
         code: StatusCode,
@@ -284,6 +287,8 @@ async def _handle(call: Incoming, handler: RpcMethodHandler, pool: Executor | No
         is_ok = reply.code in (None, StatusCode.OK)
         reply.send(body=serialized(response, handler.response_serializer) if is_ok else b"")
     except Exception as error:
+        if not isinstance(error, AbortError):
+            reply.details = None  # Unlike the blocking server, this one keeps only the code that the handler has set.
         reply.send_exception(error, StatusCode.UNKNOWN, f"Unexpected {type(error)}: {error}")
     finally:
         with suppress(ValueError):  # The call has ended before its handler.

@@ -187,9 +187,13 @@ class Call(Future, RpcError):
 class _InactiveRpcError(Call):
     """A blocking call. Programs catch it by this private name."""
 
+    __module__ = "grpc._channel"
+
 
 class _MultiThreadedRendezvous(Call):
     """A call that `future` has made."""
+
+    __module__ = "grpc._channel"
 
 
 class UnaryUnaryMultiCallable:
@@ -297,8 +301,9 @@ def _handle(call: Incoming, handler: RpcMethodHandler) -> None:
         return
     try:
         reply.send(body=serialized(response, handler.response_serializer))
-    except Exception as error:
-        reply.send_exception(error, StatusCode.INTERNAL, "Failed to serialize response!")
+    except Exception:
+        mistake = TypeError(f"{call.request.method} returned a {type(response).__name__} in place of its response")
+        reply.send_exception(mistake, StatusCode.INTERNAL, "Failed to serialize response!")
 
 
 class Server(BaseServer):

@@ -26,13 +26,11 @@ class Metadatum(NamedTuple):
 
 
 def metadata_of(pairs: Iterable[tuple[str, Any]] | None) -> Pairs:
-    """Raises what grpcio does for metadata that HTTP/2 cannot carry."""
+    """Raises TypeError for a value that is no text, as grpcio does."""
     metadata = tuple(Metadatum(*pair) for pair in pairs or ())
-    for key, value in metadata:
+    for _, value in metadata:
         if not isinstance(value, str | bytes):
             raise TypeError(f"Expected str, not {type(value)}")
-        if key != key.lower():
-            raise ValueError(f"metadata was invalid: {pairs}")
     return metadata
 
 

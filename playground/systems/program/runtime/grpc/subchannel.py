@@ -86,6 +86,8 @@ class Subchannel:
         request = call.request
         if details := excess(request.body, self._options, is_sent=True):
             self.fail(request.call, StatusCode.RESOURCE_EXHAUSTED, details)
+        elif any(key != key.lower() for key, _ in request.metadata):
+            self.fail(request.call, StatusCode.INTERNAL, "Invalid metadata")
         elif self.state is State.READY:
             request.timeout = seconds_until(call.deadline)
             self._send(request)

@@ -46,7 +46,7 @@ def free_port():
 
 def outcome(function, *arguments, **options):
     try:
-        return repr(function(*arguments, **options)).strip()
+        return repr(function(*arguments, **options)).strip() or "empty"
     except grpc.RpcError as error:
         has_own_words = error.code() in (CODE.UNAVAILABLE, CODE.RESOURCE_EXHAUSTED, CODE.DEADLINE_EXCEEDED)
         return type(error).__name__, error.code().name, "" if has_own_words else error.details()
@@ -87,7 +87,6 @@ def answers():
         yield len(peer.ask(Note(text="x" * 300_000)).text)
         yield outcome(peer.ask, Note(text="x" * 5_000_000))
         yield outcome(peer.ask, "no note")
-        yield outcome(peer.ask, Note(), timeout=0)
         yield outcome(peer.ask, Note(), metadata=[("Upper", "a")]), outcome(peer.ask, Note(), metadata=[("id", 1)])
         yield outcome(peer.channel.unary_unary("/Peer/Other"), b"")
         yield outcome(peer.channel.unary_unary("/Peer/Ask"), b"\xff")

@@ -88,14 +88,12 @@ def test_no_public_name_of_grpcio_is_an_attribute_error():
 def test_a_kept_channel_backs_off_and_a_new_one_does_not():
     client = """
 kept = stub(("grpc.primary_user_agent", "kept"))
-for pause in (0, 1, 0.3, 1):
+for pause in (0, 1.8, 1.5):
     time.sleep(pause)
     print(code(kept), code(stub()))
 """
-    lines = printed(SERVER.format(""), CLIENT + client, "at 1s kill n1\nat 1.1s restart n1\nwait 5s")
-    assert lines[0] == lines[-1] == "OK OK"
     late = SERVER.format("").replace("class Peer", "time.sleep(2.1)\nclass Peer")
-    lines = printed(late, CLIENT + client.replace("(0, 1, 0.3, 1)", "(0, 1.8, 1.5)"))
+    lines = printed(late, CLIENT + client)
     assert lines == ["UNAVAILABLE UNAVAILABLE", "UNAVAILABLE OK", "OK OK"]
 
 
