@@ -141,7 +141,7 @@ def load(name: str) -> Scenario:
     """
     options = OPTIONS.get()
     node, changes = options.node, options.changes
-    if name.endswith(".py"):
+    if name.lower().endswith(".py"):
         if node:
             raise BadInput(f"{visible(name)} and --node both name the servers; leave one out")
         declared, own = hosting().declared(name, changes)

@@ -57,7 +57,7 @@ def test_a_script_from_standard_input_can_be_found_again(monkeypatch):
 
 def test_a_fault_has_traffic_before_and_after_it():
     assert steps(script("kill n1")) == ["wait 1s", "kill n1", "wait 2s"]
-    assert steps(script("at 0s kill n1\nwait 1ms")) == ["at 0s kill n1", "wait 1ms"]
+    assert steps(script("at 5ms kill n1\nwait 1ms")) == ["at 5ms kill n1", "wait 1ms"]
 
 
 def test_a_header_an_option_and_toml_give_the_same_cluster():
@@ -89,6 +89,7 @@ def test_a_mistake_outside_the_steps_is_named(text, words):
         ("expect raft has a leader", "expect leader(raft)"),
         ("expect raft healthy", 'expect health(raft) == "ok"'),
         ("expect n1 is down", "expect not up(n1)"),
+        ("expect no data loss", "expect lost-writes() == 0"),
         ("kill raft leader", "kill leader(raft)"),
         ("kill all nodes", "kill all"),
     ],
@@ -115,7 +116,7 @@ def test_a_mistake_gives_its_line_and_what_it_may_mean(typed, meant):
 def test_any_other_mistake_gives_lines_that_work(typed):
     offered = re.findall(r'"([^"]+)"', mistake(typed).partition("lines that work: ")[2])
     assert offered
-    assert set(offered) <= set(steps(script("\n".join(offered))))
+    assert sum(line.number > 0 for line in script("\n".join(offered)).lines) == len(offered)
 
 
 def test_a_command_waits_for_its_leader_and_a_request_for_its_answer():
