@@ -43,7 +43,7 @@ class Beats(NamedTuple):
         node, is_one = self.subject[0], self._tokens == 1
         tokens = f"{node}'s token{'s' * (not is_one)}" if node else "that token" if is_one else "those tokens"
         arcs = f"thick arcs, before {tokens}," if are_thick else f"arcs just before {tokens}"
-        return f"Only keys on the {arcs} move."
+        return f"Only keys on the {arcs} move{' a copy' * (self.settings.n > 1)}."
 
     def travel(self, is_done: bool, keys_now: int) -> str:
         """The third beat. It is the only one of hash mod n, which has no tokens."""
@@ -56,19 +56,29 @@ class Beats(NamedTuple):
             who = f"{len(keys):,} of the {total:,} keys of that time"
         goal = {"joins": f"to {node}", "leaves": f"away from {node}", "": "to other nodes"}
         go = "moved" if is_done else "must move"
-        if total > NAMED and self.settings.n > 1 and self.movement.moved == len(keys):
-            go += " one copy"  # Or the share of the keys would be taken for that of the data.
+        if self._counts_copies:
+            who = self.movement.words()
         return f"{who} {go} {goal['' if self.settings.placement == 'modulo' else verb]}."
 
-    def cost(self, with_rival: bool) -> str:
-        """The copies that move, and perhaps those that hash mod n would move."""
-        rival = f"; hash mod n would move {self.movement.by_modulo:,}" if with_rival else ""
-        return f"That is {self.movement.words()}{rival}." if self._moving else ""
+    def headlines(self, is_done: bool, with_rival: bool) -> tuple[str, ...]:
+        """The share of the copies that moves, and perhaps that of hash mod n. The longest wording is first."""
+        movement, verb = self.movement, "moved" if is_done else "move"
+        own, rival = (_percent(count, movement.copies) for count in (movement.moved, movement.by_modulo))
+        if not with_rival:
+            return f"{own} of the copies {verb}.", f"{own} {verb}"
+        return (
+            f"{own} of the copies {verb}; hash mod n would move {rival}.",
+            f"{own} of copies {verb}; hash mod n: {rival}",
+            f"{own} {verb}; hash mod n: {rival}",
+            f"{own} {verb}; mod n: {rival}",
+        )
 
     def rest(self, is_done: bool, is_brief: bool = False) -> str:
         """Why the other keys do not move. With zones, a walk may meet a node and pass it by."""
         (node, verb), count = self.subject, self._keys - len(self._moving)
         who, whose = ("The other key", "its") if count == 1 else (f"The other {count:,} keys", "their")
+        if self._counts_copies:
+            who = counted(count, "key")
         stay = "stayed" if is_done else "stays" if count == 1 else "stay"
         is_plain = verb and not self.settings.zones and self.settings.placement == "ring"
         if is_brief and is_plain and count and self._moving:
@@ -76,6 +86,11 @@ class Beats(NamedTuple):
         walk = "never met" if is_done and verb == "leaves" else "ends before it meets"
         why = f"{whose} walk {walk} {node}" if is_plain else f"none of {whose} replicas is new"
         return f"{who} {stay}: {why}." if count and self._moving else ""
+
+    @property
+    def _counts_copies(self) -> bool:
+        """A key moves only one of its N copies, so the share of the keys would overstate that of the data."""
+        return self._keys > NAMED and self.settings.n > 1
 
     @property
     def _tokens(self) -> int:
@@ -88,3 +103,8 @@ class Beats(NamedTuple):
     @property
     def _moving(self) -> list[str]:
         return sorted({key for key, _ in self.movement.moves})
+
+
+def _percent(part: int, whole: int) -> str:
+    share = part / max(1, whole)
+    return "<1%" if 0 < share < 0.01 else f"{share:.0%}"

@@ -25,8 +25,9 @@ from nodes.world import World
 from playground.session.probe import Probe
 from playground.status.servers import SPLIT
 from playground.status.state import Member, Past, ServiceState
-from playground.status.values import SENTENCE, Health, Status
+from playground.status.values import SENTENCE, Health, Offer, Status
 from playground.status.words import lasting, listed, they
+from playground.systems.ring.eviction import Countdown, HeldBack, eviction_of
 from playground.systems.ring.lookup import PROBE_KEY, Store, alive, deleted_keys, servers, store_of, table
 from playground.systems.ring.movement import Change, copies_of, movement
 
@@ -86,6 +87,19 @@ class RingState(ServiceState):
     def owed(self) -> Counter[tuple[str, str]]:
         """The `hints` that can be handed over now."""
         return Counter({pair: count for pair, count in self.hints.items() if self.servers.talk(*pair)})
+
+    @cached_property
+    def eviction(self) -> Countdown | HeldBack | None:
+        """What the operator does about dead nodes, on the largest side."""
+        if not self.settings.remove_dead_after or not self.sides:
+            return None
+        side = [self.states[name] for name in max(self.sides, key=len)]
+        return eviction_of(self.world, self.service, self.ring, side)
+
+    @property
+    def evicted(self) -> list[str]:
+        """The nodes that the operator has removed, or is removing."""
+        return [member.name for member in self.ring.evicted]
 
     @property
     def copies(self) -> tuple[int, int]:
@@ -156,7 +170,7 @@ class RingState(ServiceState):
         if not self.present:
             noun = "member" if any(map(self.servers.runs, self.states)) else "node"
             return Status(Health.DOWN, f"no {noun} runs", f"No {noun} is running.")
-        status, voters = self._activity(), self.ring.names
+        status, voters = self._with_eviction(self._activity()), self.ring.names
         able, needed = {*voters} - {*self.servers.full(voters)}, len(voters) // 2 + 1
         is_blocked = self.settings.membership == "agreed" and all(len(able & {*side}) < needed for side in self.sides)
         if is_blocked and any(isinstance(it.command, ChangeCommand) for c in self._clients() for it in c.outstanding):
@@ -165,7 +179,17 @@ class RingState(ServiceState):
             return replace(status, health=self._shortage.health, headline=self._shortage.headline)
         return self._shortage or status
 
+    def _with_eviction(self, status: Status) -> Status:
+        """A countdown is an episode without a `due`, because the pace would rush to that in a second."""
+        if isinstance(self.eviction, Countdown):
+            return Status(status.health, status.headline, self.eviction.sentence, "countdown")
+        if self.eviction is not None and not status.episode and not self.ring.coming:
+            return replace(status, sentence=self.eviction.sentence)
+        return status
+
     def _activity(self) -> Status:
+        if self.is_split and self.ring.coming and {*self.ring.everyone} - {*self.evicted} in map(set, self.sides):
+            return self._rebalance()  # Only the node that is being evicted is cut off, and the move does not need it.
         if self.is_split:
             return self._split()
         if undecided := [name for name in self.missing if name not in self.dead]:
@@ -187,13 +211,29 @@ class RingState(ServiceState):
             return Status(Health.DEGRADED, "catching up", sentence, "hand-off")
         if any(state.proposal is not None for state in self.states.values()):
             return Status(Health.OK, "changing members", "The nodes are agreeing on a change of members.", "rebalance")
+        if back := [name for name in self.evicted if self.servers.talk(name, self.present[0])]:
+            sentence = f"{they(back, 'is', 'are')} back, and about to join again."
+            return Status(Health.OK, "healthy", sentence, "rebalance")
         if transfer := self._transfer():
             return transfer
         copies, nodes = min(self.settings.n, len(self.present)), counted(len(self.present), "node")
         if short := self._short_of(copies):
             sentence = f"{counted(short, 'key')} {'has' if short == 1 else 'have'} fewer than {copies} copies."
             return Status(Health.DEGRADED, "copies are missing", sentence)
-        return Status(Health.OK, "healthy", f"Each key belongs on {copies} of the {nodes}.")
+        if self.evicted:
+            sentence = f"{they(self.evicted, 'was', 'were')} removed as dead, and can join again on return."
+            return Status(Health.OK, "healthy", sentence, offer=self._way_back())
+        return Status(Health.OK, "healthy", f"Each key belongs on {copies} of the {nodes}.", offer=self._way_back())
+
+    def _way_back(self) -> Offer | None:
+        """The key that brings a former member into the ring again."""
+        for name in self.ring.departed:
+            if name not in self.evicted and self.servers.runs(name):
+                return Offer("shrink", f"{name} has left. To add it, {{press}}.")
+        for name in self.evicted:
+            if not self.world.node(name).up:
+                return Offer("kill", f"To bring {name} back, {{press}}.")
+        return None
 
     def _short_of(self, copies: int) -> int:
         """The live keys with fewer copies, as after a wiped disk. It is 0 if writes under way explain them all."""

@@ -38,6 +38,7 @@ from playground.session.events.service_log import ServiceNotes
 from playground.status.story import Narrator, cites
 from playground.status.values import Health, Status
 from playground.status.words import listed, they
+from playground.systems.ring.eviction import Countdown, HeldBack
 from playground.systems.ring.lookup import alive
 from playground.systems.ring.movement import Change, copies_of, divisor
 from playground.systems.ring.state import RingState
@@ -128,6 +129,7 @@ class RingNarrator(Narrator):
         self._ring = RingState(self.timeline).ring
         self._is_replanned = False
         """Whether the latest change got a new goal on its way. Copies for the old goal are in no count."""
+        self._eviction: Countdown | HeldBack | None = None
         self._disputed: set[str] = set()
         """The nodes that are members by their own table, and not by the newest."""
         self._suspected: list[str] = []
@@ -187,6 +189,14 @@ class RingNarrator(Narrator):
         else:
             self._tell_deaths(state)
             self._tell_returns(state)
+        self._tell_eviction(state)
+
+    def _tell_eviction(self, state: RingState) -> None:
+        before, self._eviction = self._eviction, state.eviction
+        if isinstance(state.eviction, Countdown) and not isinstance(before, Countdown):
+            self.say(state.eviction.sentence, (state.eviction.node,), Health.DEGRADED)
+        elif isinstance(state.eviction, HeldBack) and state.eviction != before:
+            self.say(state.eviction.sentence, state.eviction.nodes, Health.DEGRADED)
 
     def _tell_epoch(self, state: RingState, turn: Turn | None) -> None:
         before, ring = self._ring, state.ring
@@ -338,6 +348,8 @@ def _change(ring: Ring, is_modulo: bool) -> str:
     joining = [name for name in coming if name not in ring.names]
     leaving = [name for name in ring.names if name not in coming]
     changes = [they(joining, "joins", "join")] if joining else []
+    if not joining and len(leaving) == 1 and any(member.name in leaving for member in ring.evicted):
+        return f"The operator removes {leaving[0]}{'' if is_modulo else ' from the ring'}"
     changes += [they(leaving, "leaves", "leave")] if leaving else []
     if not changes:
         return "The weights of the nodes change"

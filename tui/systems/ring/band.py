@@ -18,9 +18,6 @@ THIN, USUAL, THICK = range(3)
 STROKES = (0.3, 0.62, 1.1)
 """Half the width of each stroke, in columns. A large ring has wider ones."""
 
-LARGEST = 31
-"""Rows of a ring with its labels."""
-
 STEPS = 360
 
 
@@ -43,7 +40,7 @@ class Oval(NamedTuple):
     @classmethod
     def within(cls, width: int, height: int, margin: int) -> Oval:
         """The largest one that leaves so many columns, and a row, for labels. A low one is stretched for its names."""
-        rows = min(height, LARGEST) - (2 if margin else 0)
+        rows = height - (2 if margin else 0)
         down = rows - (1 if rows < 16 else 1.5)
         across = max(1.0, min(width / 2 - 1.5 - margin, down * max(1.0, min(1.5, 2.1 - rows / 14))))
         return cls(width, height, across, max(1.0, min(down, across + 0.5)))

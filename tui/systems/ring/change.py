@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from playground.systems.ring.movement import copies_of
+from playground.systems.ring.eviction import Countdown
 from playground.systems.ring.state import RingState
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
@@ -36,36 +36,51 @@ def move_of(scene: Scene, spread: Spread) -> Move:
     return Move(TRAVELLING if arrived else MARKING if is_known else LANDING, arrived, total, frozenset(lacking))
 
 
-def draw_change(canvas: Canvas, spread: Spread, move: Move) -> int:
-    """Draw the longest version that fits, with the present beat bright. Returns its rows."""
+def countdown_of(scene: Scene, spread: Spread) -> Countdown | None:
+    """The countdown to a dead node's removal, while it runs."""
+
+    def look() -> object:
+        state = scene.state
+        return state.eviction if isinstance(state, RingState) else None
+
+    eviction = scene.cached("eviction", spread, look)
+    return eviction if isinstance(eviction, Countdown) and eviction.left else None
+
+
+def draw_headline(row: Canvas, spread: Spread) -> None:
+    """The share of the copies that the latest change moves, in one row."""
+    if spread.beats is not None and spread.moves:
+        wordings = spread.beats.headlines(not spread.is_moving, spread.has_rival)
+        text = next((each for each in wordings if len(each) <= row.width), wordings[-1])
+        row.fitted(0, 0, text, row.colors.bright, bold=spread.is_moving)
+
+
+def draw_change(canvas: Canvas, spread: Spread, move: Move, with_headline: bool) -> int:
+    """Draw the longest version that fits, and return its rows."""
     beats, colors, is_done = spread.beats, canvas.colors, move.beat == DONE
     if beats is None or (is_done and not spread.moves):
         return 0
     texts = (beats.tokens(), beats.arcs(not spread.is_striped), beats.travel(is_done, len(spread.keys)))
-    cost, rest = ([("", text, colors.text)] for text in (beats.cost(spread.has_rival), beats.rest(is_done)))
+    head = (
+        [("", beats.headlines(is_done, spread.has_rival)[0], colors.bright)] if with_headline and spread.moves else []
+    )
+    rest = [("", beats.rest(is_done), colors.text)]
+    present = colors.bright if spread.is_named else colors.text
     brief = [("", beats.rest(is_done, is_brief=True), colors.text)]
-    now = every = [("", texts[-1], colors.bright)]
+    now = every = [("", texts[-1], present)]
     if not is_done and spread.settings.placement == "ring":
-        looks = [("✓", colors.dim)] * (move.beat - 1) + [(canvas.look.glyphs.pointer, colors.bright)]
+        looks = [("✓", colors.dim)] * (move.beat - 1) + [(canvas.look.glyphs.pointer, present)]
         looks += [("·", colors.faint)] * (len(texts) - move.beat)
         every = [(sign, text, color) for text, (sign, color) in zip(texts, looks, strict=True)]
-        now = [("", texts[move.beat - 1], colors.bright)]
-        cost, rest = cost * (move.beat == TRAVELLING), rest * (move.beat > LANDING)
-    for lines in (every + cost + rest, every + rest, now + rest, now + brief * bool(rest), now):
+        now = [("", texts[move.beat - 1], present)]
+        rest = rest * (move.beat > LANDING)
+    shorter = [head + every, head + now, head or now]
+    if spread.is_named:  # Of a few keys, the names say more than a percentage.
+        shorter = [every + rest, now + rest, now + brief * bool(rest), now]
+    for lines in (head + every + rest, *shorter):
         if (rows := sum(len(wrap(text, canvas.width - 2 * len(sign))) for sign, text, _ in lines)) <= canvas.height:
             break
     flow = Flow(canvas)
     for sign, text, color in lines:
         flow.line(2 * len(sign)).say(f"{sign} {text}", color, bold=color == colors.bright)
     return rows
-
-
-def moved_words(spread: Spread, width: int) -> str:
-    """The copies that the latest change moves in all. They are made first, and the old ones are erased later."""
-    assert spread.beats is not None, "There is a change."
-    movement, verb = spread.beats.movement, "must move" if spread.is_moving else "moved"
-    wordings = f"{movement.words()} {verb}", f"{copies_of(movement.moved)} {verb}"
-    holders = (sum(key in own for own in spread.stored.values()) for key in spread.moves)
-    if not spread.is_moving and any(count > spread.settings.n for count in holders):
-        wordings = f"{movement.moved:,} copied; old copies go later", f"{movement.moved:,} copied"
-    return wordings[len(wordings[0]) > width]

@@ -21,11 +21,16 @@ def add_node(world: World, _: str, __: str, clients: tuple[str, ...]) -> str:
     return f"add node {next_name(servers[-1], world.names)}"
 
 
-def remove_node(world: World, service: str, node: str, _: tuple[str, ...]) -> str:
-    """Remove the node from the ring. Its process keeps running."""
-    if (ring := table(world, service)) is not None and all(member.name != node for member in ring.goal):
-        raise CannotNow(f"{node} is not in the ring; type add node {node} to add it")
-    return f"remove node {node}"
+def remove_node(world: World, service: str, node: str, clients: tuple[str, ...]) -> str:
+    """Remove the node from the ring. Its process keeps running. A node outside the ring is added again."""
+    ring = table(world, service)
+    if ring is None or any(member.name == node for member in ring.goal):
+        return f"remove node {node}"
+    if node in clients:
+        raise CannotNow(f"{node} is a client, and only servers are in the ring")
+    if not world.node(node).up:
+        raise CannotNow(f"{node} is down and not in the ring; press x to restart it first")
+    return f"add node {node}"
 
 
 def outcome(request: str, outcome: Record) -> tuple[str, bool] | None:
@@ -47,7 +52,7 @@ DISPLAY = Display(
     name="ring",
     help="The ring of all hash values, to scale. Each arc belongs to the token at its clockwise end. Choose a key with "
     "up and down, a click, or a get or put in the console: the walk to its replicas is drawn, with their values and "
-    "hints. N removes the selected node.",
+    "hints. N removes the selected node, or adds it again.",
     picture=draw_tile,
     messages=MESSAGES,
     inspect=inspect,

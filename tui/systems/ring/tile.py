@@ -13,7 +13,7 @@ from tui.drawing.glyphs import Kind
 from tui.frame.scene import Flight, Scene
 from tui.systems.ring.band import Oval
 from tui.systems.ring.buckets import draw_buckets
-from tui.systems.ring.change import draw_change, move_of, moved_words
+from tui.systems.ring.change import countdown_of, draw_change, draw_headline, move_of
 from tui.systems.ring.chunks import File, draw_file, file_of, rows_of_file
 from tui.systems.ring.replicas import draw_key, draw_key_row, key_in_full, rows_of_key
 from tui.systems.ring.shares import draw_shares, members_of, rows_of_shares
@@ -30,6 +30,9 @@ GRAPH, PANEL = 40, 36
 TALLEST = 27
 """Rows of the figures."""
 
+BELOW = 11
+"""The least rows for the figures and the messages below the ring."""
+
 
 def draw_tile(canvas: Canvas, scene: Scene) -> None:
     """Draw one ring store."""
@@ -38,10 +41,14 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
     spread = scene.cached("spread", edition, lambda: take_spread(scene.moment, scene.spec))
     file = scene.cached("file", spread, lambda: file_of(scene))
     is_detailed = canvas.height >= 9 and canvas.width >= (DETAILED if canvas.height >= 14 else 46)
-    tile = _Tile(scene, spread, needs_key=file is None and (is_detailed or not spread.is_moving))
+    is_upright = is_detailed and 2 * (canvas.height - BELOW) > max(32, canvas.width - PANEL)
+    is_busy = spread.is_moving or (not is_detailed and countdown_of(scene, spread) is not None)
+    tile = _Tile(scene, spread, needs_key=file is None and (not is_busy or (is_detailed and not is_upright)))
     canvas.marks.items += spread.keys
     if file is not None and canvas.height >= rows_of_file(scene):
         tile.with_file(canvas, file)
+    elif is_upright:
+        tile.upright(canvas)
     elif is_detailed:
         tile.in_detail(canvas)
     else:
@@ -73,15 +80,31 @@ class _Tile:
             self._picture(canvas.part(0, 0, width - side - 1, height))
             top = (height - len(scene.moment.servers) - len(scene.topology.sides) + 1) // 2
             draw_shares(canvas.part(width - side, top, side, height - max(0, top)), scene, spread, self._move)
-        note = canvas.part(0, height, width, 1)
+        self._note(canvas.part(0, height, width, 1))
+
+    def _note(self, note: Canvas) -> None:
+        """One row for what matters most: a change under way, hints, the latest change, or else a key."""
+        scene, spread = self._scene, self._spread
         is_wanted = bool(scene.chosen or scene.followed) and not spread.is_moving
-        if not is_wanted and any(count for name, count in spread.hints.items() if name not in spread.idle):
-            end = note.fitted(0, 0, f"{note.look.glyphs.kinds[Kind.HINT]} keeps hints", note.colors.gold)
-            note.target(0, 0, end, "thing", "hints")
+        hints = sum(count for name, count in spread.hints.items() if name not in spread.idle)
+        if not is_wanted and hints and not (spread.is_moving and spread.moves):
+            text = f"{note.look.glyphs.kinds[Kind.HINT]} {counted(hints, 'hint')} kept"
+            note.target(0, 0, note.fitted(0, 0, text, note.colors.gold), "thing", "hints")
         elif not is_wanted and spread.moves:
-            note.fitted(0, 0, moved_words(spread, width), note.colors.text)
+            draw_headline(note, spread)
         elif self._key is not None:
             draw_key_row(note, self._key, has_walk=spread.settings.placement == "ring")
+
+    def upright(self, canvas: Canvas) -> None:
+        """In a tall tile the ring is larger above the figures than beside them."""
+        width, half = canvas.width, canvas.width // 2
+        ring = min(half, canvas.height - BELOW)
+        self._picture(canvas.part(0, 0, width, ring))
+        draw_headline(canvas.part(0, ring, width, 1), self._spread)
+        figures = canvas.part(0, ring + 1, width, canvas.height - ring - 3)
+        draw_shares(figures.part(0, 0, half - 1, figures.height), self._scene, self._spread, self._move)
+        self._sentences(figures.part(half + 1, 0, width, figures.height), with_headline=False)
+        self._machines(canvas.part(0, canvas.height - 2, width, 2))
 
     def in_detail(self, canvas: Canvas) -> None:
         """From the left: the ring, the figures and the graph. Without room for the graph, the messages have a strip."""
@@ -147,7 +170,7 @@ class _Tile:
         rows += canvas.height - rows > needed + 1
         self._sentences(canvas.part(0, rows, canvas.width, canvas.height))
 
-    def _sentences(self, canvas: Canvas) -> None:
+    def _sentences(self, canvas: Canvas, with_headline: bool = True) -> None:
         """The key, the latest change, and notes in the rows that are left."""
         spread, key, width = self._spread, self._key, canvas.width
         y, needed = rows_of_key(key), 5 if spread.moves else 0
@@ -155,7 +178,7 @@ class _Tile:
         if key is not None:
             (draw_key if y > 1 else draw_key_row)(canvas.part(0, 0, width, y), key)
         y += 0 < y < canvas.height - needed + 1
-        rows = draw_change(canvas.part(0, y, width, canvas.height), spread, self._move)
+        rows = draw_change(canvas.part(0, y, width, canvas.height), spread, self._move, with_headline)
         flow, quorum = Flow(canvas.part(0, y + rows + bool(rows), width, canvas.height)), spread.settings
         for names in spread.believers[1:3] if not spread.is_moving else ():
             flow.line(2).say(f"{they(names, 'goes', 'go')} by a different list of members.", canvas.colors.gold)

@@ -25,7 +25,7 @@ from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
 from tui.frame.scene import Scene
 from tui.systems.ring.band import THICK, THIN, USUAL, Arc, Oval, cells_of, draw_band
-from tui.systems.ring.change import DONE, LANDING, Move
+from tui.systems.ring.change import DONE, LANDING, Move, countdown_of
 from tui.systems.ring.frame import KeyFace, marks_for
 from tui.systems.ring.keys import tokens_of
 from tui.systems.ring.spread import Spread, circle_of
@@ -36,8 +36,11 @@ FLIGHT = 0.9
 OUTSIDE, INSIDE = -2.2, 2.5
 """The lanes of the keys and of the walk, in columns from the ring."""
 
-TOKEN = 4.0
+TOKEN = 3.5
 """A ring names all of its tokens if it has so many columns for each."""
+
+NARROW = 10
+"""In a ring with a smaller radius, a key's name would reach into the centre (columns)."""
 
 DETOURS = sorted(product(range(-8, 9), (0, -2, 2, 4)), key=lambda way: abs(way[0]) + 1.8 * abs(way[1] + 0.1))
 """Where a token's name may go, the nearest first: half columns along the ring, and columns inside it."""
@@ -179,7 +182,9 @@ class Wheel:
             tried, offered = tee(middles)
             if number := labels.put(text, style, offered, ("node", node)):
                 drawn[place] = next(islice(tried, number - 1, None))
-                canvas.explain(text, style, "a token: one of a node's places on the ring (+ is new, - is to go)")
+                canvas.explain(
+                    text, style, "a token: a point on the ring that belongs to a node (+ is new, - is to go)"
+                )
 
     def _in_order(self, place: float, points: Iterable[Point], drawn: Mapping[float, Point]) -> Iterator[Point]:
         """The points at which a token passes none that is `drawn`, or a key would seem to have another owner."""
@@ -191,7 +196,8 @@ class Wheel:
         """A line clockwise from the key, with a number where it meets each replica. Close stops make way clockwise."""
         canvas, oval, colors, dots = labels.canvas, self._oval, self._canvas.colors, Dots()
         step, mark = 0.5 / oval.length, canvas.look.glyphs.chosen
-        start, name = oval.point(key.place, INSIDE), "" if self._is_named_outside else clip(visible(key.key), LONGEST)
+        has_name = not self._is_named_outside and oval.across >= NARROW
+        start, name = oval.point(key.place, INSIDE), clip(visible(key.key), LONGEST) if has_name else ""
         text, at = (name + mark, 1) if key.place < 0.5 else (mark + name, 0)  # The name points inwards.
         if labels.put(text, ink(colors.bright, canvas.ground, True), [start], ("item", key.key), at):
             canvas.marks.targets.append(canvas.marks.targets[-1]._replace(kind="thing", value="walk"))
@@ -266,14 +272,14 @@ class Wheel:
         return between(between(start, bend, age), between(bend, end, age), age)
 
     def _middle(self, labels: Labels) -> None:
-        """The longest of a few wordings for which the labels leave room."""
+        """The longest of a few wordings for which the labels leave room, with a gap on both sides."""
         canvas, colors = self._canvas, self._canvas.colors
         for lines, shift in product(self._wordings(), (0, 1, -1, 2, -2)):
             middle = canvas.width // 2 + shift
             top, widest = (canvas.height - len(lines) + 1) // 2, max(map(cell_len, lines))
             rows = [(canvas.start_of(middle, cell_len(each)), y, each) for y, each in enumerate(lines, top)]
-            has_room = widest <= 2 * (self._oval.across - INSIDE) - 3 and len(lines) <= max(2, self._oval.down - 7)
-            if has_room and all(labels.is_free(x, y, cell_len(text)) for x, y, text in rows):
+            has_room = widest <= 2 * (self._oval.across - INSIDE) - 1 and len(lines) <= max(2, self._oval.down - 7)
+            if has_room and all(labels.is_free(x - 1, y, cell_len(text) + 2) for x, y, text in rows):
                 for x, y, text in rows:
                     canvas.text(x, y, text, colors.bright if y == top else "", bold=y == top)
                 return
@@ -282,6 +288,9 @@ class Wheel:
         spread, move, followed = self._spread, self._move, self._scene.followed
         if followed is not None and self._key is not None:
             return (followed.label, f"hash at {self._key.place:.0%}"), (clip(followed.label, 7),)
+        if countdown := countdown_of(self._scene, spread):
+            node, left = clip(countdown.node, LONGEST), f"in {countdown.seconds} s"
+            return (f"{node} is removed", left), (f"{node} goes", left), (left,)
         if spread.is_moving:
             what = " ".join(spread.beats.subject if spread.beats else ()).strip() or "rebalance"
             count = f"{move.arrived:,} of {move.total:,}"
@@ -296,11 +305,7 @@ class Wheel:
         each = f"{copies_of(copies)} each" if is_even else each
         if self._is_crowded:  # Not all tokens are named, so they cannot be counted on the ring.
             return (keys, each, tokens), (keys, tokens), (keys,), (count, noun)
-        places, *others = {*Counter(circle_of(self._new).owners).values()} or {0}
-        if is_even and places > 1 and not others:  # Why each node is on the ring several times.
-            several = f"{places} places"
-            whole = (keys, each, f"{several} a node"), (keys, each, several, "per node")
-            if self._margin:
-                return *whole, (keys, each), (keys,)
-            return *whole, (several, "per node"), (f"{places} spots", "a node")
+        per_node, *others = {*Counter(circle_of(self._new).owners).values()} or {0}
+        if is_even and per_node > 1 and not others:  # Why each node is on the ring several times.
+            return (keys, each, f"{per_node} tokens per node"), (keys, each), (keys,), (count, noun)
         return (keys, each), (keys,), (count, noun)

@@ -1,0 +1,75 @@
+"""What the ring's automatic operator is doing about the nodes that count as dead, for the status and the story."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from math import ceil
+from typing import NamedTuple, assert_never
+
+from algorithms.ring.eviction import TIMER, Obstacle, obstacle
+from algorithms.ring.state import State
+from algorithms.ring.table import Ring
+from nodes.world import World
+from playground.status.words import they
+
+
+class Countdown(NamedTuple):
+    """The time until the first member asks the others to remove `node` (us). It is 0 once one has asked."""
+
+    node: str
+    left: int
+
+    @property
+    def seconds(self) -> int:
+        return ceil(self.left / 1e6)
+
+    @property
+    def sentence(self) -> str:
+        if self.left:
+            return f"Unless {self.node} returns, it is removed in {self.seconds} s."
+        return f"{self.node} is removed once all other nodes answer and most agree."
+
+
+class HeldBack(NamedTuple):
+    """The operator leaves these dead nodes in the ring."""
+
+    nodes: tuple[str, ...]
+    obstacle: Obstacle
+    replicas: int
+
+    @property
+    def sentence(self) -> str:
+        match self.obstacle:
+            case Obstacle.NO_MAJORITY:
+                why = "that needs a majority"
+            case Obstacle.CHANGE_UNDER_WAY:
+                why = "another change is under way"
+            case Obstacle.TOO_FEW_NODES:
+                why = f"each key needs {self.replicas} nodes"
+            case Obstacle.ONLY_COPIES:
+                why = "writes could be lost"
+            case Obstacle.SEVERAL_DEAD:
+                why = "all others must be up"
+            case _:
+                assert_never(self.obstacle)
+        return f"{they(self.nodes, 'is', 'are')} not removed: {why}."
+
+
+def eviction_of(world: World, service: str, ring: Ring, side: Sequence[State]) -> Countdown | HeldBack | None:
+    """What the members on this side do about the others; None until one of them takes exactly those for dead."""
+    away = {*ring.everyone} - {each.name for each in side}
+    nodes = tuple(member.name for member in ring.goal if member.name in away)
+    watchers = [each for each in side if each.ring == ring and away == {*each.membership.dead} & {*ring.everyone}]
+    if not nodes or not watchers:
+        return None
+    countdowns = []
+    for state in watchers:
+        if plan := state.transition.plan:
+            timer = world.timer(state.name, service, TIMER)  # The story sees a turn before its timer is set.
+            left = max(0, timer.due - world.now) if timer else state.settings.remove_dead_after
+            countdowns.append(Countdown(plan.change.node, 0 if plan.poll else left))
+    if countdowns:
+        return min(countdowns, key=lambda each: each.left)
+    settings = watchers[0].settings
+    reason = obstacle(ring, nodes[0], away, settings)
+    return HeldBack(nodes, reason, settings.n) if reason else None
