@@ -20,6 +20,7 @@ from algorithms.ring import rules
 from algorithms.ring.membership import ALIVE, DEAD, SUSPECTED
 from algorithms.ring.messages import Ack, Ping, PingRequest, RingIs, Status, WhichRing
 from algorithms.ring.state import State
+from algorithms.ring.table import names_of
 
 SEVERITY = {ALIVE: 0, SUSPECTED: 1, DEAD: 2}
 RULES = {ALIVE: rules.ALIVE, SUSPECTED: rules.SUSPECTED, DEAD: rules.DEAD}
@@ -72,7 +73,10 @@ def probe_failed(state: State, sequence: int) -> None:
 def ping(state: State, source: str, message: Ping) -> None:
     """Acknowledge a ping. It also proves that its sender is alive."""
     _take_along(state, source, message.epoch, message.proposer, message.news)
-    _seen_alive(state, source)
+    # Nobody probes an evicted node, so only this answer can tell it that it counts as dead. If it never refuted that,
+    # the members would keep passing the news to each other, and would not let it join again.
+    if source not in names_of(state.ring.evicted):
+        _seen_alive(state, source)
     state.send_at_once(source, _ack(state, message.sequence, state.name, source))
 
 

@@ -7,8 +7,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from algorithms.ring.membership import News
-from algorithms.ring.messages import Ack, Ping, PingRequest, Status
+from algorithms.ring.messages import Ack, Ping, PingRequest, RingIs, Status
 from algorithms.ring.settings import RingSettings
+from algorithms.ring.table import Ring
 
 SETTINGS = RingSettings()
 
@@ -171,3 +172,14 @@ def test_news_that_was_sent_least_often_goes_first(steps: list[tuple[str, str]])
             ]
             assert [each.node for each in news.take(limit=3, enough=4)] == expected
             counts |= {name: counts[name] + 1 for name in expected}
+
+
+def test_an_evicted_node_is_told_that_it_counts_as_dead_until_it_refutes_that():
+    machine, rumour = booted(), Status("n5", "dead", 1)
+    *members, evicted = machine.state.ring.members
+    told(machine, "n2", RingIs(Ring(3, tuple(members), evicted=(evicted,))))
+    told(machine, "n2", Ping(1, 3, "", (rumour,)))
+    [(_, answer)] = sent(told(machine, "n5", Ping(1, 3, "", ())), Ack)
+    assert rumour in answer.news
+    told(machine, "n5", Ping(2, 3, "", (Status("n5", "alive", 2),)))
+    assert not machine.state.membership.dead
