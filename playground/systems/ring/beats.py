@@ -43,7 +43,7 @@ class Beats(NamedTuple):
         node, is_one = self.subject[0], self._tokens == 1
         tokens = f"{node}'s token{'s' * (not is_one)}" if node else "that token" if is_one else "those tokens"
         arcs = f"thick arcs, before {tokens}," if are_thick else f"arcs just before {tokens}"
-        return f"Only keys on the {arcs} move{' a copy' * (self.settings.n > 1)}."
+        return f"Only keys on the {arcs} move{' a copy' * self._counts_copies}."
 
     def travel(self, is_done: bool, keys_now: int) -> str:
         """The third beat. It is the only one of hash mod n, which has no tokens."""

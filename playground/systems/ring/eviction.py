@@ -39,20 +39,23 @@ class HeldBack(NamedTuple):
 
     @property
     def sentence(self) -> str:
+        return f"{they(self.nodes, 'is', 'are')} not removed: {self.why}."
+
+    @property
+    def why(self) -> str:
         match self.obstacle:
             case Obstacle.NO_MAJORITY:
-                why = "that needs a majority"
+                return "that needs a majority"
             case Obstacle.CHANGE_UNDER_WAY:
-                why = "another change is under way"
+                return "another change is under way"
             case Obstacle.TOO_FEW_NODES:
-                why = f"each key needs {self.replicas} nodes"
+                return f"each key needs {self.replicas} nodes"
             case Obstacle.ONLY_COPIES:
-                why = "writes could be lost"
+                return "writes could be lost"
             case Obstacle.SEVERAL_DEAD:
-                why = "all others must be up"
+                return "all others must be up"
             case _:
                 assert_never(self.obstacle)
-        return f"{they(self.nodes, 'is', 'are')} not removed: {why}."
 
 
 def eviction_of(world: World, service: str, ring: Ring, side: Sequence[State]) -> Countdown | HeldBack | None:

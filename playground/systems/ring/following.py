@@ -90,7 +90,7 @@ class RingTracer(Tracer):
         for target, message in sends(turn, Record):
             if self._request is None and type(turn.event) is Asked and isinstance(message, ReadRequest | WriteRequest):
                 self._request, self._sent_at = message, turn.at
-                text = f"{client} sends the {self.noun} to {target}. There is no leader: any machine can coordinate."
+                text = f"{client} sends the {self.noun} to {target}. There is no leader: any node can coordinate."
                 self.trail.tell(text, client, target)
             elif message == self._request:
                 waited = lasting(turn.at - self._sent_at)
@@ -147,7 +147,7 @@ class RingTracer(Tracer):
         if state.settings.placement == "modulo":
             bucket = ring.range_of(self.position)
             hashed = f"{node} hashes {key} into bucket {bucket} of {len(ring.bounds)}."
-            rule = f" modulo {len(ring.nodes)} machines" if all(each.weight == 1 for each in ring.members) else ""
+            rule = f" modulo {len(ring.nodes)} nodes" if all(each.weight == 1 for each in ring.members) else ""
             walked = f"Bucket {bucket}{rule} leads to {copies}."
         else:
             hashed = f"{node} hashes {key} to a point {self.position / TOP:.0%} of the way round the ring."

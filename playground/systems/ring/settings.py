@@ -29,7 +29,7 @@ CLIENT_RANGES: Ranges = {"chunks_at_once": Range(1, 1_000)}
 TOKENS = re.compile(r"([^\s=]+)=((?: *[0-9]{1,2}(?:\.[0-9]{1,9})?(?= |$))+) *")
 
 VARIABLES = (
-    Variable("n", "replicas (N)", "Each key is stored on so many machines.", flag="--n"),
+    Variable("n", "replicas (N)", "Each key is stored on so many nodes.", flag="--n"),
     Variable(
         "r", "read quorum (R)", "A read waits for so many replicas. Unless R + W > N, it can miss a write.", flag="--r"
     ),

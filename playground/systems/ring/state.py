@@ -161,6 +161,10 @@ class RingState(ServiceState):
     def _groups(self) -> frozenset[frozenset[str]]:
         return _replica_sets(placement(self.ring.members, self.settings), min(self.settings.n, len(self.ring.members)))
 
+    @property
+    def _has_offline_keys(self) -> bool:
+        return not all(any(map(self.servers.runs, group)) for group in self._groups)
+
     def _clients(self) -> Iterator[RingClientView]:
         views = (self.world.view(client, self.service) for client in self.servers.clients)
         return (each for each in views if isinstance(each, RingClientView))
@@ -184,6 +188,8 @@ class RingState(ServiceState):
         if isinstance(self.eviction, Countdown):
             return Status(status.health, status.headline, self.eviction.sentence, "countdown")
         if self.eviction is not None and not status.episode and not self.ring.coming:
+            if self._has_offline_keys:
+                return replace(status, sentence=f"Some keys are offline. No node is removed: {self.eviction.why}.")
             return replace(status, sentence=self.eviction.sentence)
         return status
 
@@ -297,7 +303,7 @@ class RingState(ServiceState):
     def _absence(self) -> Status:
         kept = Counter({pair: count for pair, count in self.hints.items() if pair[1] in self.missing})
         sentence = f"{self.servers.absence(self.missing)}."
-        if not all(any(map(self.servers.runs, group)) for group in self._groups):
+        if self._has_offline_keys:
             sentence = "Part of the key space has no replica that runs."
         elif hints := kept.total():
             what = "a write" if hints == 1 else "writes"

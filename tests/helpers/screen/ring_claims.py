@@ -77,7 +77,40 @@ def are_short(f, count, copies):
     return short > 0 and count in (None, short)
 
 
+def counts_down(f, name, seconds):
+    """In the turn that starts the countdown, its timer is not set yet."""
+    watchers = [each for each in f.running if f.state(each).transition.plan and f.believes(name, "dead", [each])]
+    timers = [f.world.timer(each, f.service, "operator") for each in watchers]
+    lefts = [each.due - f.world.now if each else f.settings.remove_dead_after for each in timers]
+    return any(seconds - 1 < left / 1e6 <= seconds for left in lefts)
+
+
+def is_held_back(f, names, why):
+    side = max(f.ring_sides, key=len)
+    away = {*f.ring.names} - {*side}
+    reasons = {
+        "that needs a majority": 2 * len(away) >= len(f.ring.names),
+        "another change is under way": f.ring.coming,
+        f"each key needs {f.settings.n} nodes": len(f.ring.goal) <= f.settings.n,
+        "writes could be lost": len(away) >= f.settings.w,
+        "all others must be up": len(away) > 1,
+    }
+    return reasons[why] and all(f.believes(name, "dead") for name in names or ())
+
+
+def are_evicted(f, names):
+    return {*names} <= {each.name for each in f.ring.evicted} - {*f.ring.everyone}
+
+
 RING = {
+    "Unless <n> returns, it is removed in <#> s": counts_down,
+    "<n> is removed once all other nodes answer and most agree": lambda f, name: any(
+        (plan := f.state(each).transition.plan) and plan.change.node == name for each in f.running
+    ),
+    "(<ns> {is} not|No node is) removed: <*>": is_held_back,
+    "Some keys are offline": some_keys_are_offline,
+    "<ns> (was|were) removed as dead, and can join again on return": are_evicted,
+    "<ns> {is} back, and about to join again": lambda f, names: are_evicted(f, names) and all(map(f.runs, names)),
     "copies are missing|<#> keys? {has} fewer than <#> copies": are_short,
     "Each key belongs on <#> of the <#> nodes": lambda f, copies, count: (
         (copies, count) == (min(count, f.settings.n), len(f.ring.names))
@@ -209,7 +242,7 @@ def responds(w, name, reason):
 
 
 STEPS = {
-    "There is no leader: any machine can coordinate": anything,
+    "There is no leader: any node can coordinate": anything,
     r"<n> hashes \w+ (to a point <#>% of the way round the ring|into bucket <#> of <#>)": hashes,
     "(Walking clockwise from there, it meets|Bucket .* leads to) <ns>: <*>": lambda w, names, _: any(
         tuple(names) == w.f.state(each).hash_ring.homes(w.token, w.f.settings.n) for each in w.f.up

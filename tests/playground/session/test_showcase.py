@@ -105,7 +105,7 @@ def test_a_new_machine_gets_its_share_of_keys_in_batches_and_of_partitions():
     for _ in range(100):
         wait(session, 20 * MS)
         held.add(len(ring.servers(session.world, "ring")["n6"].storage))
-    assert max(held) == 161
+    assert max(held) == 122
     assert len(held) > 10
     assert Counter(name for each in orders(session) for name in each.replicas) == {f"n{n}": 3 for n in range(1, 7)}
     assert len({each.replicas[0] for each in orders(session)}) == 6

@@ -30,8 +30,10 @@ GRAPH, PANEL = 40, 36
 TALLEST = 27
 """Rows of the figures."""
 
-BELOW = 11
-"""The least rows for the figures and the messages below the ring."""
+BELOW, LEAST_BELOW = 11, 8
+"""Rows for the figures and the messages below the ring; and for those of a store with few keys."""
+
+MANY_TOKENS = 12
 
 
 def draw_tile(canvas: Canvas, scene: Scene) -> None:
@@ -41,7 +43,7 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
     spread = scene.cached("spread", edition, lambda: take_spread(scene.moment, scene.spec))
     file = scene.cached("file", spread, lambda: file_of(scene))
     is_detailed = canvas.height >= 9 and canvas.width >= (DETAILED if canvas.height >= 14 else 46)
-    is_upright = is_detailed and 2 * (canvas.height - BELOW) > max(32, canvas.width - PANEL)
+    is_upright = is_detailed and _is_upright(canvas, spread)
     is_busy = spread.is_moving or (not is_detailed and countdown_of(scene, spread) is not None)
     tile = _Tile(scene, spread, needs_key=file is None and (not is_busy or (is_detailed and not is_upright)))
     canvas.marks.items += spread.keys
@@ -53,6 +55,13 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
         tile.in_detail(canvas)
     else:
         tile.in_outline(canvas)
+
+
+def _is_upright(canvas: Canvas, spread: Spread) -> bool:
+    """Whether the ring is larger above the figures than beside them. Names of keys take much of the width."""
+    if spread.is_named and len(spread.old.bounds) >= MANY_TOKENS and not spread.is_striped:
+        return canvas.height >= 20 and canvas.width < 3.5 * canvas.height
+    return 2 * (canvas.height - BELOW) > max(32, canvas.width - PANEL)
 
 
 class _Tile:
@@ -96,9 +105,9 @@ class _Tile:
             draw_key_row(note, self._key, has_walk=spread.settings.placement == "ring")
 
     def upright(self, canvas: Canvas) -> None:
-        """In a tall tile the ring is larger above the figures than beside them."""
+        """From the top: the ring, the headline of a change, the figures, and a strip for the messages."""
         width, half = canvas.width, canvas.width // 2
-        ring = min(half, canvas.height - BELOW)
+        ring = min(half, canvas.height - (LEAST_BELOW if self._spread.is_named else BELOW))
         self._picture(canvas.part(0, 0, width, ring))
         draw_headline(canvas.part(0, ring, width, 1), self._spread)
         figures = canvas.part(0, ring + 1, width, canvas.height - ring - 3)

@@ -8,6 +8,8 @@ import pytest
 from algorithms.placement.fixed_buckets import buckets_of
 from algorithms.placement.ring import Member
 from algorithms.ring.settings import RingSettings
+from algorithms.ring.table import placement
+from playground.io.errors import BadInput
 from playground.runs.run import Run
 from playground.runs.scenario import read_scenario
 from playground.systems.ring import lookup
@@ -86,3 +88,24 @@ def test_hash_mod_n_moves_about_half_of_the_copies_and_the_ring_about_a_sixth():
     counted = movement((f"k{number}" for number in range(6_000)), members(5), members(6), RingSettings())
     assert counted.by_modulo / counted.copies == pytest.approx(1 / 2, abs=0.02)
     assert counted.moved / counted.copies == pytest.approx(1 / 6, abs=0.03)
+
+
+def test_initial_tokens_replace_only_the_first_hashed_tokens_of_their_node():
+    hashed = placement(members(2), RingSettings(virtual_nodes=3))
+    ring = placement(members(2), RingSettings(virtual_nodes=3, initial_tokens=("n1=0 50", "n9=25")))
+    assert (len(ring.bounds), {*ring.bounds} - {*hashed.bounds}) == (6, {0, 2**63})
+    assert ring.owner_of_range(ring.range_of(2**63)) == "n1"
+    assert pickle.loads(pickle.dumps(ring)).bounds == ring.bounds
+
+
+@pytest.mark.parametrize(
+    ("entries", "words"),
+    [
+        *(([each], "write it like") for each in ("n1", "n1=", "n1=100", "n1=-1", "n1=nan", "n1=1,2", "=5")),
+        (["n1=5", "n2=5.0"], "n1 already has a token at 5"),
+        (["n1=5", "n1=6"], "n1 has two entries"),
+    ],
+)
+def test_impossible_initial_tokens_are_refused(entries, words):
+    with pytest.raises(BadInput, match=words):
+        ring_run("wait 1s", f"initial_tokens = {entries}")

@@ -19,8 +19,8 @@ QUICK = {"preloaded_keys": 20, "transfer_rate": 0}
 
 
 def watched(**settings):
-    """The ring of the first screen, without its workload."""
-    spec = spec_of("ring", tuple({**QUICK, **settings}.items()))
+    """The ring of the first screen with hashed tokens, and without its workload and its operator."""
+    spec = spec_of("ring", tuple({**QUICK, "initial_tokens": (), "remove_dead_after": 0, **settings}.items()))
     return closing(Watched(replace(spec, workload=None)))
 
 
@@ -90,7 +90,7 @@ def test_a_coordinator_that_has_waited_in_vain_says_whom_it_turns_to():
     hunt.run(1_000 * MS, until="gets its answer")
     assert not hunt.wrong
     assert "has too few answers in time, so it turns to" in steps_of(hunt)
-    assert not any(name in steps_of(hunt).partition("without waiting")[2] for name in (first, second))
+    assert not any(name in steps_of(hunt).partition("without waiting")[2].split(".")[0] for name in (first, second))
 
 
 def test_a_followed_read_tells_a_tombstone_from_nothing():
@@ -258,7 +258,7 @@ def test_a_replica_still_has_the_write_when_its_disk_refuses_a_hint():
 
 
 def test_keys_without_a_replica_and_a_join_without_a_majority_are_told():
-    hunt = Hunt("ring", **QUICK)
+    hunt = Hunt("ring", **QUICK, remove_dead_after=0)
     hunt.do("kill n1 n2 n3", then=3_000 * MS)
     assert hunt.monitor.status("ring").sentence == "Part of the key space has no replica that runs."
     hunt.do("add node n6", then=500 * MS)

@@ -180,7 +180,7 @@ def test_copies_label_each_bar_and_hints_have_their_own_mark(board):
             found = re.search(rf"{name} +(?:\d+% +)?[━╸─]+ +{len(state.storage)} ?(◪ ?(\d*))?", text)
             assert found, text
             assert bool(found[1]) == bool(hints[name])
-            assert found[2] == str(hints[name]) or "◪ keeps hints" in text or not hints[name], text
+            assert found[2] == str(hints[name]) or f"◪ {sum(hints.values())} hints" in text or not hints[name], text
 
 
 def test_the_count_on_the_ring_is_that_of_the_sentence_in_every_frame():
@@ -197,6 +197,18 @@ def test_the_count_on_the_ring_is_that_of_the_sentence_in_every_frame():
 
 
 # ---------------------------------------------------------------- a change of members
+
+
+@pytest.mark.parametrize("size", [SMALL_TILE, TILE, (63, 39)])
+def test_a_join_keeps_every_token_named_and_compares_its_share_of_copies_with_hash_mod_n(board, size):
+    board.do("ring: add node n6", then=300 * MS)
+    canvas, movement = drawn(board, "ring", size), board.run.session.state("ring").change().movement
+    assert (movement.moved, movement.copies) == (122, 720)
+    assert re.search(rf"17% .*move; hash mod n.* {movement.by_modulo / 720:.0%}", canvas.page.plain())
+    tokens = Counter(text.lstrip("+") for text in on_ring(canvas)[0])
+    assert all(tokens[f"n{number}"] >= 2 for number in range(1, 7)), canvas.page.plain()
+    columns = [each.x for each, _ in labels(canvas, "item")]
+    assert max(columns) - min(columns) > 0.6 * size[0], "the ring fills its tile"
 
 
 @pytest.mark.parametrize(("name", "sign"), [("ring-node-joins", "+"), ("ring-node-leaves", "-")])
