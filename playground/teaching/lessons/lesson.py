@@ -138,6 +138,8 @@ class Focus(Record, frozen=True):
     gauges: tuple[Gauge, ...] = ()
     follows: bool = False
     """Whether the first request of the page's run is followed step by step."""
+    modulo: tuple[int, ...] = ()
+    """Numbers of nodes. A sketch of hash mod n for each replaces the service's picture until the page runs."""
 
 
 class Page(Record, frozen=True):

@@ -46,7 +46,9 @@ BUDGET = Range(0, 1_000)
 PATIENCE = 10_000_000
 """The default time limit of a solution: ten virtual seconds."""
 PANES = ("tile", "map", "overview", "service", "events", "inspect", "time", "diagram")
-SHOWABLE = ("service", "pane", "node", "key", "events", "moment", "diagram", "operations", "check", "value", "follow")
+SHOWABLE = (
+    "service", "pane", "node", "key", "events", "moment", "diagram", "operations", "check", "value", "follow", "modulo",
+)  # fmt: skip
 SETTING = re.compile(r"set\s+[\w.]+\s*=")
 """A command may begin with `set` too."""
 
@@ -189,6 +191,8 @@ def _shown(entry: Entry, shown: Focus, place: Place) -> dict[str, object]:
             return {"pane": entry.word}
         case "follow":
             return {"follows": True}
+        case "modulo":
+            return {"modulo": _node_counts(entry, place)}
         case "key" | "events" | "operations":
             return {entry.word: entry.text}
         case "node":
@@ -204,6 +208,12 @@ def _shown(entry: Entry, shown: Focus, place: Place) -> dict[str, object]:
             return {"gauges": (*shown.gauges, Gauge(place.braces(entry)[0], place.term(entry)))}
         case _:
             raise place.wrong(entry.number, no_such("thing to show", entry.text.split()[0], SHOWABLE, SHOWABLE))
+
+
+def _node_counts(entry: Entry, place: Place) -> tuple[int, ...]:
+    if not re.fullmatch(r"[2-6](\s+[2-6])?", entry.text):
+        raise place.wrong(entry.number, 'modulo takes one or two numbers of nodes from 2 to 6, as in "modulo 3 4"')
+    return tuple(map(int, entry.text.split()))
 
 
 # ---------------------------------------------------------------- predict and quiz
