@@ -20,9 +20,6 @@ from nodes.world import World
 from playground.checks import calls
 from playground.systems.ring.checks.reading import told
 
-PROBE_KEY = "settled"
-"""The key that the settle phase writes and reads."""
-
 
 def servers(world: World, service: str) -> dict[str, State]:
     """The state of each running ring server, in the order of the world's nodes."""

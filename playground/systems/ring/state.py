@@ -27,8 +27,9 @@ from playground.status.servers import SPLIT
 from playground.status.state import Member, Past, ServiceState
 from playground.status.values import SENTENCE, Health, Offer, Status
 from playground.status.words import lasting, listed, they
+from playground.systems.ring.checks.reads import PROBE_KEY
 from playground.systems.ring.eviction import Countdown, HeldBack, eviction_of
-from playground.systems.ring.lookup import PROBE_KEY, Store, alive, deleted_keys, servers, store_of, table
+from playground.systems.ring.lookup import Store, alive, deleted_keys, servers, store_of, table
 from playground.systems.ring.movement import Change, copies_of, movement
 
 if TYPE_CHECKING:

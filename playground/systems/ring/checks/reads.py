@@ -19,7 +19,9 @@ from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.ledger import Asking, Written, overlap
 from playground.systems.ring.checks.revivals import Revivals
 from playground.systems.ring.checks.sentences import as_hint, found, moment, names, values, version
-from playground.systems.ring.lookup import PROBE_KEY
+
+PROBE_KEY = "settled"
+"""The key that the settle phase writes and reads."""
 
 FRESH_READS = "fresh-reads"
 NO_RESURRECTION = "no-resurrection"
