@@ -5,14 +5,14 @@ from __future__ import annotations
 from nodes.world import World
 from playground.checks.verdict import CheckResult
 from playground.io.keywords import old_keywords
+from playground.own_code import failed_run as today
+from playground.own_code.programs.transcript import Printed
 from playground.runs.results.run_result import RunResult
 from playground.runs.run import Run
 from playground.runs.scenario import Expectations
 from playground.search import causes
 from playground.session.plugin.registry import system_of
 from playground.session.recording import Recording
-from playground.testing.programs import failure as today
-from playground.testing.programs.transcript import Printed
 
 
 @old_keywords(wanted="role")
@@ -24,7 +24,7 @@ def failed_checks(result: RunResult) -> list[CheckResult]:
     return causes.failed_checks(result.checks)
 
 
-class Failure(today.Failure):
+class Failure(today.FailedRun):
     """A failure that is not given its result, and so plays the run again."""
 
     def __new__(cls, run: Recording, expect: Expectations, check: CheckResult, lines: list[Printed]) -> Failure:
@@ -36,9 +36,9 @@ class Failure(today.Failure):
 class ProgramShrinker:
     """The function `shrunk` as an object."""
 
-    def __init__(self, failure: today.Failure, least_time: int, seconds: float) -> None:
+    def __init__(self, failure: today.FailedRun, least_time: int, seconds: float) -> None:
         self.best, self._least_time, self._seconds = failure, least_time, seconds
 
-    def shrink(self) -> today.Failure:
+    def shrink(self) -> today.FailedRun:
         self.best = today.shrunk(self.best, self._least_time, self._seconds)
         return self.best

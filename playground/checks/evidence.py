@@ -103,6 +103,8 @@ class Evidence(Record, frozen=True):
     """Each forbids a pass, whatever the other runs have seen: for example, a failure that did not repeat."""
     remarks: tuple[Remark, ...] = ()
     """These are shown and decide nothing: for example, a thread of a library that has died."""
+    saves: int = 0
+    """How often a user's server has saved state, which shows that it is built for restarts."""
 
     def plus(self, other: Evidence) -> Evidence:
         faults = Counter(dict(self.faults))
@@ -120,6 +122,7 @@ class Evidence(Record, frozen=True):
             steps=self.steps + other.steps,
             doubts=_first_of_each_kind((*self.doubts, *other.doubts)),
             remarks=_first_of_each_kind((*self.remarks, *other.remarks)),
+            saves=self.saves + other.saves,
         )
 
     def without_needs(self) -> Evidence:

@@ -7,6 +7,7 @@ from typing import Any
 import click
 
 from playground.io.errors import BadInput, nearest
+from playground.io.notices import warn
 from playground.io.ranges import WHOLE
 
 
@@ -75,16 +76,14 @@ class Commands(click.Group):
         return super().resolve_command(context, arguments)
 
 
-class WithoutRepeats(click.Command):
-    """Refuses an option that takes one value and is given twice. Click would drop the first without a word."""
+class WarnsOfRepeats(click.Command):
+    """Of an option that is given twice, the last counts. For a pattern, that drops a check, which deserves a word."""
 
     def parse_args(self, context: click.Context, arguments: list[str]) -> list[str]:
-        """Raises BadInput."""
         given = [] if context.resilient_parsing else self.make_parser(context).parse_args(list(arguments))[2]
-        for option in given:
-            if isinstance(option, click.Option) and not (option.multiple or option.is_flag) and given.count(option) > 1:
-                remedy = "join the patterns, as in 'one|other'" if option.metavar == "PATTERN" else "give it once"
-                raise BadInput(f"{option.opts[0]} is given twice, and only one of them could count; {remedy}")
+        for option in dict.fromkeys(given):
+            if option.metavar == "PATTERN" and not option.multiple and given.count(option) > 1:
+                warn(f"{option.opts[0]} is given twice, and only the last counts; join them, as in 'one|other'")
         return super().parse_args(context, arguments)
 
 

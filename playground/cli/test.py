@@ -7,8 +7,8 @@ from typing import Any
 import click
 from click.core import ParameterSource
 
-from playground.cli.commands import KNOWN, WithoutRepeats, a_seed
-from playground.cli.habits import json_option
+from playground.cli.commands import KNOWN, WarnsOfRepeats, a_seed
+from playground.cli.habits import json_option, read_seconds
 from playground.cli.node_options import real_time_option, with_option
 from playground.io.ranges import MOST_JOBS, NODES
 
@@ -26,7 +26,7 @@ Its first group names the record, the lock or the term.
 """
 
 
-@click.command("test", cls=WithoutRepeats, epilog=EPILOG)
+@click.command("test", cls=WarnsOfRepeats, epilog=EPILOG)
 @click.argument("programs", nargs=-1, metavar="PROGRAM...")
 @click.option(
     "--as",
@@ -129,6 +129,7 @@ def test(**options: Any) -> int:
     Exit code 0 for a pass, 1 for a failure, 3 if too little was seen to work, 130 after Ctrl-C.
     """
     from playground.cli.handlers.test import test_code
+    from playground.own_code.options import Options
 
     context = click.get_current_context()
     typed = {
@@ -136,7 +137,8 @@ def test(**options: Any) -> int:
         for parameter in context.command.params
         if context.get_parameter_source(name := str(parameter.name)) is ParameterSource.COMMANDLINE
     }
-    return test_code(options, typed)
+    options["time"] = read_seconds(options["time"]) if options["time"] else None
+    return test_code(Options(**{name: value for name, value in options.items() if value is not None}), typed)
 
 
 def _words(parameter: click.Parameter, value: Any) -> list[str]:

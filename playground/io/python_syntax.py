@@ -6,6 +6,7 @@ import ast
 import re
 import warnings
 from collections.abc import Iterator
+from functools import lru_cache
 
 PROSE = re.compile(r'[^"\s]*\s[^"]*')
 """A text of several words. One with double quotes may be a template of JSON."""
@@ -20,6 +21,7 @@ def parsed(source: str | bytes) -> ast.Module:
         return ast.parse("")
 
 
+@lru_cache(maxsize=64)
 def bare_code(source: str | bytes) -> str:
     """The code in a normal form: without comments, with empty docstrings and sentences, and in single quotes."""
     tree = parsed(source)
@@ -52,6 +54,7 @@ def imported_names(tree: ast.Module) -> Iterator[str]:
     for node in nodes:
         attributes = ""
         while isinstance(node, ast.Attribute):
-            node, attributes = node.value, f".{node.attr}{attributes}"
+            attributes = f".{node.attr}{attributes}"
+            node = node.value
         if attributes and isinstance(node, ast.Name) and node.id in origins:
             yield origins[node.id] + attributes

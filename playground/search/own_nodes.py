@@ -20,7 +20,7 @@ SIZES = (3, 3, 4, 5, 5)
 """Each run draws its number of servers from these. A quorum of half only shows with an even number."""
 
 
-class Failure(NamedTuple):
+class Counterexample(NamedTuple):
     """A short run in which `check` fails. The simulator has repeated it, and `recording` is that run.
 
     `story` has lines of 100 columns at most, and `unfolded` is the same with every step.
@@ -45,7 +45,7 @@ class Searched(NamedTuple):
     """What a search has come to. `counts` has the runs, and their steps and messages by kind."""
 
     steps: int
-    failure: Failure | None
+    failure: Counterexample | None
     counts: Mapping[str, int]
     cpu_seconds: float
     evidence: Evidence

@@ -1,15 +1,15 @@
 """Code of a person's own as the servers of a cluster: a Python class, or a program in any language.
 
-One system hosts such code. This module is how the command line, lessons, labs and the screen reach it.
+One system hosts such code. This module is how the layers below it reach it: scenarios, recordings and labs.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 from importlib import import_module
-from typing import TYPE_CHECKING, Any, Literal, NamedTuple, Protocol, TypeVar
+from typing import TYPE_CHECKING, NamedTuple, Protocol, TypeVar
 
 from playground.io.escaping import as_argument, visible
 from playground.session.plugin.catalogue import OWN_CODE
@@ -21,9 +21,6 @@ if TYPE_CHECKING:
 S = TypeVar("S")
 """A scenario, whose type belongs to a higher layer."""
 
-Kind = Literal["class", "machine", "python-program", ""]
-"""A `Node` or another class with `on_message`, a class with `handle`, a Maelstrom program in Python, or none."""
-
 SECRET = "PLAYGROUND_LAB_SECRET"
 """The environment variable from which labs derive their hidden seeds. Without it they are fixed."""
 RUN_PROGRAMS = "PLAYGROUND_RUN_PROGRAMS"
@@ -32,28 +29,8 @@ ONLY_READING = ContextVar("ONLY_READING", default=False)
 """Set while a cluster is read that will not run. Its programs then need not exist, and nobody has to trust them."""
 
 
-class Habits(NamedTuple):
-    """What a run without faults has shown of a user's servers."""
-
-    shares_data: bool
-    """Whether their workload needs them to talk, if there are several."""
-    talks: bool
-    """Whether one has sent a message to another, or to a shared service."""
-    serves: bool
-    """Whether they have answered more than reads."""
-    lacks_cas: bool
-    """Whether they are a register that was written without compare-and-set."""
-    has_offended: bool
-    """Whether one has crashed, or broken the protocol."""
-    named_sizes: tuple[int, ...]
-    """The numbers of servers that their source may be written for."""
-
-
 class Hosting(Protocol):
     """The module `hosting` in the package of that system. Its functions raise BadInput."""
-
-    def recognise(self, node: str) -> Kind:
-        """What this file or command is. It may load a class, or start a program in the simulation."""
 
     def with_node(
         self, spec: Spec, node: str, source: str | None = None, lockstep: bool = False, real_time: bool = False
@@ -73,21 +50,11 @@ class Hosting(Protocol):
         The workload is the one in the user's `changes`, or the one that a class states, or else it is found by trying.
         """
 
-    def habits(self, spec: Spec) -> Habits:
-        """What the user's servers in this cluster do in a run without faults."""
-
     def workload_of(self, spec: Spec) -> str:
         """The name of what the clients of those servers ask for."""
 
-    def cluster_for(self, node: str, stated: Mapping[str, Any]) -> dict[str, Any]:
-        """The table [cluster] for this command or Python file, with whatever `stated` leaves open."""
-
     def varied(self, scenario: S, changes: str) -> S:
         """The scenario with changes like `nodes=25,faults=partition`."""
-
-    def survivable(self, scenario: S, name: str, changes: str) -> tuple[str, str]:
-        """The further changes that give the user's servers all faults that they are built to survive, and a sentence
-        that says so. Both are empty if the faults are stated. `name` and `changes` have made the scenario."""
 
     def with_defaults(self, spec: Spec) -> Spec:
         """The cluster of a scenario, whose clients act as Maelstrom's do unless it says otherwise."""
@@ -110,11 +77,8 @@ class Hosting(Protocol):
     def check_transcripts(self, spec: Spec, size: int) -> None:
         """Refuse transcripts that are damaged, or too large for a file or line of `size` bytes."""
 
-    def forget(self) -> None:
-        """Let the next run ask its programs again, even if one with the same seed has been made."""
-
     def dismiss(self) -> None:
-        """Like `forget`, and read the files again: they may have been edited since this process admitted them."""
+        """Forget what the servers have written, and read their files again, which may have been edited."""
 
 
 def hosting() -> Hosting:

@@ -19,8 +19,8 @@ from playground.runs.script_file import is_script
 from playground.runs.titles import source_of
 from playground.session.default_cluster import CLUSTERS
 from playground.session.language import read_duration
-from playground.session.own_code import hosting
 from playground.session.recording import cluster_table, workload_table
+from playground.systems.maelstrom import hosting
 
 CHAOS_SETTINGS = {"profile": "swarm", "start": "0s", "duration": "10s", "longest": "2s"}
 """A test begins at once, and is short."""
@@ -51,9 +51,9 @@ def read_markers(
         tables["chaos"] = usual | {key: each for key, each in chaos.items() if key != "seeds"}
     try:
         if node and not base:
-            tables["cluster"] = hosting().cluster_for(node, given)
+            tables["cluster"] = hosting.cluster_for(node, given)
         found = read_scenario(tomli_w.dumps(tables), name, where)
-        return replace(found, spec=hosting().with_node(found.spec, node, lockstep=True)) if node else found, limit
+        return replace(found, spec=hosting.with_node(found.spec, node, lockstep=True)) if node else found, limit
     except (TypeError, BadInput) as error:  # The line is one of a text that nobody has seen.
         reason = re.sub(rf"^{re.escape(where)}(, line \d+)?: ", "", str(error))
         raise BadInput(f"the markers of {name}: {reason}") from None

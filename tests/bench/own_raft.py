@@ -20,8 +20,8 @@ from figures import Figure
 sys.path.append(str(Path(__file__).parents[1]))
 from helpers import own_bugs
 
+from playground.own_code.preparation import prepare_scenario
 from playground.search.own_nodes import Searched, search_node
-from playground.testing.own_code.rehearsal import plan_of_scenario
 
 CORRECT = Path(__file__).with_name("scripts") / "mini_raft.py"
 
@@ -68,7 +68,7 @@ def hunt(source: str, seed: int, limit: float) -> tuple[Searched, float]:
     with tempfile.TemporaryDirectory() as folder:
         (file := Path(folder, "node.py")).write_text(source, encoding="utf-8")
         began = process_time()
-        scenario = plan_of_scenario(str(file)).scenario
+        scenario = prepare_scenario(str(file)).scenario
 
         def goes_on(so_far: Searched) -> bool:
             return so_far.failure is None and process_time() - began < limit

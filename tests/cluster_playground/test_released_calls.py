@@ -11,13 +11,13 @@ from msgspec.structs import replace
 from algorithms.units import SECOND
 from nodes.random_streams import RandomStream
 from playground import Scenario
+from playground.own_code.failed_run import failure_of
 from playground.runs.chaos.drawing import as_stated
 from playground.runs.chaos.profiles import Chaos
 from playground.runs.chaos.schedule import random_faults
 from playground.runs.scenario import load, read_scenario
 from playground.runs.script import Script
 from playground.session.session import Session
-from playground.testing.programs.failure import failure_of
 
 LISTS = sorted((Path(__file__).parents[1] / "surface").glob("*.calls"))
 

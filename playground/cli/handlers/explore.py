@@ -21,6 +21,11 @@ from playground.io.processes import cores
 from playground.io.ranges import WHOLE
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import say, say_json, tell
+from playground.own_code.options import Limits
+from playground.own_code.preparation import prepare_scenario
+from playground.own_code.report import search_text
+from playground.own_code.saving import how_to_look, saved
+from playground.own_code.search import Examination
 from playground.search.model_checking.catalogue import SearchReport, model_named, progress_text
 from playground.search.model_checking.model import Model
 from playground.search.model_checking.search import Search
@@ -28,10 +33,6 @@ from playground.search.own_nodes import USUAL_STEPS, can_search
 from playground.session.language import read_duration
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.recording import save
-from playground.testing.own_code.examination import Examination, Limits
-from playground.testing.own_code.rehearsal import plan_of_scenario
-from playground.testing.own_code.report import search_text
-from playground.testing.own_code.saving import how_to_look, saved
 
 
 class Options(msgspec.Struct, frozen=True):
@@ -54,31 +55,34 @@ class Options(msgspec.Struct, frozen=True):
 def explore_class(name: str, options: Options) -> int:
     """Only the fast search of `playground test`, for a file or for `--node` in a scenario. Returns the exit code."""
     output = Output("--save", options.save, options.force, (name,)) if options.save is not None else None
-    plan = plan_of_scenario(name)
-    if not can_search(plan.scenario):
-        raise BadInput(f"only Python in virtual time can be searched; run: playground test {as_argument(plan.name)}")
+    experiment = prepare_scenario(name)
+    if not can_search(experiment.scenario):
+        raise BadInput(
+            f"only Python in virtual time can be searched; run: playground test {as_argument(experiment.name)}"
+        )
     limits = Limits(
         jobs=options.jobs or cores(),
         seed=1 if options.seed is None else options.seed,
         steps=options.steps or (int(WHOLE.most) if options.limit else USUAL_STEPS),
         search_cpu=options.limit or math.inf,
     )
-    examination = Examination(plan, limits).run()
+    examination = Examination(experiment, limits).run()
     if options.json:
         say_json(json.dumps(_facts(examination), ensure_ascii=False))
     else:
         say(search_text(examination, options.verbose))
-    if examination.failure is not None:
-        tell(how_to_look(saved(examination.failure, output, plan.name), plan.name))
+    if examination.failures:
+        tell(how_to_look(saved(examination.failures[0], output, experiment.name), experiment.name))
     elif output is not None:
         tell("Nothing was saved: there is no failure.")
     return examination.exit_code
 
 
 def _facts(examination: Examination) -> dict[str, Any]:
-    searched, failure = examination.searched, examination.failure
+    searched = examination.searched
+    failure = searched.failure if searched else None
     return {
-        "node": examination.plan.name,
+        "node": examination.experiment.name,
         "seed": examination.limits.seed,
         **examination.decision.facts(),
         "searched": searched.steps if searched else 0,

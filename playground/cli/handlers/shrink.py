@@ -21,6 +21,11 @@ from playground.io.output_file import Output
 from playground.io.processes import cores
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import say_file, tell
+from playground.own_code.options import Limits
+from playground.own_code.preparation import prepare_scenario
+from playground.own_code.report import search_text
+from playground.own_code.saving import how_to_look
+from playground.own_code.search import Examination
 from playground.runs.results.run_result import STEPS
 from playground.runs.scenario import Expectations, Scenario
 from playground.search.own_nodes import can_search
@@ -32,10 +37,6 @@ from playground.session.failure import EXCEPTION, Crash, crash_handler
 from playground.session.own_code import node_of
 from playground.session.planted_bugs.catalogue import planted_bug, with_bug
 from playground.session.recording import Recording
-from playground.testing.own_code.examination import Examination, Limits
-from playground.testing.own_code.rehearsal import plan_of_scenario
-from playground.testing.own_code.report import search_text
-from playground.testing.own_code.saving import content_of, how_to_look
 
 OTHER_SEEDS = range(900_000, 900_020)
 """The seeds under which a shrunk scenario is tried."""
@@ -87,22 +88,22 @@ def shrink_class(
     With `any_run`, the user has named no seed, and the run itself need not fail."""
     if isinstance(run, Recording) or run.chaos is None or run.expect.fails or not can_search(run):
         return False
-    plan = plan_of_scenario(name.partition("@")[0])
+    experiment = prepare_scenario(name.partition("@")[0])
     if not any_run or "@" in name:
-        plan = plan._replace(scenario=run, alone=None)
+        experiment = experiment._replace(scenario=run, alone=None, widened=lambda evidence: None)
         with crash_handler(run.spec, run.seed):
             check = violation(checked(run), check, expectations_of(run)).name
-    found = Examination(plan, Limits(cores(), search_time=seconds / 2)).run()
+    found = Examination(experiment, Limits(cores(), search_time=seconds / 2)).run()
     if found.is_interrupted:
         raise KeyboardInterrupt
-    if found.failure is None or check not in ("", found.failure.check):
+    if not found.failures or check not in ("", found.failures[0].check):
         return False
     tell(f"The search of `playground test` has found this run:\n{search_text(found)}")
     if output is None:
-        say_file(content_of(found.failure, ".toml").decode().rstrip())
+        say_file(found.failures[0].content(".toml").decode().rstrip())
     else:
-        output.write(content_of(found.failure, ".toml"))
-        tell(how_to_look(output.path, plan.name, is_scenario=True))
+        output.write(found.failures[0].content(".toml"))
+        tell(how_to_look(output.path, experiment.name, is_scenario=True))
     return True
 
 

@@ -23,6 +23,11 @@ from playground.io.processes import Workers, cores, processes
 from playground.io.ranges import WHOLE
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import tell
+from playground.own_code.options import Limits
+from playground.own_code.preparation import Experiment, prepare_scenario
+from playground.own_code.report import search_text
+from playground.own_code.saving import how_to_look, saved
+from playground.own_code.search import Examination
 from playground.runs.run import refuse_unknown_checks
 from playground.runs.scenario import Scenario, load
 from playground.runs.what_if import edited
@@ -35,10 +40,6 @@ from playground.search.sweeps.progress import SweepProgress
 from playground.search.sweeps.store import Store, Summary, open_store, usual_path
 from playground.search.sweeps.sweep import Sweep
 from playground.session.own_code import SECRET, NodeOptions, node_options
-from playground.testing.own_code.examination import Examination, Limits
-from playground.testing.own_code.rehearsal import Plan, plan_of_scenario
-from playground.testing.own_code.report import search_text
-from playground.testing.own_code.saving import how_to_look, saved
 
 USUAL_SEEDS = 100
 MOST_ANNOTATIONS = 10
@@ -103,18 +104,18 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
     seeds = range(seeds.start, int(WHOLE.most) + 1) if options.is_endless else seeds
     limit = math.inf if options.time is None else read_seconds(options.time)
     refuse_empty(options.known)
-    plans = [plan_of_scenario(name, options.profile) for name in dict.fromkeys(names)]
-    for sentence in (sentence for plan in plans for sentence in plan.opening):
+    experiments = [prepare_scenario(name, options.profile) for name in dict.fromkeys(names)]
+    for sentence in (sentence for experiment in experiments for sentence in experiment.opening):
         files.speak(sentence)
-    scenarios = [edited(plan.scenario, options.settings) for plan in plans]
-    evidence = [plan.evidence for plan in plans]
+    scenarios = [edited(experiment.scenario, options.settings) for experiment in experiments]
+    evidence = [experiment.plan.evidence for experiment in experiments]
     for each in scenarios:
         refuse_unknown_checks(each)
     is_endless, failing = options.is_endless, None
     if options.is_default and len(scenarios) == 1 and can_search(scenarios[0]):
         began = time.monotonic()
         with _without_secret():
-            failing, doubts = _searched(plans[0], options, limit, files)
+            failing, doubts = _searched(experiments[0], options, limit, files)
         evidence = [evidence[0].plus(doubts)]
         if failing is not None:
             scenarios, seeds, is_endless = [failing], range(failing.seed, failing.seed + 1), False
@@ -145,20 +146,20 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
     return _exit_code(summary, follower.outcomes.values())
 
 
-def _searched(plan: Plan, options: Options, limit: float, files: Files) -> tuple[Scenario | None, Evidence]:
+def _searched(experiment: Experiment, options: Options, limit: float, files: Files) -> tuple[Scenario | None, Evidence]:
     """Give a user's node the fast search first, with half of a time limit at most. Raises KeyboardInterrupt.
 
     Returns the scenario of its failure, if there is one; the sweep then runs only that. Its doubts are the sweep's too.
     """
-    examination = Examination(plan, Limits(options.jobs or cores(), search_time=limit / 2)).run()
+    examination = Examination(experiment, Limits(options.jobs or cores(), search_time=limit / 2)).run()
     files.speak(search_text(examination))
-    if (failure := examination.failure) is None:
+    if (failure := next(iter(examination.failures), None)) is None:
         if examination.is_interrupted:
             raise KeyboardInterrupt
         return None, Evidence(doubts=examination.decision.gaps)
-    files.speak(how_to_look(saved(failure, None, plan.name), plan.name))
-    with node_options(NodeOptions(plan.name)):
-        return load(saved(failure, None, plan.name, ".toml")), Evidence()
+    files.speak(how_to_look(saved(failure, None, experiment.name), experiment.name))
+    with node_options(NodeOptions(experiment.name)):
+        return load(saved(failure, None, experiment.name, ".toml")), Evidence()
 
 
 @contextmanager

@@ -16,7 +16,8 @@ from playground.systems.maelstrom.server import Lives
 def of_servers(lives: Sequence[Lives]) -> Evidence:
     """What the users' rules have seen, and what the servers' author should hear of whatever the verdict."""
     remarks = tuple(remark for server in lives for remark in server.remarks.values())
-    return replace(of_rules(lives[0].setup.settings, lives[0].shared.referee), remarks=remarks)
+    saves = sum(server.saves for server in lives)
+    return replace(of_rules(lives[0].setup.settings, lives[0].shared.referee), remarks=remarks, saves=saves)
 
 
 def of_peers(lives: Sequence[Lives]) -> Seen:

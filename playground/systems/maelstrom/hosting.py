@@ -17,31 +17,25 @@ from algorithms.maelstrom.protocol import OWN, WORKLOADS
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import as_argument, visible, written
 from playground.io.input_file import read_text
+from playground.io.python_syntax import bare_code
 from playground.io.unpacking import room_for
 from playground.runs.scenario import load
-from playground.session.own_code import OPTIONS, Habits, NodeOptions, node_options
+from playground.session.own_code import OPTIONS, NodeOptions, node_options
 from playground.session.spec import Spec
-from playground.systems.maelstrom import rehearsal
-from playground.systems.maelstrom.faults.survival import survivable
+from playground.systems.maelstrom.dry_run import find_workload
 from playground.systems.maelstrom.guests.guest import ADMITTED, INHERITED, Guest
 from playground.systems.maelstrom.guests.neighbours import forget_neighbours
 from playground.systems.maelstrom.guests.program import Command, Program
 from playground.systems.maelstrom.guests.python_class import ClassGuest, Code
 from playground.systems.maelstrom.guests.python_program import PythonProgram, invocation_of
 from playground.systems.maelstrom.guests.transcript import MOST, forget_transcripts, unpacked
-from playground.systems.maelstrom.options import faults_of, read_changes, varied
-from playground.systems.maelstrom.recognition import class_in, recognise
+from playground.systems.maelstrom.options import faults_of, read_changes
+from playground.systems.maelstrom.options import varied as varied
+from playground.systems.maelstrom.recognition import class_in, recognise, without_comments
 from playground.systems.maelstrom.rules.declared import declared_in
 from playground.systems.maelstrom.rules.rulebook import EXAMPLE, with_declarations
 from playground.systems.maelstrom.settings import NAME, REPEATABLE, MaelstromSettings, Mode
 from playground.systems.maelstrom.specs import settings_of, with_clients, with_settings
-
-__all__ = [
-    "check_transcripts", "class_file", "cluster_for", "confined", "declared", "dismiss", "forget", "habits",
-    "is_real_time", "recognise", "safety_rules", "simulated_node", "survivable", "varied", "with_defaults", "with_node",
-    "without_transcript", "workload_of",
-]  # fmt: skip
-
 
 CODE: dict[str, Code] = {}
 """By the setting `node`: the class that was admitted last."""
@@ -100,7 +94,7 @@ def declared(node: str, changes: str = "", is_node: bool = False) -> tuple[str, 
         read_text(node)  # It says why the file is missing.
     kind = code.checked() if (code := class_in(node)) else None
     workload = read_changes(changes).get("workload", "")
-    is_guessed = not workload and not (kind is not None and _states_workload(kind))
+    is_guessed = not workload and not (kind is not None and states(kind, "workload"))
     if workload:
         _refuse_unknown(workload, "")
     elif kind is not None and not is_guessed:
@@ -110,7 +104,7 @@ def declared(node: str, changes: str = "", is_node: bool = False) -> tuple[str, 
         what = f"{visible(node)} is a plain program, not a class or a Maelstrom program"
         raise BadInput(f"{what}; to test it, run: playground test {as_argument(node)}")
     else:
-        workload = _found_by_trying(node, _sources(node), OPTIONS.get().real_time, kind is not None)
+        workload = _found_by_trying(node, code_of(node), OPTIONS.get().real_time, kind is not None)
     faults = "" if kind is None else f"faults={faults_of(kind)}"
     if is_guessed and workload == "txn-rw-register":  # The usual exercise is a store that is always available.
         return f"{NAME}-{workload}", f"consistency=read-committed,{faults}".rstrip(",")
@@ -122,8 +116,9 @@ def declared(node: str, changes: str = "", is_node: bool = False) -> tuple[str, 
     return f"{NAME}-{'lin-kv' if requests else 'election'}", f"workload={OWN},{faults}"
 
 
-def _states_workload(kind: type) -> bool:
-    return any("workload" in vars(base) for base in kind.__mro__ if base is not Node)
+def states(kind: type, attribute: str) -> bool:
+    """Whether the class sets this attribute of `Node`."""
+    return any(attribute in vars(base) for base in kind.__mro__ if base is not Node)
 
 
 @lru_cache(maxsize=16)
@@ -134,7 +129,7 @@ def _found_by_trying(node: str, sources: tuple[str, ...], real_time: bool, is_cl
         with node_options(NodeOptions(node, real_time=real_time)):
             return load(f"{NAME}-{workload}").spec
 
-    if workload := rehearsal.find_workload(node, sources, cluster):
+    if workload := find_workload(sources, cluster):
         return workload
     if is_class:
         return str(Node.workload)
@@ -142,18 +137,14 @@ def _found_by_trying(node: str, sources: tuple[str, ...], real_time: bool, is_cl
     raise BadInput(f"{visible(node)} names the requests of no workload of Maelstrom; to choose one, run: {example}")
 
 
-def _sources(node: str) -> tuple[str, ...]:
-    """The texts of the code, the main file first. A compiled program has its words among its bytes."""
+def code_of(node: str) -> tuple[str, ...]:
+    """Its files without their comments, the main one first. A compiled program has its words among its bytes."""
     if invocation := invocation_of(node):
-        return PythonProgram(node, invocation).sources
+        return tuple(map(bare_code, PythonProgram(node, invocation).sources))
     files = [word for word in Command(node, lockstep=False).arguments if os.path.isfile(word)]
     if len(files) > 1:  # The first one is an interpreter.
         del files[0]
-    return tuple(Path(file).read_bytes().decode("latin-1") for file in files)
-
-
-def habits(spec: Spec) -> Habits:
-    return rehearsal.habits(spec, _sources(settings_of(spec).node))
+    return tuple(without_comments(Path(file).read_bytes()) for file in files)
 
 
 def safety_rules(spec: Spec) -> tuple[str, ...]:

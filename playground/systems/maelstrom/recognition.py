@@ -30,6 +30,7 @@ NodeKind = Literal["class", "machine", "python-program", ""]
 
 LENT_METHODS = {"send", "call", "reply", "fail", "forward", "set_timer"}
 """What a class without a base gets from `Node` when it is loaded."""
+COMMENT = re.compile(r"(?<!\S)(?:(?:#(?=[\s!#])|//|-- |;;).*|/\*(?s:.*?)(?:\*/|\Z))")
 READS_INPUT = re.compile(r"stdin\b|\binput\(\)|\b(read|open|fdopen|dup)\(0\b|\bfileinput\b")
 
 
@@ -39,6 +40,12 @@ def recognise(node: str) -> NodeKind:
         return _kind_of_class(code.folder, code.sources)
     invocation = invocation_of(node)
     return "python-program" if invocation and _speaks_maelstrom(PythonProgram(node, invocation)) else ""
+
+
+def without_comments(content: bytes) -> str:
+    """A program in another language, as far as its comments can be told without a parser. A binary has none."""
+    text = content.decode("latin-1")
+    return text if "\0" in text else COMMENT.sub("", text)
 
 
 def is_python_file(node: str) -> bool:

@@ -15,6 +15,7 @@ from typing import Any, NamedTuple
 import msgspec
 
 from algorithms.machine import (
+    Append,
     CancelTimer,
     Effect,
     Event,
@@ -22,6 +23,7 @@ from algorithms.machine import (
     Received,
     Record,
     Rule,
+    Save,
     Saved,
     Send,
     SetTimer,
@@ -158,6 +160,8 @@ class Lives:
         self.messages = 0
         """The messages to servers and shared services, and the replies of the services."""
         self.sent_to_peers = self.sent_to_services = self.heard_from_peers = 0
+        self.saves = 0
+        """The writes of state to its disk. A file that a program never syncs is probably its log."""
         self.sends = 0
         """The requests of clients to append to a log."""
         self.slowdown = 1.0
@@ -445,7 +449,9 @@ class Server:
         elif target == TIMER:
             self._effects.append(self._timers.take(body))
         elif target == DISK:
-            self._effects.append(self._disk.take(body))
+            self._effects.append(write := self._disk.take(body))
+            is_journal = type(write) is Append and (write.sync or self._settings.mode != "virtual-time")
+            self.lives.saves += type(write) is Save or is_journal
         elif target == STATUS:
             self._take_status(body)
         else:

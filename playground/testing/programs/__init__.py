@@ -1,8 +1,5 @@
-"""From a user's program to a small failure that repeats. `playground test` and `pytest.mark.simulated` share this.
+"""Tests that run as programs inside the simulation.
 
-Start with `setup`, which makes a scenario of what the user has said; `rehearsal` fills in the rest from a run without
-faults (`trial_run`), with `peers` and `elections` for programs that form a cluster.
-`search` tries seeds and shrinks the first failure of each cause, and `report` tells it.
-
-How a program runs inside a simulation is not here, but in `playground.systems.program`.
+`marker` reads `pytest.mark.simulated`, and hands the test to `playground.own_code`. `function` is the program that
+calls the test. Saved failures name that module, so it keeps its path.
 """

@@ -14,23 +14,21 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
-import msgspec
 import pytest
 
-from playground.checks.decision import decide
 from playground.io.errors import BadInput, nearest
-from playground.io.escaping import as_argument, visible
+from playground.io.escaping import as_argument
 from playground.io.folders import state_folder
 from playground.io.output_file import replace
+from playground.own_code.options import Limits, Options
+from playground.own_code.preparation import prepare
+from playground.own_code.programs.setup import PROMISES
+from playground.own_code.report import failure_rows, file_rows, verdict_rows
+from playground.own_code.search import Examination
+from playground.own_code.sweep import NEVER_TRUE
 from playground.runs.chaos.profiles import PROFILES
-from playground.session.language import read_duration
 from playground.testing.programs import function
-from playground.testing.programs.rehearsal import plan_of
-from playground.testing.programs.report import as_toml, failure_rows
-from playground.testing.programs.search import Search
-from playground.testing.programs.setup import PROMISES, Setup
 
-NODE = "test"
 USUAL_SEEDS = 20
 LISTS = ("services", "topics", "input", "env", "allow", "spare", "never", "eventually", "sometimes", "progress")
 OTHERS = {
@@ -54,29 +52,25 @@ def call(item: pytest.Function, marker: pytest.Mark) -> None:
     option = item.config.option
     try:
         seeds = _seeds(marker.kwargs.get("seeds", USUAL_SEEDS), option)
-        plan = plan_of(_setup(item, marker))
-        search = Search(
-            plan.scenario.with_profile(_profile(marker.kwargs.get("profile"))),
-            _checked("known", marker.kwargs.get("known", ())),
-        )
-        search.run(seeds, seconds=option.chaos_shrink)
+        options = _options(item, marker)
+        experiment = prepare(options, "programs")._replace(name=item.originalname)
+        limits = Limits(seeds=seeds, shrink_time=option.chaos_shrink, known=options.known)
+        examination = Examination(experiment, limits).run()
     except BadInput as error:
         raise pytest.fail.Exception(f"{item.originalname}: {error}", pytrace=False) from None
-    for found in search.found[:1]:
-        rows = list(failure_rows(found.first, found.smallest, _save(item, as_toml(found.smallest)), plan.guesses))
-        test = as_argument(item.config.cwd_relative_nodeid(item.nodeid))
-        again = f"pytest {test} --chaos-seed {found.first.run.seed}"
+    if examination.is_interrupted:
+        raise KeyboardInterrupt
+    for failure in examination.failures[:1]:
+        path = _save(item, failure.content(".toml"))
+        rows = (*failure_rows(examination, failure), *file_rows(examination, failure, path))
+        again = f"pytest {as_argument(item.config.cwd_relative_nodeid(item.nodeid))} --chaos-seed {failure.seed}"
         text = "\n".join((*(row.text for row in rows), f"Its seed:   {again}"))
         pytest.fail(text.replace(f"{function.__name__} has failed", f"{item.originalname} has failed"), pytrace=False)
-    if search.flaky_seed is not None:
-        sentence = f"Seed {search.flaky_seed} has failed once, and then passed."
-        pytest.fail(f"{sentence} A program depends on something besides its seed, such as a real file.", pytrace=False)
-    if search.never_true and option.chaos_seed is None:
-        pytest.fail("\n".join(f"✗ {visible(name)} was true in no run." for name in search.never_true), pytrace=False)
-    decision = decide(search.outcomes.verdicts, plan.evidence.plus(search.outcomes.evidence))
-    if decision.outcome != "pass":
-        lines = (f"{item.originalname} is undecided: {decision.reason}.", *decision.advice())
-        pytest.fail("\n".join(map(visible, lines)), pytrace=False)
+    decision = examination.decision
+    # One chosen seed need not reach every `sometimes`.
+    is_excused = option.chaos_seed is not None and {gap.kind for gap in decision.gaps} == {NEVER_TRUE}
+    if decision.outcome != "pass" and not is_excused:
+        pytest.fail("\n".join(row.text for row in verdict_rows(examination)), pytrace=False)
 
 
 def _profile(given: object) -> str | None:
@@ -97,27 +91,18 @@ def _seeds(given: object, option: Any) -> Sequence[int]:
     return range(1, option.chaos_seeds + 1) if option.chaos_seeds else seeds
 
 
-def _setup(item: pytest.Function, marker: pytest.Mark) -> Setup:
-    given = {key: _checked(key, value) for key, value in marker.kwargs.items() if key not in OF_THE_SEARCH}
+def _options(item: pytest.Function, marker: pytest.Mark) -> Options:
+    given = {key: _checked(key, value) for key, value in marker.kwargs.items() if key not in ("seeds", "profile")}
     if not all(isinstance(program, str | Path) for program in marker.args):
         raise BadInput('name the programs that run beside the test as in simulated("consumer.py")')
     for key in {"server", "scenario"} & {*given}:
         given[key] = _beside(item.path, given[key], is_line=key == "server")
     if "server" in given:
         given["servers"] = (given.pop("server"),)
-    if "duration" in given:
-        given["duration"] = read_duration(given["duration"])
-    promises = {key: given.pop(key) for key in PROMISES if key in given}
     name = ".".join((*([item.cls.__qualname__] if item.cls else []), item.originalname))
     test = shlex.join(("-m", function.__name__, _shown(item.path), item.module.__name__, name, _arguments(item)))
-    setup = Setup(
-        programs=(test, *(_beside(item.path, program) for program in marker.args)),
-        names=(NODE,),
-        imports_of=(str(item.path),),
-        **given,
-    )
-    node = next(iter(setup.program_nodes()))
-    return msgspec.structs.replace(setup, promises=promises | {"ends": [node]}, spare=(node, *setup.spare))
+    programs = (test, *(_beside(item.path, program) for program in marker.args))
+    return Options(programs=programs, test_file=str(item.path), profile=_profile(marker.kwargs.get("profile")), **given)
 
 
 def _checked(key: str, value: Any) -> Any:
@@ -169,7 +154,7 @@ def _arguments(item: pytest.Function) -> str:
     return quote(repr(found), safe="")  # Or `{node}` and `$HOME` in a value would be replaced.
 
 
-def _save(item: pytest.Function, toml: str) -> str:
+def _save(item: pytest.Function, toml: bytes) -> str:
     """Save the scenario of a failure. Returns its path, or an empty text if the file cannot be written."""
     config, name = item.config, re.sub(r"\W+", "-", item.name)[:100].strip("-")
     try:
@@ -179,7 +164,7 @@ def _save(item: pytest.Function, toml: str) -> str:
             folder = config.cache.mkdir("chaos") if hasattr(config, "cache") else state_folder() / "chaos"
         folder.mkdir(parents=True, exist_ok=True)
         path = folder / f"{name}-{zlib.crc32(item.nodeid.encode()):08x}.toml"
-        replace(str(path), toml.encode())
+        replace(str(path), toml)
     except OSError:
         return ""
     return _shown(path)

@@ -10,6 +10,7 @@ import pytest
 from algorithms.units import SECOND
 from playground.checks.verdict import CheckResult, Finding
 from playground.cli.main import _main
+from playground.own_code.programs.setup import Setup, scenario_of
 from playground.runs.chaos.fault_kinds import KINDS, ending
 from playground.runs.chaos.tally import injected
 from playground.runs.run import Run
@@ -23,7 +24,6 @@ from playground.session.plugin.registry import system_of
 from playground.session.recording import Intervention, Recording
 from playground.session.spec import Spec
 from playground.systems.program.failures import which_exception
-from playground.testing.programs.setup import Setup, scenario_of
 
 CLUSTER = 'title = "t"\n[cluster]\nnodes = 3\n[workload]\nrate = 10\nuntil = "1s"\n'
 PROXY = """from algorithms.maelstrom.examples import Proxy

@@ -11,13 +11,13 @@ from msgspec.structs import replace
 from algorithms.units import SECOND
 from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput
+from playground.own_code.programs.setup import Setup, scenario_of
 from playground.runs.measuring import run_scenario as run
 from playground.runs.scenario import read_scenario
 from playground.serving.chaos import chaos_for
 from playground.serving.cluster import allowing, served_scenario
 from playground.serving.remedies import ways_out
 from playground.session.timings import timings_in_words
-from playground.testing.programs.setup import Setup, scenario_of
 
 KAFKA = """
 title = "A leader crashes"

@@ -6,10 +6,10 @@ from pathlib import Path
 import pytest
 
 from playground.cli.main import _main
+from playground.own_code.programs.elections import leader_pattern
+from playground.own_code.programs.transcript import Printed, Transcript
 from playground.runs.run import Run
 from playground.runs.scenario import read_scenario
-from playground.testing.programs.elections import leader_pattern
-from playground.testing.programs.transcript import Printed, Transcript
 
 TERMINALS = Path(__file__).parent / "terminals"
 RAFTS = ("raft.py 0", "raft.py 1", "raft.py 2")

@@ -6,10 +6,10 @@ import pytest
 from msgspec.structs import replace
 
 from playground.cli.main import _main
+from playground.own_code.programs.setup import Setup, scenario_of
 from playground.runs.chaos.profiles import DEPLOYMENTS, PROFILES
 from playground.runs.run import Run
 from playground.runs.scenario import read_scenario
-from playground.testing.programs.setup import Setup, scenario_of
 
 IDLE = "import time\ntime.sleep(1e6)\n"
 SAVES = f"open('state', 'w').close()\n{IDLE}"

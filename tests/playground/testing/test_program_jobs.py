@@ -4,8 +4,8 @@ import re
 
 import pytest
 
-from playground.testing.programs.rehearsal import job_verbs
-from playground.testing.programs.transcript import Printed
+from playground.own_code.programs.patterns import job_verbs
+from playground.own_code.programs.transcript import Printed
 
 
 def verbs(prefix):

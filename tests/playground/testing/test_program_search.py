@@ -10,13 +10,13 @@ import pytest
 
 from playground.cli.main import _main
 from playground.io.errors import BadInput
+from playground.own_code.programs.patterns import processed_pattern
+from playground.own_code.programs.setup import RECORD, Setup, scenario_of
+from playground.own_code.programs.transcript import Printed
 from playground.runs.chaos.profiles import PROFILES
 from playground.runs.run import Run
 from playground.runs.scenario import load, read_scenario
 from playground.search.shrinking.shrinker import Shrinker
-from playground.testing.programs.rehearsal import processed_pattern
-from playground.testing.programs.setup import RECORD, Setup, scenario_of
-from playground.testing.programs.transcript import Printed
 
 EXAMPLES = Path(__file__).parents[3] / "examples"
 FOREVER = "import time\nwhile True:\n    print('tick')\n    time.sleep(0.5)\n"
@@ -66,10 +66,10 @@ def test_a_script_is_played_to_its_last_line_however_late_that_fails(command, fo
 
 
 @pytest.mark.slow
-def test_a_sometimes_that_no_seed_reaches_fails_the_search(command, folder):
+def test_a_sometimes_that_no_seed_reaches_is_undecided(command, folder):
     (folder / "ticks.py").write_text(FOREVER)
     code, report = command("ticks.py", "--seeds", 2, "--sometimes", "tick", "--sometimes", "tock")
-    assert code == 1
+    assert code == 3
     assert 'sometimes "tick" was true in no run' not in report
     assert 'sometimes "tock" was true in no run' in report
 

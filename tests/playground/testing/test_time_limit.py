@@ -15,14 +15,14 @@ import pytest
 from playground.cli.main import _main
 from playground.io import deadline
 from playground.io.processes import Workers
+from playground.own_code import sweep as seed_sweep
+from playground.own_code.search import Examination
 from playground.runs.scenario import load
 from playground.search.sweeps.batch import SeedResult
 from playground.search.sweeps.sweep import Sweep
 from playground.session.own_code import hosting
 from playground.systems.maelstrom.search import searching
 from playground.systems.maelstrom.search.shrinking import Shrinker
-from playground.testing.own_code.examination import Examination
-from playground.testing.programs import search
 
 MORE_TIME = "more time: playground test {} --jobs 1 --time 50min"
 
@@ -64,7 +64,7 @@ def tested(tmp_path, monkeypatch, capsys):
     hosting().dismiss()
 
 
-def test_a_rehearsal_that_does_not_end_is_undecided(tested, clock):
+def test_a_dry_run_that_does_not_end_is_undecided(tested, clock):
     clock.now += 1_000
     code, report, facts = tested("node_class.py")
     assert (code, facts["verdict"], facts["missing"][0]["kind"]) == (3, "undecided", "out-of-time")
@@ -82,7 +82,7 @@ def test_a_pass_without_any_seed_says_so(tested, clock):
     clock.jumps_in(Examination, "_sweep", 1_000)
     code, report, facts = tested("node_class.py", "none", "--steps", "1000")
     assert (code, facts["seeds"]) == (0, 0)
-    assert "No seed of the sweep has come to its end in time" in report
+    assert "No full simulation has come to its end in time" in report
 
 
 def test_a_failure_is_told_although_its_shrinking_was_broken_off(tested, clock):
@@ -102,7 +102,7 @@ def test_a_failure_that_was_not_confirmed_forbids_a_pass(tested, clock):
 @pytest.mark.slow
 @pytest.mark.parametrize(("step", "words"), [("failure_of", "no time to repeat"), ("shrunk", "KeyError")])
 def test_a_failing_seed_is_told_however_far_it_got(tested, clock, step, words):
-    clock.jumps_in(search, step, 1_000)
+    clock.jumps_in(seed_sweep, step, 1_000)
     code, report, facts = tested("redis_worker.py", "crashes-in-the-background")
     assert (code, facts["failures"][0]["check"]) == (1, "no-crash")
     assert words in report

@@ -23,7 +23,7 @@ from playground.io.processes import processes, result_of
 from playground.runs.results.run_result import LIVENESS
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
-from playground.search.own_nodes import Failure, Searched
+from playground.search.own_nodes import Counterexample, Searched
 from playground.session.spec import Spec
 from playground.systems.maelstrom.guests.guest import Input
 from playground.systems.maelstrom.guests.python_class import Code
@@ -116,7 +116,7 @@ class Findings:
     def __init__(self, spec: Spec, plan: Plan, sources: tuple[str, ...]) -> None:
         self._spec, self._plan, self._sources = spec, plan, sources
         self._tally = Tally()
-        self._failure: Failure | None = None
+        self._failure: Counterexample | None = None
         self._found_at = 0
         """The turns that had been taken when the first failure was confirmed."""
         self._doubts: list[Remark] = []
@@ -170,9 +170,9 @@ class Findings:
             fact = f"in one run, {visible_sentence(lead.sentence)}; in the simulator the cluster then recovered"
             self._tally.add(Tally(evidence=Evidence(remarks=(Remark("slow-recovery", fact),))))
 
-    def _failure_of(self, lead: Lead, run: Run) -> Failure:
+    def _failure_of(self, lead: Lead, run: Run) -> Counterexample:
         story, unfolded = (tuple(map(visible, lines)) for lines in (lead.story, lead.unfolded))
-        return Failure(
+        return Counterexample(
             check=lead.told.check,
             sentence=visible_sentence(lead.sentence),
             servers=len(lead.setting.nodes),

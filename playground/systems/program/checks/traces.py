@@ -11,7 +11,8 @@ from playground.systems.program.activity import Activity
 
 LONGEST_FAILURE = 150
 MOST_ADDRESSES = 3
-NEARBY = ("127.", "0.0.0.0", "10.0.0.", "10.1.0.", "255.")
+ITSELF = ("127.", "0.0.0.0")
+NEARBY = (*ITSELF, "10.0.0.", "10.1.0.", "255.")
 """How the addresses begin that lead to a node."""
 IDLE = Remark(
     "idle",
@@ -28,7 +29,8 @@ def evidence_in(lives: Sequence[tuple[str, Activity]], must_talk: bool, may_talk
     """
     activities = [life for _, life in lives]
     unheard = APART if must_talk and not has_work else None
-    if any(life.has_tried for life in activities):
+    has_tried = any(life.has_tried if must_talk else _has_tried_others(life) for life in activities)
+    if has_tried:
         unheard = Remark("unheard", "the programs send, but none ever heard another", _about_addresses(activities))
     arrived = sum(life.heard.total() for life in activities)
     seen = [
@@ -37,10 +39,17 @@ def evidence_in(lives: Sequence[tuple[str, Activity]], must_talk: bool, may_talk
         Seen("lost-thread", "threads and tasks that died", sum(len(life.raised) for life in activities)),
         Seen("traceback", "logged tracebacks", sum(map(_logged, activities))),
     ]
-    if activities and not has_work and not any(life.has_tried for life in activities):
+    if activities and not has_work and not has_tried:
         traces = sum(life.lines + life.has_saved for life in activities)
         seen.append(Seen("output", "lines and files written", traces, if_never=IDLE))
     return Evidence(seen=tuple(seen), remarks=tuple(remark for node, life in lives for remark in _remarks(node, life)))
+
+
+def _has_tried_others(life: Activity) -> bool:
+    """A program may well connect to a server in one of its own threads."""
+    own = {(address.port, address.is_tcp) for address in life.addresses if address.is_bound}
+    tried = (address for address in life.addresses if not address.is_bound)
+    return any((address.port, address.is_tcp) not in own or not address.host.startswith(ITSELF) for address in tried)
 
 
 def _about_addresses(activities: list[Activity]) -> str:

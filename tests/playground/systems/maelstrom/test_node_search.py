@@ -16,6 +16,7 @@ from msgspec.structs import replace
 
 from playground.checks.decision import decide
 from playground.cli.main import _main
+from playground.own_code.preparation import prepare_scenario
 from playground.runs.run import played
 from playground.runs.scenario import load
 from playground.search.own_nodes import Searched, search_node
@@ -28,7 +29,6 @@ from playground.systems.maelstrom.search.moves import moves_of
 from playground.systems.maelstrom.search.plan import Plan, Setting, Tolerance
 from playground.systems.maelstrom.search.realization import realized
 from playground.systems.maelstrom.settings import MaelstromSettings
-from playground.testing.own_code.rehearsal import plan_of_scenario
 
 RELAY = """
 from algorithms.maelstrom import Node
@@ -91,7 +91,7 @@ def written(source: str, name: str = "node.py") -> str:
 
 
 def searched(source: str, steps: int = 20_000, **options) -> Searched:
-    return search_node(plan_of_scenario(written(source)).scenario, steps, **options)
+    return search_node(prepare_scenario(written(source)).scenario, steps, **options)
 
 
 def cluster_of(source: str, *kinds: str) -> Cluster:
@@ -234,7 +234,7 @@ def test_a_machine_may_take_its_records_from_a_neighbouring_file() -> None:
 @pytest.mark.slow
 def test_a_sandbox_and_other_processes_find_the_same() -> None:
     here, spread = searched(STALE), searched(STALE, jobs=2)
-    scenario = plan_of_scenario("node.py").scenario
+    scenario = prepare_scenario("node.py").scenario
     with hosting().confined("node.py") as admit:
         confined = search_node(replace(scenario, spec=admit(scenario.spec)))
     assert here.failure.story == spread.failure.story == confined.failure.story

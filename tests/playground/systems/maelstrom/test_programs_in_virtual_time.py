@@ -19,6 +19,7 @@ from playground.session.own_code import hosting
 from playground.session.session import Session, replay
 from playground.systems.maelstrom.guests.guest import ADMITTED, Input
 from playground.systems.maelstrom.hosting import PROGRAMS
+from playground.systems.maelstrom.recognition import recognise
 from playground.systems.maelstrom.specs import settings_of
 
 pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="asyncio has no pipes there, and nothing falls back")
@@ -147,7 +148,7 @@ def test_a_command_or_a_script_with_a_helper_beside_it_is_recognised(command: st
     Path("talk.py").write_text(TALK + "def run():\n    " + WAYS_TO_READ["for"], encoding="utf-8")
     Path("script").write_text("#!/usr/bin/env python3\nimport talk\ntalk.run()", encoding="utf-8")
     found = with_program("import talk\ntalk.run()", command=command)
-    assert (hosting().recognise(command), settings_of(found.spec).mode) == ("python-program", "virtual-time")
+    assert (recognise(command), settings_of(found.spec).mode) == ("python-program", "virtual-time")
     assert failures(run(found)) == {}
 
 
@@ -156,7 +157,7 @@ def test_a_node_whose_library_is_elsewhere_is_recognised_by_its_answer() -> None
     Path("lib/talk.py").write_text(TALK + WAYS_TO_READ["for"], encoding="utf-8")
     Path("node.py").write_text("import sys\nsys.path.append('lib')\nimport talk", encoding="utf-8")
     Path("plain.py").write_text("print(input())", encoding="utf-8")
-    assert [hosting().recognise(name) for name in ("node.py", "plain.py", "cat")] == ["python-program", "", ""]
+    assert [recognise(name) for name in ("node.py", "plain.py", "cat")] == ["python-program", "", ""]
 
 
 def test_its_files_outlast_a_restart_and_never_reach_the_real_disk() -> None:

@@ -10,6 +10,7 @@ from helpers.own_bugs import source_of
 from helpers.own_nodes import failures, scenario, subclass
 
 from playground.checks.decision import decide
+from playground.own_code.preparation import prepare_scenario
 from playground.runs.measuring import run_scenario as run
 from playground.runs.scenario import load
 from playground.search.own_nodes import Searched, search_node
@@ -22,7 +23,6 @@ from playground.systems.maelstrom.search.realization import realized
 from playground.systems.maelstrom.search.unrepeated import unrepeated
 from playground.systems.maelstrom.search.values import Writer, changes
 from playground.systems.maelstrom.settings import MaelstromSettings
-from playground.testing.own_code.rehearsal import plan_of_scenario
 
 STORE = """
 from playground import Node
@@ -110,7 +110,7 @@ def written(source: str) -> str:
 
 
 def searched(source: str, steps: int = 2_000, **options) -> Searched:
-    return search_node(plan_of_scenario(written(source)).scenario, steps, **options)
+    return search_node(prepare_scenario(written(source)).scenario, steps, **options)
 
 
 def store_that_writes_if(condition: str) -> str:

@@ -1,4 +1,4 @@
-"""What a user says about a test of programs, and the scenario that follows from it."""
+"""The simulation that runs plain programs, and the scenario that follows from it."""
 
 from __future__ import annotations
 
@@ -21,11 +21,12 @@ from playground.io.input_file import read_text
 from playground.io.notices import warn
 from playground.io.python_sources import own_sources
 from playground.io.tables import read_toml
+from playground.own_code.options import Options
 from playground.runs.chaos.profiles import DEPLOYMENTS, PEERS, PROFILES, PROGRAMS
 from playground.runs.scenario import Scenario, built_in, load, read_scenario
 from playground.runs.titles import source_of
 from playground.serving.cluster import NODES, SETTLE, for_real_clients, served_scenario
-from playground.session.language import write_duration
+from playground.session.language import read_duration, write_duration
 from playground.session.language.grammar import is_bare
 from playground.session.language.names import IT
 from playground.session.language.quoting import write_value
@@ -56,6 +57,8 @@ PROMISES = (
     "progress", "patience", "leader",
 )  # fmt: skip
 """The settings of the programs' service that a user can state."""
+TEST = "test"
+"""The node of a test that has the marker `simulated`."""
 CLIENTS = ("c1", "c2", "c3")
 """The nodes that run the `client`."""
 SHARES = {"get": 4, "put": 3, "cas": 2, "append": 1}
@@ -63,7 +66,7 @@ KEYS_OF_CLIENTS = 2
 
 
 class Setup(msgspec.Struct, frozen=True, kw_only=True):
-    """What the user has said about a test of programs. Times are microseconds."""
+    """It begins as what the user has said, and the plan fills in the rest. Times are microseconds."""
 
     programs: tuple[str, ...] = ()
     """Command lines, each for a client node of its own."""
@@ -102,7 +105,7 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     imports_of: tuple[str, ...] = ()
     """Further files whose imports choose the services."""
 
-    # What the rehearsal concludes about programs that talk to each other.
+    # What the dry run concludes about programs that talk to each other.
     one_host: bool = False
     """Whether they do so at `localhost`."""
     peers: tuple[str, ...] = ()
@@ -188,6 +191,36 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
             node = stem if is_free else next(name for name in numbered if name not in (*found, *stems))
             found[node] = line
         return found
+
+
+def setup_of(options: Options) -> Setup:
+    """Raises BadInput."""
+    record, duration = options.record or RECORD, read_duration(options.duration) if options.duration else None
+    if "{id}" not in record:
+        raise BadInput(f'a record needs {{id}} where its name goes, as in "order {{id}}", unlike "{brief(record)}"')
+    if duration is not None and duration < MS:
+        raise BadInput(f"--duration takes a time such as 10s, not {brief(options.duration)}")
+    same = ("scenario", "services", "nodes", "topics", "input", "env", "restart", "allow", "spare", "lossy")
+    setup = Setup(
+        programs=tuple(map(_command_line, options.programs)),
+        servers=tuple(map(_command_line, options.servers)),
+        client=_command_line(options.client),
+        record=record,
+        duration=duration,
+        promises={key: value for key in PROMISES if (value := getattr(options, key))},
+        real_timings=options.real_timings,
+        **{key: getattr(options, key) for key in same},
+    )
+    if not options.test_file:
+        return setup
+    setup = replace(setup, names=(TEST,), imports_of=(options.test_file,))
+    node = next(iter(setup.program_nodes()))
+    return replace(setup, promises={**setup.promises, "ends": [node]}, spare=(node, *setup.spare))
+
+
+def _command_line(argument: str) -> str:
+    """A path may have spaces or backslashes."""
+    return shlex.quote(argument) if os.path.isfile(argument) else argument
 
 
 def scenario_of(setup: Setup, with_faults: bool) -> Scenario:

@@ -1,4 +1,4 @@
-"""Tells the result of an examination: as lines for people, as JSON, and as JUnit. All three follow its one decision."""
+"""Reports an examination: as lines for people, as JSON, and as JUnit. All three follow its one decision."""
 
 from __future__ import annotations
 
@@ -14,16 +14,21 @@ from playground.debug.reports.cases import Case, Suite
 from playground.io.deadline import OUT_OF_TIME
 from playground.io.escaping import as_argument, visible
 from playground.io.wording import listed
-from playground.search.own_nodes import Failure
+from playground.own_code import coverage
+from playground.own_code.failure import Failure
+from playground.own_code.options import Limits, Options
+from playground.own_code.run_report import Row, cause_rows, run_rows
+from playground.own_code.saving import how_to_look
+from playground.own_code.search import Examination
+from playground.own_code.sweep import Found
+from playground.search.own_nodes import Counterexample, can_search
 from playground.search.sweeps.progress import span
-from playground.testing.own_code.examination import Examination, Limits
-from playground.testing.programs.report import Row, cause_rows, failure_rows
-from playground.testing.programs.search import Found
+from playground.serving.remedies import remedy_for
+from playground.session.own_code import RUN_PROGRAMS
+from playground.session.plugin.catalogue import PROGRAM
 
 LONGEST_PASS = 8
 """Lines, with the opening. A pass has little to teach, and a long one hides what was not tried."""
-WIDTH = 100
-"""Columns that a list of faults may fill."""
 NO_RUN = Remark("no-run", "no run has come to its end")
 
 
@@ -32,47 +37,95 @@ def opening_rows(opening: Sequence[str]) -> list[Row]:
 
 
 def search_text(examination: Examination, verbose: bool = False) -> str:
-    """The result of an examination that has had only the fast search."""
-    failure = examination.failure
-    rows = story_rows(examination, failure, verbose) if failure else verdict_rows(examination, verbose)
+    """The result of an examination that has had only the schedule search."""
+    failures = examination.failures
+    rows = failure_rows(examination, failures[0], verbose) if failures else verdict_rows(examination, verbose)
     return "\n".join(row.text for row in rows)
+
+
+def result_rows(examination: Examination, options: Options, paths: Sequence[str], again: str) -> Iterator[Row]:
+    """All that follows the opening. `paths` are the files of the failures, and `again` is the user's command."""
+    experiment, failures = examination.experiment, examination.failures
+    if not failures:
+        yield from verdict_rows(examination, options.verbose, len(experiment.opening))
+        return
+    for failure, path in zip(failures, paths, strict=True):
+        if failure.seed is not None:
+            yield Row("")
+        yield from failure_rows(examination, failure, options.verbose)
+        yield from file_rows(examination, failure, path)
+        if experiment.is_of_programs and isinstance(failure.trace, Found):
+            yield from _hint_rows(failure.trace, options.restart is not None, again)
+    if options.pdb is None and (experiment.is_of_programs or can_search(experiment.scenario)):
+        yield Row(f"To stop there in the debugger: {again} --pdb")
+    yield from _closing_rows(examination, again)
 
 
 # ---------------------------------------------------------------- a failure
 
 
-def story_rows(examination: Examination, failure: Failure, unfolded: bool) -> Iterator[Row]:
-    """A failure of the fast search."""
-    size = f"{counted(failure.steps, 'step')} on {counted(failure.servers, 'server')}"
-    story = failure.unfolded if unfolded else failure.story
-    more = "" if story == failure.unfolded else " (-v unfolds the story)"
-    yield Row(f"✗ {visible(examination.plan.name)} fails {failure.check}, in {size}{more}", "failure")
-    yield from _question_rows(examination)
-    yield from map(Row, story)
-    if failure.is_hurried:
+def failure_rows(examination: Examination, failure: Failure, unfolded: bool = False) -> Iterator[Row]:
+    """What has failed, the choices of the plan that it may be due to, and the trace."""
+    experiment, trace = examination.experiment, failure.trace
+    questions = [
+        Row(f"  {visible(choice.sentence)}", "fault")
+        for choice in experiment.plan.choices
+        if choice.suspect_in in failure.circumstances and failure.check in (choice.checks or [failure.check])
+    ]
+    if isinstance(trace, Counterexample):
+        yield from _step_rows(examination, trace, questions, unfolded)
+    else:
+        yield from run_rows(trace.first, trace.smallest, questions)
+        if not experiment.is_of_programs:
+            yield from map(Row, ("", *what_led(trace.smallest.run, (trace.smallest.check,))))
+    if not experiment.is_of_programs:
+        yield from _remark_rows(examination.evidence)
+
+
+def _step_rows(examination: Examination, trace: Counterexample, questions: list[Row], unfolded: bool) -> Iterator[Row]:
+    size = f"{counted(trace.steps, 'step')} on {counted(trace.servers, 'server')}"
+    lines = trace.unfolded if unfolded else trace.story
+    more = "" if lines == trace.unfolded else " (-v shows every step)"
+    yield Row(f"✗ {visible(examination.experiment.name)} fails {trace.check}, in {size}{more}", "failure")
+    yield from map(Row, lines)
+    yield from questions
+    if trace.is_hurried:
         advice = examination.limits.more_time
         yield Row(f"The time limit has stopped the shrinking, so fewer steps may do; {advice}", "faint")
-    yield from _remark_rows(examination.evidence)
 
 
-def seed_rows(examination: Examination, found: Found, path: str) -> Iterator[Row]:
-    """A failure of the sweep, which is saved at `path` unless that is empty."""
-    plan, smallest = examination.plan, found.smallest
-    if plan.programs is not None:
-        yield from failure_rows(found.first, smallest, path, plan.programs.guesses)
+def file_rows(examination: Examination, failure: Failure, path: str) -> Iterator[Row]:
+    """The commands for the failure's file. `path` is empty if it could not be saved."""
+    experiment, file = examination.experiment, as_argument(path)
+    if not path:
         return
-    headline, *faults = failure_rows(found.first, smallest, "")
-    yield from (headline, *_question_rows(examination), *faults, Row(""))
-    yield from map(Row, what_led(smallest.run, (smallest.check,)))
-    yield from _remark_rows(examination.evidence)
-    if path:
-        yield Row(f"To repeat it: playground run {as_argument(path)} --node {as_argument(plan.name)}")
-        yield Row(f"To watch it: playground play {as_argument(path)} --node {as_argument(plan.name)}")
+    if failure.seed is None:
+        yield Row(how_to_look(path, experiment.name))
+    elif failure.suffix_for(path) == ".json":
+        consent = f"{RUN_PROGRAMS}=1 " if experiment.is_of_programs else ""
+        yield Row(f"To repeat it: {consent}playground replay {file}")
+        yield Row(f"To watch it: {consent}playground open {file}")
+    elif experiment.is_of_programs:
+        yield Row("")
+        yield Row(f"Repeat it:  playground run {file}")
+        yield Row(f"Watch it:   playground play {file}")
+        yield Row(f"See why:    playground open {file} --check {failure.check}")
+    else:
+        yield Row(f"To repeat it: playground run {file} --node {as_argument(experiment.name)}")
+        yield Row(f"To watch it: playground play {file} --node {as_argument(experiment.name)}")
 
 
-def _question_rows(examination: Examination) -> Iterator[Row]:
-    if examination.plan.question is not None and not examination.fails_alone:
-        yield Row(f"  {examination.plan.question.sentence}", "fault")
+def _hint_rows(found: Found, knows_restart: bool, again: str) -> Iterator[Row]:
+    """The options that take a test of programs past this failure."""
+    check = found.smallest.check
+    is_assertion = any(finding.exception == AssertionError.__name__ for finding in check.findings[:1])
+    has_crashed = check.name == "no-crash" and found.smallest.faults and found.smallest.background.crashes
+    if has_crashed and not knows_restart and not is_assertion:
+        yield Row(f"If a supervisor restarts this program, look for worse than a crash: {again} --restart", "faint")
+    elif check.service not in ("", PROGRAM):
+        if remedy := remedy_for(check, found.smallest.run.spec):
+            yield Row(f"To prevent {check.name}, {remedy}.", "faint")
+        yield Row(f"If your programs can bear this: {again} --allow {check.name}", "faint")
 
 
 def _remark_rows(evidence: Evidence) -> list[Row]:
@@ -83,8 +136,8 @@ def _remark_rows(evidence: Evidence) -> list[Row]:
 
 
 def verdict_rows(examination: Examination, verbose: bool = False, printed: int = 0) -> list[Row]:
-    """The end of an examination that has no story to tell. `printed` counts the lines that have come before it."""
-    decision, evidence, name = examination.decision, examination.evidence, visible(examination.plan.name)
+    """The end of an examination that has no trace to show. `printed` counts the lines that have come before it."""
+    decision, evidence, name = examination.decision, examination.evidence, visible(examination.experiment.name)
     if decision.outcome == "fail":
         held = (Row(f"  {line}") for line in _hoped_lines(examination))
         return [*_unrepeated_rows(examination), *held, *_remark_rows(evidence)]
@@ -92,8 +145,10 @@ def verdict_rows(examination: Examination, verbose: bool = False, printed: int =
         return _undecided_rows(name, Decision("undecided", evidence.doubts or (NO_RUN,)))
     tried = _tried(examination)
     if decision.outcome == "pass":
-        early = ", until Ctrl-C" if examination.is_interrupted else ""
-        first = [Row(f"✓ {name} passes: no failure in {tried}{early}.", "success")]
+        covered = coverage.in_words(coverage.checked(examination.experiment, evidence))
+        narrowing = (choice.sentence for choice in examination.experiment.plan.choices if choice.narrows)
+        lines = (*narrowing, f"No check failed in {tried}.")
+        first = [Row(f"✓ {name} passes: {covered}.", "success"), *(Row(f"  {visible(line)}") for line in lines)]
     else:
         first = [*_undecided_rows(name, decision), Row(f"  No check failed in {tried}.")]
     # What qualifies the verdict is never left out. The counts take the room that is left.
@@ -112,7 +167,7 @@ def _undecided_rows(name: str, decision: Decision) -> list[Row]:
 def _tried(examination: Examination) -> str:
     parts = []
     if examination.searched is not None and examination.searched.steps:
-        parts.append(f"{counted(examination.searched.steps, 'step')} of short random runs")
+        parts.append(f"{counted(examination.searched.steps, 'step')} of schedule search")
     if seeds := examination.sweep.tried:
         parts.append(f"{counted(seeds, 'seed')} ({span(examination.sweep.outcomes.virtual_time / SECOND)} simulated)")
     return listed(parts)
@@ -121,11 +176,8 @@ def _tried(examination: Examination) -> str:
 def _count_lines(examination: Examination, verbose: bool) -> Iterator[str]:
     evidence = examination.evidence
     yield from _hoped_lines(examination)
+    yield from coverage.fault_lines(examination.experiment, evidence, verbose)
     yield from evidence.seen_lines() or evidence.work_lines()
-    counts = [f"{kind} {times:,}" for kind, times in evidence.injected.items()]
-    yield _fitted("faults injected", counts or ["none"], verbose)
-    if evidence.never:
-        yield _fitted("never injected", evidence.never, verbose)
 
 
 def _hoped_lines(examination: Examination) -> list[str]:
@@ -133,19 +185,9 @@ def _hoped_lines(examination: Examination) -> list[str]:
     return [f"{visible(condition)} was true in {counted(runs, 'run')}." for condition, runs in hoped if runs]
 
 
-def _fitted(label: str, parts: Sequence[str], verbose: bool) -> str:
-    shown = list(parts)
-    while not verbose and shown[1:] and len(f"{label}: {', '.join(shown)}") > WIDTH - len("  and 99 more"):
-        shown.pop()
-    left_out = len(parts) - len(shown)
-    return f"{label}: {', '.join(shown)}{f' and {left_out} more' if left_out else ''}"
-
-
 def _unrepeated_rows(examination: Examination) -> Iterator[Row]:
     """The failures that have no small run to show."""
     sweep = examination.sweep
-    for condition in sweep.never_true:
-        yield Row(f"✗ {visible(condition)} was true in no run.", "failure")
     yield from _untold_rows(examination)
     if sweep.flaky_seed is not None:
         yield Row(f"✗ Seed {sweep.flaky_seed} has failed once, and then passed.", "failure")
@@ -156,17 +198,17 @@ def _unrepeated_rows(examination: Examination) -> Iterator[Row]:
 
 def _untold_rows(examination: Examination) -> Iterator[Row]:
     if (result := examination.sweep.untold) is not None:
-        yield Row(f"✗ {visible(examination.plan.name)} fails under seed {result.seed}.", "failure")
+        yield Row(f"✗ {visible(examination.experiment.name)} fails under seed {result.seed}.", "failure")
         yield Row(f"  {result.complaint}")
         yield Row(f"  There was no time to repeat and shrink it; {examination.limits.more_time}")
 
 
-def closing_rows(examination: Examination, again: str) -> Iterator[Row]:
+def _closing_rows(examination: Examination, again: str) -> Iterator[Row]:
     """What follows the failures of a sweep. `again` is the command that has made it."""
     yield from _untold_rows(examination)
     if examination.limits.keeps_going:
         yield from (Row(""), *cause_rows(examination.sweep))
-    elif examination.plan.programs is not None:
+    elif examination.experiment.is_of_programs:
         known = visible(as_argument(examination.sweep.found[0].cause))
         yield Row(f"To look for other failures, add --keep-going, or run: {again} --known {known}", "faint")
 
@@ -178,9 +220,11 @@ def facts(examination: Examination, paths: Sequence[str]) -> dict[str, Any]:
     """For JSON. `paths` are the files of the failures, in their order; an untold one has none."""
     failures = zip(_failures(examination), (*paths, ""), strict=False)
     return {
-        "code": examination.plan.name,
+        "code": examination.experiment.name,
         **examination.decision.facts(),
-        "concluded": examination.plan.opening,
+        "concluded": examination.experiment.opening,
+        "choices": [choice.facts() for choice in examination.experiment.plan.choices],
+        "checked": coverage.checked(examination.experiment, examination.evidence),
         "interrupted": examination.is_interrupted,
         "steps": examination.evidence.steps,
         "seeds": examination.sweep.tried,
@@ -191,12 +235,12 @@ def facts(examination: Examination, paths: Sequence[str]) -> dict[str, Any]:
 
 
 def _failures(examination: Examination) -> Iterator[dict[str, Any]]:
-    if (failure := examination.failure) is not None:
-        yield {"check": failure.check, "violation": failure.sentence, "story": failure.unfolded}
-    for found in examination.sweep.found:
-        check, story = found.smallest.check, [row.text for row in seed_rows(examination, found, "")]
-        violation = check.violations[0].sentence if check.violations else check.detail
-        yield {"check": check.name, "violation": violation, "story": story, "seed": found.first.run.seed}
+    for failure in examination.failures:
+        known = {"check": failure.check, "violation": failure.sentence}
+        if isinstance(failure.trace, Counterexample):
+            yield {**known, "story": failure.trace.unfolded}
+        else:
+            yield {**known, "story": [row.text for row in failure_rows(examination, failure)], "seed": failure.seed}
     if (result := examination.sweep.untold) is not None:
         name = result.checks.partition(" ")[0]
         yield {"check": name, "violation": result.complaint, "story": [], "seed": result.seed}
@@ -204,7 +248,7 @@ def _failures(examination: Examination) -> Iterator[dict[str, Any]]:
 
 def suite(examination: Examination, rows: Sequence[Row], repeat: str) -> Suite:
     """For JUnit: one case, whose text is the report in `rows`."""
-    return _suite(examination.plan.name, examination.decision, rows, repeat, examination.seconds)
+    return _suite(examination.experiment.name, examination.decision, rows, repeat, examination.seconds)
 
 
 def _suite(name: str, decision: Decision, rows: Sequence[Row], repeat: str, seconds: float) -> Suite:
@@ -216,8 +260,8 @@ def _suite(name: str, decision: Decision, rows: Sequence[Row], repeat: str, seco
 # ---------------------------------------------------------------- no examination
 
 
-class Unrehearsed:
-    """The result, in all three forms, for code whose rehearsal has taken all the time."""
+class Unprepared:
+    """The result, in all three forms, for code whose dry run has taken all the time."""
 
     def __init__(self, name: str, limits: Limits) -> None:
         self._name, self._seconds = name, limits.sweep_time
@@ -229,6 +273,7 @@ class Unrehearsed:
     def facts(self) -> dict[str, Any]:
         """The same fields as for an examination."""
         nothing = {"concluded": [], "interrupted": False, "steps": 0, "seeds": 0, "wall_seconds": self._seconds}
+        nothing |= {"choices": [], "checked": []}
         return {"code": self._name, **self.decision.facts(), **nothing, "tried": self._evidence.facts(), "failures": []}
 
     def suite(self, repeat: str) -> Suite:

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from playground.debug.stopping import Step, stop_at_breakpoints, stop_in_run, stop_in_story
 from playground.io.terminal import tell
+from playground.own_code.search import Examination
+from playground.search.own_nodes import Counterexample
 from playground.session.debugging import BREAKPOINT
-from playground.testing.own_code.examination import Examination
 
 WITH_A_MESSAGE, WITH_A_TURN = ("deliver", "ask"), ("deliver", "ask", "fire", "restart")
 """Kinds of steps."""
@@ -16,17 +17,18 @@ def debug(examination: Examination, asked: str) -> None:
 
     Raises BadInput.
     """
-    if (failure := examination.failure) is not None:
+    trace = next((failure.trace for failure in examination.failures), None)
+    if isinstance(trace, Counterexample):
         steps = [
             Step(step.at, step.node, step.message_type if step.kind in WITH_A_MESSAGE else "", step.number, step.text)
-            for step in failure.told.steps
-            if step.kind in WITH_A_TURN and step.node in failure.told.servers
+            for step in trace.told.steps
+            if step.kind in WITH_A_TURN and step.node in trace.told.servers
         ]
-        stop_in_story(failure.recording, steps, asked)
-    elif examination.sweep.found:
-        smallest = examination.sweep.found[0].smallest
+        stop_in_story(trace.recording, steps, asked)
+    elif trace is not None:
+        smallest = trace.smallest
         stop_in_run(smallest.run, next(iter(smallest.check.violations), None), asked)
     elif any(remark.kind == BREAKPOINT for remark in examination.evidence.remarks):
-        stop_at_breakpoints(examination.plan.scenario)
+        stop_at_breakpoints(examination.experiment.scenario)
     else:
         tell("There is no failure to stop in. To stop elsewhere, put breakpoint() into your code.")

@@ -1,13 +1,10 @@
-"""A failure of programs for people: what broke, the faults that it takes, the output, and how to see it again."""
+"""A full simulation that has failed, for people: what broke, the faults that it takes, and the output."""
 
 from __future__ import annotations
 
-import json
 import os
 import re
 import sysconfig
-import textwrap
-import tomllib
 from collections.abc import Iterator, Sequence
 from functools import reduce
 from typing import NamedTuple
@@ -16,18 +13,16 @@ from algorithms.machine import counted
 from algorithms.units import SECOND
 from playground.checks.evidence import Evidence
 from playground.checks.verdict import LINEARIZABLE
-from playground.debug.travel.sharing import as_scenario, tidied
 from playground.io.amounts import duration
-from playground.io.escaping import as_argument, brief, visible
+from playground.io.escaping import brief, visible
 from playground.io.release import PACKAGES
 from playground.io.wording import listed
+from playground.own_code.failed_run import FailedRun, Fault
+from playground.own_code.programs.setup import LOSSES
+from playground.own_code.programs.transcript import Printed
+from playground.own_code.sweep import DEADLINES, SeedSweep
 from playground.session.plugin.catalogue import PROGRAM
 from playground.session.recording import Intervention
-from playground.testing.programs.conclusions import Guess
-from playground.testing.programs.failure import Failure, Fault
-from playground.testing.programs.search import DEADLINES, Search
-from playground.testing.programs.setup import LOSSES
-from playground.testing.programs.transcript import Printed
 
 BEFORE, AFTER = 3, 2
 """Lines of output that are shown around each fault and around the violation."""
@@ -55,11 +50,8 @@ class Moment(NamedTuple):
     style: str = ""
 
 
-def failure_rows(first: Failure, smallest: Failure, path: str, guesses: Sequence[Guess] = ()) -> Iterator[Row]:
-    """The report on one failure.
-
-    `path` is where `as_toml` of the smallest failure was saved; empty if it was not. `guesses` are the plan's.
-    """
+def run_rows(first: FailedRun, smallest: FailedRun, questions: Sequence[Row] = ()) -> Iterator[Row]:
+    """`questions` are about the choices of the plan that the failure may be due to."""
     check, faults = smallest.check, smallest.faults
     finding = check.violations[0] if check.violations else None
     verb = "breaks" if check.verdict == "fail" else "leaves undecided"
@@ -77,9 +69,8 @@ def failure_rows(first: Failure, smallest: Failure, path: str, guesses: Sequence
             yield Row(f"{smallest.stopped_by} has stopped the shrinking, so fewer faults may do.", "faint")
         yield from _forgetting_rows(smallest)
     else:
-        ours = [guess.sentence for guess in guesses if check.name in (guess.checks or [check.name])]
-        yield Row(f"It fails without any fault.{' So have we guessed wrong?' if ours else ''}", "heading")
-        yield from (Row(f"  {visible(sentence)}", "fault") for sentence in ours)
+        yield Row(f"It fails without any fault.{' So have we guessed wrong?' if questions else ''}", "heading")
+    yield from questions
     if smallest.settings:
         yield Row(f"The seed has varied these settings: {' '.join(smallest.settings)}")
     yield from _loss_rows(smallest)
@@ -88,14 +79,9 @@ def failure_rows(first: Failure, smallest: Failure, path: str, guesses: Sequence
         yield Row("")
         yield Row("What happened:", "heading")
         yield from _timeline(smallest)
-    if path:
-        yield Row("")
-        yield Row(f"Repeat it:  playground run {as_argument(path)}")
-        yield Row(f"Watch it:   playground play {as_argument(path)}")
-        yield Row(f"See why:    playground open {as_argument(path)} --check {check.name}")
 
 
-def _loss_rows(failure: Failure) -> Iterator[Row]:
+def _loss_rows(failure: FailedRun) -> Iterator[Row]:
     """Whether the service has lost what it acknowledged, which decides whose failure this is."""
     for check in failure.result.checks:
         if check.name not in LOSSES or failure.check.service != PROGRAM or not failure.faults:
@@ -112,7 +98,7 @@ def _loss_rows(failure: Failure) -> Iterator[Row]:
             yield Row(f"{service} has lost nothing that it acknowledged, so the cause is in the programs or a library.")
 
 
-def _proof_rows(failure: Failure) -> Iterator[Row]:
+def _proof_rows(failure: FailedRun) -> Iterator[Row]:
     """The lines that have matched, the operations that contradict each other, and where a silent program waits."""
     check = failure.check
     for finding in check.findings[:1]:
@@ -127,18 +113,16 @@ def _proof_rows(failure: Failure) -> Iterator[Row]:
         yield Row(f"  {confirmed}If your programs may take longer, add --patience 30min.", "faint")
 
 
-def _forgetting_rows(failure: Failure) -> Iterator[Row]:
+def _forgetting_rows(failure: FailedRun) -> Iterator[Row]:
     if failure.check.name not in (LINEARIZABLE, "one-leader") or not failure.check.findings:
         return
-    at = failure.check.findings[0].at or 0
-    restarts = {fault.end.text for fault in failure.faults if fault.end is not None and fault.end.at <= at}
-    if forgetful := [node for node in failure.background.forgetful if f"restart {node}" in restarts]:
+    if forgetful := [node for node in failure.background.forgetful if node in failure.restarted]:
         options = " ".join(f"--spare {node}" for node in failure.run.spec.nodes)
         yield Row(f"The program writes no file, so {listed(forgetful)} came back without any memory.")
         yield Row(f"If it is not meant to survive a restart, add {options}.", "faint")
 
 
-def _crash_rows(failure: Failure) -> Iterator[Row]:
+def _crash_rows(failure: FailedRun) -> Iterator[Row]:
     """The other crashes and tracebacks of the run. A restart hides them, and the timeline may leave them out."""
     crashes, is_crash = failure.background.crashes, failure.check.name == "no-crash"
     total = sum(times for _, _, times in crashes)
@@ -152,7 +136,7 @@ def _crash_rows(failure: Failure) -> Iterator[Row]:
         yield from (Row(visible(remark.sentence)) for remark in seen.remarks if remark.kind != "crash")
 
 
-def cause_rows(search: Search) -> Iterator[Row]:
+def cause_rows(search: SeedSweep) -> Iterator[Row]:
     """The end of a search that has gone on past its failures."""
     groups = search.outcomes.groups
     failed = sum(group.runs for group in groups.values())
@@ -168,21 +152,21 @@ def _seconds(at: int) -> str:
     return f"{at / SECOND:7.3f} s"
 
 
-def _short(command: Intervention, failure: Failure) -> str:
+def _short(command: Intervention, failure: FailedRun) -> str:
     """The command as a person would type it. A recording spells out the list of all nodes, and the client."""
     spec = failure.run.spec
     text = command.text.replace(f" -- {' '.join((*spec.nodes, *spec.clients))}", " -- *")
     return re.sub(rf"^{PROGRAM}: (.*) on \w+$", r"\1", text)
 
 
-def _fault_words(fault: Fault, failure: Failure) -> str:
+def _fault_words(fault: Fault, failure: FailedRun) -> str:
     begin = visible(_short(fault.begin, failure))
     if fault.end is None:
         return begin
     return f"{begin}, and {fault.end.text.split()[0]} after {duration(fault.end.at - fault.begin.at)}"
 
 
-def _timeline(failure: Failure) -> Iterator[Row]:
+def _timeline(failure: FailedRun) -> Iterator[Row]:
     """The output around each fault and the violation, with tracebacks, first mentions and the last claims to lead."""
     moments = _moments(failure)
     shown = {place for place, moment in enumerate(moments) if moment.style}
@@ -202,7 +186,7 @@ def _timeline(failure: Failure) -> Iterator[Row]:
         yield Row(f"  {'':9}  ({counted(skipped, 'line')} left out)", "faint")
 
 
-def _claims(moments: list[Moment], failure: Failure) -> set[int]:
+def _claims(moments: list[Moment], failure: FailedRun) -> set[int]:
     """The places at which the programs first make each of their last claims to lead."""
     first_places: dict[tuple[str, str], int] = {}
     for place, moment in enumerate(moments):
@@ -211,7 +195,7 @@ def _claims(moments: list[Moment], failure: Failure) -> set[int]:
     return set(places[-MOST_MENTIONS:])
 
 
-def _moments(failure: Failure) -> list[Moment]:
+def _moments(failure: FailedRun) -> list[Moment]:
     """Output, faults and the violation by time. A fault or a violation comes after the output of its instant."""
     moments = [Moment(line.at, line.node, line.text) for line in _without_library_frames(failure.lines)]
     commands = (command for fault in failure.faults for command in fault if command is not None)
@@ -245,14 +229,3 @@ def _tracebacks(moments: list[Moment]) -> set[int]:
     """The end of what a program has printed at the instant of the violation, which for a crash is its traceback."""
     instants = {moment.at for moment in moments if moment.style == "failure"}
     return set([place for place, moment in enumerate(moments) if moment.at in instants][-LONGEST_TRACEBACK:])
-
-
-def as_toml(failure: Failure) -> str:
-    """A scenario that fails in the same way, and passes once the program is corrected."""
-    check = failure.check
-    story = f"{textwrap.fill(str(check.violations[0] if check.violations else check.detail), 116)}\n"
-    text = tidied(as_scenario(failure.run, f"A small run that breaks {check.name}", failure.expect.settle, story))
-    if not failure.expect.may_fail:
-        return text
-    table = "" if "expect" in tomllib.loads(text) else "\n[expect]\n"  # It is the last one.
-    return f"{text}{table}may_fail = {json.dumps(failure.expect.may_fail)}\n"

@@ -5,25 +5,12 @@ from __future__ import annotations
 from hashlib import blake2b
 from pathlib import Path
 
-from playground.debug.travel.sharing import as_scenario, tidied
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
 from playground.io.folders import state_folder
 from playground.io.output_file import Output
-from playground.search.own_nodes import Failure
-from playground.search.stored_story import save_with_story
-from playground.testing.programs.setup import stem_of
-
-NUMBERED = "Its steps name messages by their numbers, so it fits only this version of the code."
-
-
-def content_of(failure: Failure, path: str) -> bytes:
-    """A failure of the fast search: a scenario for a path that ends with `.toml`, and otherwise a recording."""
-    if not path.endswith(".toml"):
-        return save_with_story(failure.recording, failure.told)
-    story = "".join(f"{line}\n" for line in (NUMBERED, *failure.story))
-    title = f"A small run that breaks {failure.check}"
-    return tidied(as_scenario(failure.before_settling, title, failure.settle, story)).encode()
+from playground.own_code.failure import Failure
+from playground.own_code.programs.setup import stem_of
 
 
 def written(content: bytes, output: Output | None, node: str, suffix: str) -> str:
@@ -40,13 +27,14 @@ def written(content: bytes, output: Output | None, node: str, suffix: str) -> st
     return output.path
 
 
-def saved(failure: Failure, output: Output | None, node: str, suffix: str = ".json") -> str:
-    """Like `written`, for a failure of the fast search."""
-    return written(content_of(failure, output.path if output else suffix), output, node, suffix)
+def saved(failure: Failure, output: Output | None, node: str, suffix: str = "") -> str:
+    """Like `written`, for a failure."""
+    suffix = failure.suffix_for(output.path if output else suffix)
+    return written(failure.content(suffix), output, node, suffix)
 
 
 def how_to_look(path: str, node: str, is_scenario: bool = False) -> str:
     """A line with a command. A recording needs no code."""
-    if is_scenario or path.endswith(".toml"):
+    if is_scenario or path.lower().endswith(".toml"):
         return f"To run it: playground run {as_argument(path)} --node {as_argument(node)}"
     return f"To watch it step by step: playground open {as_argument(path)}"

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import re
 from collections import defaultdict
-from collections.abc import Iterable
 from typing import NamedTuple
 
-from playground.testing.programs.transcript import Printed
+from playground.own_code.programs.transcript import Printed
 
 ROLE = r"(?:(?:the|a|new|now)\s+)*['\"]?(?:\w+\.)?(?:leader|primary|master|coordinator)\b"
 ITSELF = re.compile(
@@ -38,12 +37,6 @@ class Proposal(NamedTuple):
 
     pattern: str
     example: Printed
-
-
-def speaks_of_elections(sources: Iterable[bytes]) -> bool:
-    """Whether the programs' own files have the words of a protocol with elections."""
-    text = b"\n".join(sources).lower()
-    return b"leader" in text and b"vote" in text
 
 
 def leader_pattern(lines: list[Printed]) -> Proposal | None:

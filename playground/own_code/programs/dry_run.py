@@ -2,21 +2,21 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Sequence
 from typing import Any
 
 from algorithms.units import SECOND
-from playground.checks.histories.history import Operation
+from playground.own_code.programs.elections import Proposal, leader_pattern
+from playground.own_code.programs.observations import STEADY, ProgramObservations
+from playground.own_code.programs.setup import CLIENTS, Setup, scenario_of
+from playground.own_code.programs.transcript import Printed, Transcript
+from playground.own_code.sources import has_elections
 from playground.runs.lives import Life, Lives
 from playground.runs.run import LOOK, Run
 from playground.serving.gateway import Gateway
 from playground.session.language import read_duration
 from playground.session.plugin.catalogue import PROGRAM
-from playground.testing.programs.elections import Proposal, leader_pattern, speaks_of_elections
-from playground.testing.programs.setup import CLIENTS, Setup, scenario_of
-from playground.testing.programs.transcript import Printed, Transcript
 
 HORIZON = 30 * SECOND
 """A program that has not ended by then is taken for a service, which runs until it is stopped."""
@@ -30,153 +30,125 @@ ENOUGH, TOO_MANY = 2_000, 8_000
 """Turns. After the first number a cluster that works has been seen, and after the second one that does not."""
 MOST_IDLE = 40_000
 """Turns, for programs that have said nothing to each other yet. They may be polling their clocks."""
-STEADY = 4
-"""A program that was heard so often, and until the end, is expected to go on."""
 SERVICE_PORTS = {9092, 2181, 6379}
-"""The ports of Kafka, ZooKeeper and Redis. Loading their adapters would take longer than the rehearsal."""
+"""The ports of Kafka, ZooKeeper and Redis. Loading their adapters would take longer than the dry run."""
 ANY, LOOPBACK = "0.0.0.0", "127.0.0.1"
-PATTERNS = ("acknowledged", "processed", "acquired")
-"""They must match without faults. A leader may release its lock only after one."""
-CALL = "promise: "
-"""Begins the line that a call of `cluster_playground.promises` prints."""
 
 
-class Rehearsal:
+class DryRun:
     """A run without faults, which is not checked."""
 
     def __init__(self, setup: Setup, longest: int = 0, stops_for: Sequence[str] = ()) -> None:
         """Play it, for `longest` (us) at most if that is given, or until a service in `stops_for` lacks a request."""
         self._setup, transcript = setup, Transcript()
-        self.lines = transcript.lines
-        self.ended: dict[str, int] = {}
-        """By node: when its program has ended, also by failing. A run must not stop before it gets that far."""
-        self.has_crashed = False
         self.crashes: list[Printed] = []
         """Each time that a program has failed, with the exception as its text."""
-        self.talk: dict[str, list[int]] = {}
-        """By node: the looks before which its program was heard, or answered by a service."""
-        self.leader: Proposal | None = None
-        """The user's pattern of leaders or else ours, once a line has matched it."""
         self._heard = Counter[str]()
         with Run.guarded(scenario_of(setup, with_faults=False), observers=(transcript.watch,)) as self._run:
             self._world, spec = self._run.session.world, self._run.session.spec
-            self._lives = Lives[Life](self._world, PROGRAM)
-            self.lives = self._lives.all
-            self.services, self.has_services = spec.services, len(spec.services) > 1
-            self.servers = spec.nodes if setup.servers else ()
-            self.programs = (*self.servers, *setup.program_nodes())
-            """Their nodes, without those of the `client`."""
-            self.has_elections = not self.has_services and speaks_of_elections(setup.sources())
+            self._lives, self.services = Lives[Life](self._world, PROGRAM), spec.services
+            servers, has_services = spec.nodes if setup.servers else (), len(spec.services) > 1
+            self.seen = ProgramObservations(
+                programs=(*servers, *setup.program_nodes()),
+                servers=servers,
+                has_services=has_services,
+                has_elections=not has_services and has_elections(setup.sources()),
+                lines=transcript.lines,
+                lives=self._lives.all,
+            )
             self._play(longest, stops_for)
+        self._finish()
+
+    def _finish(self) -> None:
         self._look_for_a_leader()
+        self.seen.operations = self._run.operations
+        if self._setup.client:
+            self.seen.functions = getattr(self._world.view(CLIENTS[0], PROGRAM), "commands", ())
+        gateways = self._gateways(*(service.name for service in self.services))
+        sentences = (sentence for gateway in gateways for sentence in gateway.unreal_timeouts())
+        self.seen.unreal_timeouts = tuple(dict.fromkeys(sentences))
 
     def _play(self, longest: int, stops_for: Sequence[str]) -> None:
-        setup, nodes = self._setup, list(self._setup.program_nodes())
+        setup, seen, nodes = self._setup, self.seen, list(self._setup.program_nodes())
         must_end = setup.promises.get("ends", ())
         end = setup.start + (longest or max(LONGEST if must_end else HORIZON, 2 * (setup.duration or 0)))
         next_count = ENOUGH
-        while (now := self.now) < end or (not longest and self._is_worth_waiting()):
+        while (now := seen.now) < end or (not longest and self._is_worth_waiting()):
             self._run.play_to(now + LOOK)
             self._look()
             if any(not is_optional for service in stops_for for _, is_optional in self.unserved(service)):
                 return
-            if setup.one_host and not self.has_services and self._wants_a_service():
+            if setup.one_host and not seen.has_services and self._wants_a_service():
                 return
             # A client that has come before its servers were ready tells nothing of those.
-            is_early = setup.one_host and not setup.warm_up and self.listeners - {crash.node for crash in self.crashes}
-            if (self.has_crashed and not is_early) or (nodes and all(node in self.ended for node in must_end or nodes)):
+            is_early = setup.one_host and not setup.warm_up and seen.listeners - {crash.node for crash in self.crashes}
+            if (seen.has_crashed and not is_early) or (nodes and all(node in seen.ended for node in must_end or nodes)):
                 return
             if not must_end and (now > setup.window.stop + QUIET if setup.input else self._waits_for_input(now)):
                 return
-            if self.turns > next_count and now > QUIET and not self.has_services:
+            if seen.turns > next_count and now > QUIET and not seen.has_services:
                 next_count += ENOUGH
-                if {*self.programs} <= {*self.listeners, *self.ended} and (self._works() or self._is_spent):
+                if {*seen.programs} <= {*seen.listeners, *seen.ended} and (self._works() or self._is_spent):
                     return
 
     def _look(self) -> None:
-        now, may_restart = self.now, self._setup.restart
+        self.seen.now, self.seen.turns = self._world.now, self._world.turns
+        now, may_restart = self.seen.now, self._setup.restart
         roles = {node: getattr(self._world.view(node, PROGRAM), "role", "") for node in self._world.names}
         for node, role in roles.items():
             if role == "ended" or (role == "failed" and not may_restart):
-                self.ended.setdefault(node, now)
-        self.has_crashed = "failed" in roles.values() and not may_restart
+                self.seen.ended.setdefault(node, now)
+        self.seen.has_crashed = "failed" in roles.values() and not may_restart
         for node, life in self._lives.look():
             known = sum(crash.node == node for crash in self.crashes)
             self.crashes += (Printed(now, node, failure, False) for failure in life.crashes[known:])
         before, self._heard = self._heard, self._lives.heard()
         for node in self._heard - before:
-            self.talk.setdefault(node, []).append(now)
+            self.seen.talk.setdefault(node, []).append(now)
 
     def _is_worth_waiting(self) -> bool:
         """Whether to go on past the horizon. Some programs have timeouts of 40 s, or jobs that are due in minutes."""
         patience = self._setup.promises.get("patience")
-        waited = self.now - self._setup.start
+        waited = self.seen.now - self._setup.start
         if waited > max(SLOWEST, read_duration(patience) if patience else 0) or (self._is_spent and not patience):
             return False
         if waited % HORIZON >= LOOK:  # This is asked at every look, so the costly part is done only once per horizon.
             return True
-        is_cluster = not self.has_services and (len(self.listeners) > 1 or self._setup.client)
-        return bool(self.silent_patterns()) or bool(is_cluster and not self._works())
+        is_cluster = not self.seen.has_services and (len(self.seen.listeners) > 1 or self._setup.client)
+        return bool(self.seen.silent_patterns(self._setup)) or bool(is_cluster and not self._works())
 
     @property
     def _is_spent(self) -> bool:
-        has_begun = self.talk or any(life.has_tried for _, life in self.lives)
-        return self.turns > (TOO_MANY if has_begun else MOST_IDLE)
+        has_begun = self.seen.talk or any(life.has_tried for _, life in self.seen.lives)
+        return self.seen.turns > (TOO_MANY if has_begun else MOST_IDLE)
 
     def _works(self) -> bool:
         """Whether a cluster has done all that can be expected of it."""
         self._look_for_a_leader()
-        needs_leader = self.has_elections or self._setup.promises.get("leader")
-        answered = {call.f for call in self.operations if call.outcome == "ok"}
+        needs_leader = self.seen.has_elections or self._setup.promises.get("leader")
+        answered = {call.f for call in self._run.operations if call.outcome == "ok"}
         is_served = not self._setup.client or answered >= {"get", "put"}
-        is_known = any(len(times) > STEADY for times in self.talk.values())
-        return is_known and is_served and not (needs_leader and self.leader is None) and not self.silent_patterns()
+        is_known = any(len(times) > STEADY for times in self.seen.talk.values())
+        return (
+            is_known
+            and is_served
+            and not (needs_leader and self.seen.leader is None)
+            and not self.seen.silent_patterns(self._setup)
+        )
 
     def _look_for_a_leader(self) -> None:
-        if self.leader is not None or self.has_services:
+        if self.seen.leader is not None or self.seen.has_services:
             return
         if pattern := self._setup.promises.get("leader"):
-            claims = (text for _, life in self.lives for text in life.claiming_lines)
+            claims = (text for _, life in self.seen.lives for text in life.claiming_lines)
             first = next(claims, None)
-            self.leader = next((Proposal(pattern, line) for line in self.lines if line.text == first), None)
+            self.seen.leader = next((Proposal(pattern, line) for line in self.seen.lines if line.text == first), None)
         else:
-            self.leader = leader_pattern(self.lines)
-
-    @property
-    def now(self) -> int:
-        return self._world.now
-
-    @property
-    def turns(self) -> int:
-        return self._world.turns
-
-    @property
-    def operations(self) -> tuple[Operation, ...]:
-        return self._run.operations
-
-    @property
-    def listeners(self) -> set[str]:
-        """The nodes whose programs have opened a port."""
-        return {node for node, life in self.lives if any(address.is_bound for address in life.addresses)}
-
-    @property
-    def first_talk(self) -> int | None:
-        """When a program was first heard. The `client` is ours to start, so it does not count."""
-        return min((times[0] for node, times in self.talk.items() if node not in CLIENTS), default=None)
-
-    @property
-    def first_success(self) -> int | None:
-        """When a write of the `client` has first succeeded."""
-        writes = (call for call in self.operations if call.f == "put" and call.outcome == "ok")
-        return min((write.ended_at or 0 for write in writes), default=None)
-
-    def functions(self) -> tuple[str, ...]:
-        """The requests for which the `client` has functions."""
-        return getattr(self._world.view(CLIENTS[0], PROGRAM), "commands", ()) if self._setup.client else ()
+            self.seen.leader = leader_pattern(self.seen.lines)
 
     def meets_at_localhost(self) -> bool:
         """Whether a program has tried an address that is no other node's, at a port that only another has opened."""
-        used = [(node, address) for node, life in self.lives for address in life.addresses]
+        used = [(node, address) for node, life in self.seen.lives for address in life.addresses]
         bound = {(address.host, address.port, address.is_tcp, node) for node, address in used if address.is_bound}
         for node, tried in used:
             is_local = tried.host.startswith("127.") or tried.host == ANY
@@ -188,19 +160,13 @@ class Rehearsal:
 
     def is_self_contained(self) -> bool:
         """Whether the programs need no service, and meet at localhost or else not at all."""
-        are_strangers = not self.talk and len(self.listeners) > 1 and not self.has_crashed
+        are_strangers = not self.seen.talk and len(self.seen.listeners) > 1 and not self.seen.has_crashed
         return not self._wants_a_service() and (self.meets_at_localhost() or are_strangers)
 
     def _wants_a_service(self) -> bool:
-        used = [address for _, life in self.lives for address in life.addresses]
+        used = [address for _, life in self.seen.lives for address in life.addresses]
         missed = {address.port for address in used} - {address.port for address in used if address.is_bound}
         return bool(self.imported() or missed & SERVICE_PORTS)
-
-    def silent_patterns(self) -> list[str]:
-        """The keys of the patterns for records and locks that no line has matched."""
-        given = ((key, self._setup.promises.get(key)) for key in PATTERNS)
-        printed = [line.text for line in self.lines if line.by_program]
-        return [key for key, pattern in given if pattern and not any(re.search(pattern, text) for text in printed)]
 
     def _waits_for_input(self, now: int) -> bool:
         """Whether the programs only read topics that nobody writes. If they differ, one may be a slow producer."""
@@ -219,10 +185,6 @@ class Rehearsal:
         written = {operation.key for operation in self._run.operations if operation.f in ("produce", "transact")}
         return [topic for topic in self.topics() if topic not in written]
 
-    def has_called(self, name: str = "") -> bool:
-        """Whether a program has called this function of `promises`, or any."""
-        return any(f"{CALL}{name}" in line.text for line in self.lines)
-
     def _gateways(self, *services: str) -> list[Gateway[Any]]:
         machines = (self._world.machine(node, service) for node in self._world.names for service in services)
         return [machine for machine in machines if isinstance(machine, Gateway)]
@@ -236,18 +198,13 @@ class Rehearsal:
         gateways = self._gateways(service)
         return next((gateway.instead[request] for gateway in gateways if request in gateway.instead), "")
 
-    def unreal_timeouts(self) -> list[str]:
-        """As `Gateway.unreal_timeouts`, for all programs."""
-        gateways = self._gateways(*(service.name for service in self.services))
-        return [*dict.fromkeys(sentence for gateway in gateways for sentence in gateway.unreal_timeouts())]
-
     def dialled(self) -> set[str]:
         """The services to which a program has tried to connect."""
         return set(getattr(self._world.wiring, "dialled", ()))
 
     def imported(self) -> set[str]:
         """The client libraries that a program has imported."""
-        return {name for _, life in self.lives for name in life.imported}
+        return {name for _, life in self.seen.lives for name in life.imported}
 
     def is_recent(self, at: int) -> bool:
         """Whether the instant is in the second half of the programs' time."""

@@ -1,4 +1,4 @@
-"""Sweeps a scenario of programs, and shrinks the first failure of each cause."""
+"""Runs a full simulation under each seed, and shrinks the first failure of each cause."""
 
 from __future__ import annotations
 
@@ -15,6 +15,9 @@ from playground.checks.invariants import INVARIANTS
 from playground.io.deadline import OUT_OF_TIME, TimeIsUp
 from playground.io.errors import BadInput, RunFailed
 from playground.io.processes import processes
+from playground.io.wording import listed
+from playground.own_code.failed_run import TIME_LIMIT, FailedRun, failure_of, shrunk, without_drawn_settings
+from playground.own_code.options import SHRINK_TIME
 from playground.runs.chaos.profiles import PEERS
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
@@ -28,10 +31,8 @@ from playground.session.own_code import programs_of
 from playground.session.plugin.catalogue import PROGRAM
 from playground.session.recording import changed
 from playground.session.spec import Spec
-from playground.testing.programs.failure import TIME_LIMIT, Failure, failure_of, shrunk, without_drawn_settings
 
-SHRINK_TIME = 30.0
-"""Real seconds."""
+NEVER_TRUE = "never-true"
 LONG_PATIENCE = 150 * SECOND
 DEADLINES = ("at-least-once", "eventually", "progress")
 """The checks that fail because something has not happened in time."""
@@ -42,11 +43,11 @@ class Found:
     """The first failure of one cause, as its seed has played it and as small as it has become."""
 
     cause: str
-    first: Failure
-    smallest: Failure
+    first: FailedRun
+    smallest: FailedRun
 
 
-class Search:
+class SeedSweep:
     """What the seeds so far have shown. It stays valid when Ctrl-C ends `run`.
 
     It goes past failures whose cause contains a `known` text. With `keeps_going`, it goes past all. It also
@@ -64,8 +65,14 @@ class Search:
         """A seed that has failed, and that there was no time to play again for the details."""
 
     @property
-    def never_true(self) -> list[str]:
-        return [name for name, count in self.outcomes.sometimes.items() if not count]
+    def evidence(self) -> Evidence:
+        """A `sometimes` that was never true shows that the runs have not got there, as for the rules of a class."""
+        never = [name for name, runs in self.outcomes.sometimes.items() if not runs]
+        if not never:
+            return self.outcomes.evidence
+        fact = f"{listed(never)} {'were' if never[1:] else 'was'} true in no run"
+        doubt = Remark(NEVER_TRUE, fact, "see that the programs get that far, or try more seeds")
+        return self.outcomes.evidence.plus(Evidence(doubts=(doubt,)))
 
     @property
     def has_failed(self) -> bool:
@@ -151,7 +158,7 @@ class Search:
         except TimeIsUp:
             found.smallest = found.first._replace(stopped_by=TIME_LIMIT)
 
-    def _smallest(self, failure: Failure, seconds: float) -> Failure:
+    def _smallest(self, failure: FailedRun, seconds: float) -> FailedRun:
         chaos = self._scenario.chaos
         least_time = chaos.start + chaos.duration if chaos else failure.run.until
         are_peers = chaos is not None and chaos.profile == PEERS
@@ -162,7 +169,7 @@ class Search:
         return smallest._replace(waited=LONG_PATIENCE if _may_be_late(smallest) else 0)
 
 
-def _refuse_own_failure(failure: Failure) -> None:
+def _refuse_own_failure(failure: FailedRun) -> None:
     """Raise RunFailed if a simulated server has broken an invariant. No client can cause that, so it is our bug."""
     if not programs_of(failure.run.spec):
         return
@@ -182,14 +189,14 @@ def _ranges(seeds: Sequence[int]) -> Iterator[range]:
         yield from (range(seed, seed + 1) for seed in seeds)
 
 
-def _may_be_late(failure: Failure) -> bool:
+def _may_be_late(failure: FailedRun) -> bool:
     """Whether more patience could change the verdict. A lack of progress during a fault has had all of that fault."""
     check, run = failure.check, failure.run
     is_during_a_fault = check.name == "progress" and (check.violations[0].at or 0) <= run.until
     return check.name in DEADLINES and not is_during_a_fault and _patient(run.spec) != run.spec
 
 
-def _is_only_late(failure: Failure) -> bool:
+def _is_only_late(failure: FailedRun) -> bool:
     """Whether the programs do keep their promise, if they get far more time than their known timeouts suggest.
 
     A program that polls its clock has timeouts that nobody sees. Waiting so long in every attempt would be costly.

@@ -1,6 +1,6 @@
 """Runs a user's servers without faults, to learn what the user has not said: above all, which workload they serve.
 
-The words in the source choose the workloads that are worth a trial, and the trials choose among them. A workload that
+The names in the code choose the workloads that are worth a trial, and the trials choose among them. A workload that
 works only in part still counts, or a broken log would pass as the echo server that its file also has.
 """
 
@@ -15,11 +15,10 @@ from algorithms.machine import Send
 from algorithms.maelstrom.protocol import INDEPENDENT, SHARED_SERVICES, WORKLOADS, ErrorCode, Message
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn, Watch
-from playground.io.ranges import NODES
 from playground.runs.run import Run
-from playground.session.own_code import Habits
 from playground.session.spec import Spec
-from playground.systems.maelstrom.specs import settings_of
+from playground.systems.maelstrom.report import lives
+from playground.systems.maelstrom.specs import hosted, settings_of
 
 BY_DEMAND = (
     "txn-list-append", "txn-rw-register", "kafka", "lock", "g-counter", "g-set", "broadcast", "lin-kv", "unique-ids",
@@ -27,29 +26,16 @@ BY_DEMAND = (
 )  # fmt: skip
 """Learners add each exercise to the file of the one before, so the most demanding workload is the one that they mean.
 `lin-kv` stands low, because any client of the shared stores has its words."""
-NAMES = {
-    "txn-list-append": "list.?append|datomic",
-    "txn-rw-register": "rw.?register",
-    "kafka": "kafka",
-    "lock": "lock|mutex",
-    "g-counter": "counter",
-    "g-set": "g.?set",
-    "broadcast": "broadcast",
-    "lin-kv": "raft|paxos|lin.?kv",
-    "unique-ids": "unique",
-    "echo": "echo",
-}
-"""How people name the file or the folder of each."""
 OPERATIONS = {"txn-list-append": "append", "txn-rw-register": "w"}
 """Both have one type of request, and differ in what a transaction does."""
 
-USUAL_SIZE, LARGE_SIZE = 3, 25
 STEP = SECOND // 10
 SHORTEST = SECOND
 """By then reads have followed writes, so a reply of the wrong form has shown."""
-TRIAL, REHEARSAL = 3 * SECOND, 20 * SECOND
-"""The most virtual time for one of several workloads, and for the chosen one, whose first election may be slow."""
-REAL_REHEARSAL = 5 * SECOND
+TRIAL = 3 * SECOND
+"""The most virtual time for one of several workloads."""
+SUBTRACTS = re.compile(r"(?i)(abs\(|-=? ?)[\w.\[\]']*delta|(?<![a-z])pn_?counter")
+"""Code that treats a negative delta apart. A dry run cannot tell: a counter that only grows often adds one rightly."""
 
 
 def mentions(text: str, request: str) -> bool:
@@ -57,20 +43,16 @@ def mentions(text: str, request: str) -> bool:
     return bool(re.search(rf"""(?i)["']{request}["']|def (\w*_)?{request}(_handler)?\(|{request}_ok""", text))
 
 
-def find_workload(command: str, texts: Sequence[str], cluster: Callable[[str], Spec]) -> str:
+def find_workload(texts: Sequence[str], cluster: Callable[[str], Spec]) -> str:
     """The workload that the code most likely serves; empty if nothing hints at any.
 
-    `texts` are its sources, the main file first. `cluster` puts the code into the cluster of a workload.
+    `texts` are its files without comments, the main file first. `cluster` puts it into a workload's cluster.
     """
     whole = "\n".join(texts)
     hinted = [name for name in BY_DEMAND if not texts or 2 * _mentioned(whole, name) >= len(WORKLOADS[name])]
     hinted = [name for name in hinted if not texts or _has_own_words(whole, name)]
-    # A stable sort: a workload that the path names comes first.
-    hinted.sort(key=lambda name: not re.search(rf"(?<![a-z])({NAMES[name]})", command.lower()))
     found = hinted[0] if len(hinted) == 1 else _by_trying(hinted, texts[0] if texts else "", cluster)
-    if found == "g-counter" and re.search(r"(?i)(?<![a-z])pn.?counter", f"{command}\n{texts[0] if texts else ''}"):
-        return "pn-counter"  # A trial cannot tell: a counter that only grows often adds a negative number rightly.
-    return found
+    return "pn-counter" if found == "g-counter" and texts and SUBTRACTS.search(texts[0]) else found
 
 
 def _by_trying(hinted: Sequence[str], main: str, cluster: Callable[[str], Spec]) -> str:
@@ -78,11 +60,16 @@ def _by_trying(hinted: Sequence[str], main: str, cluster: Callable[[str], Spec])
     for name in hinted:
         if name in INDEPENDENT and meant:
             break
-        trial = Trial(cluster(name))
-        trial.play(TRIAL, trial.serves_all)
+        trial = _tried(cluster(name))
         if trial.serves_all() or (name in meant and trial.serves_some() and not trial.has_offended()):
             return name
     return next(iter((*meant, *hinted)), "")
+
+
+def _tried(spec: Spec) -> DryRun:
+    run = DryRun(spec)
+    run.play(TRIAL, lambda now: run.serves_all())
+    return run
 
 
 def _mentioned(text: str, workload: str) -> int:
@@ -106,34 +93,6 @@ def _is_written_for(main: str, workload: str) -> bool:
     return _mentioned(main, workload) == len(WORKLOADS[workload])
 
 
-def habits(spec: Spec, texts: Sequence[str]) -> Habits:
-    """What the servers do in their own workload."""
-    trial, settings = Trial(spec), settings_of(spec)
-    is_alone = len(spec.nodes) == 1 or settings.workload in INDEPENDENT
-    longest = REAL_REHEARSAL if settings.mode == "real-time" else REHEARSAL
-    trial.play(longest, lambda: (trial.talks or is_alone) and trial.serves_some())
-    whole, sent = "\n".join(texts), trial.requests().made["cas"]
-    # A handler whose name is misspelt must still get its requests, so that the mistake shows.
-    is_unknown = bool(texts) and not re.search(r"(?i)(?<![a-z])(cas(?![etc])|compare.?and)", whole)
-    is_refused = mentions(whole, "cas") and 0 < sent == trial.unsupported
-    lacks_cas = settings.workload == "lin-kv" and (is_unknown or is_refused) and not trial.requests().succeeded["cas"]
-    return Habits(
-        shares_data=settings.workload not in INDEPENDENT,
-        talks=trial.talks,
-        serves=trial.serves_some(),
-        lacks_cas=lacks_cas,
-        has_offended=trial.has_offended(),
-        named_sizes=_named_sizes(texts[0]) if texts else (),
-    )
-
-
-def _named_sizes(main: str) -> tuple[int, ...]:
-    """The size that the highest name of a server needs, and that of the exercises on an efficient broadcast."""
-    highest = max(map(int, re.findall(r"""["']n([0-9]{1,2})["']""", main)), default=0)
-    named = [highest + 1] if USUAL_SIZE <= highest < NODES.most else []
-    return (*named, LARGE_SIZE) if re.search(r"\b2[45]\b", main) else tuple(named)
-
-
 class Requests(NamedTuple):
     """By type: those that have ended, and those of them that succeeded."""
 
@@ -141,23 +100,24 @@ class Requests(NamedTuple):
     succeeded: Counter[str]
 
 
-class Trial:
+class DryRun:
     """One run without faults, which is not checked."""
 
     def __init__(self, spec: Spec) -> None:
-        self._spec, self._types = spec, WORKLOADS.get(settings_of(spec).workload, {})
+        self.spec, self._types = spec, WORKLOADS.get(settings_of(spec).workload, {})
         self.talks = False
         """Whether a server has sent a message to another, or to a shared service."""
         self.unsupported = 0
         """How many requests of clients were answered with the error for an unknown type."""
         self._run: Run | None = None
 
-    def play(self, longest: int, is_done: Callable[[], bool]) -> None:
+    def play(self, longest: int, is_done: Callable[[int], bool]) -> None:
+        """Play until a server offends, or `is_done` at the time that it is given."""
         # A seed that no sweep has: what the servers write under a seed is remembered for its replays.
-        watch = Watch(self._observe, nodes=self._spec.nodes)
-        with Run.guarded(self._spec, "rehearsal", observers=(watch,)) as self._run:
+        watch = Watch(self._observe, nodes=self.spec.nodes)
+        with Run.guarded(self.spec, "rehearsal", observers=(watch,)) as self._run:
             while (now := self._run.session.world.now) < longest and not self.has_offended():
-                if now >= SHORTEST and is_done():
+                if now >= SHORTEST and is_done(now):
                     return
                 self._run.play_to(now + STEP)
 
@@ -166,9 +126,9 @@ class Trial:
             return
         for effect in seen.effects:
             if type(effect) is Send and isinstance(message := effect.message, Message):
-                is_for_peer = effect.target in self._spec.nodes and effect.target != seen.node
+                is_for_peer = effect.target in self.spec.nodes and effect.target != seen.node
                 self.talks |= is_for_peer or message.dest in SHARED_SERVICES
-                if message.type_name == "error" and effect.target not in self._spec.nodes:
+                if message.type_name == "error" and effect.target not in self.spec.nodes:
                     self.unsupported += message.body.get("code") == ErrorCode.NOT_SUPPORTED
 
     def requests(self) -> Requests:
@@ -187,9 +147,13 @@ class Trial:
         succeeded = self.requests().succeeded
         return all(succeeded[request] for request in self._types if request != "cas") and not self.has_offended()
 
+    def saves(self) -> bool:
+        servers = lives(self._run.session.world, hosted(self.spec).name) if self._run else ()
+        return any(server.saves for server in servers)
+
     def has_offended(self) -> bool:
         """Whether a server has crashed, or has given a reply of the wrong form."""
         world = self._run.session.world if self._run else None
         machines = (machine for node in world.nodes.values() for machine in node.machines.values()) if world else ()
-        lives = (getattr(getattr(machine, "client", machine), "lives", None) for machine in machines)
-        return any(life.offences for life in lives if life is not None)
+        records = (getattr(getattr(machine, "client", machine), "lives", None) for machine in machines)
+        return any(life.offences for life in records if life is not None)

@@ -1,4 +1,4 @@
-"""A failing run of programs as a report needs it: its faults with their ends, and what the programs have printed."""
+"""A full simulation that has failed, as a report needs it: its faults with their ends, and what was printed."""
 
 from __future__ import annotations
 
@@ -8,10 +8,12 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from nodes.observation import Watch
+from algorithms.machine import Started
+from nodes.observation import Observation, Turn, Watch
 from playground.checks.verdict import CheckResult
 from playground.io.deadline import TimeIsUp, deadline, part_way
 from playground.io.errors import BadInput
+from playground.own_code.programs.transcript import Printed, Transcript
 from playground.runs.lives import Life, Lives
 from playground.runs.results.run_result import STEPS, RunResult
 from playground.runs.run import Run
@@ -22,7 +24,6 @@ from playground.search.shrinking.shrinker import Shrinker
 from playground.session.plugin.catalogue import PROGRAM
 from playground.session.recording import Intervention, Recording
 from playground.session.spec import Spec
-from playground.testing.programs.transcript import Printed, Transcript
 
 TIME_LIMIT = "The time limit"
 
@@ -45,7 +46,7 @@ class Background(NamedTuple):
     """The servers whose programs never write a file."""
 
 
-class Failure(NamedTuple):
+class FailedRun(NamedTuple):
     """A run up to its settle phase, the check that it breaks, and what its programs have printed."""
 
     run: Recording
@@ -60,6 +61,10 @@ class Failure(NamedTuple):
     """The longer patience with which it fails too (us); 0 if none was tried."""
     stopped_by: str = ""
     """What has ended the shrinking early."""
+    whole: Recording | None = None
+    """The run with its settle phase."""
+    restarted: tuple[str, ...] = ()
+    """The nodes that have booted again before the violation."""
 
     @property
     def faults(self) -> list[Fault]:
@@ -67,14 +72,19 @@ class Failure(NamedTuple):
         return [Fault(*(commands[place] for place in places)) for places in whole_faults(self.run)]
 
 
-def failure_of(scenario: Scenario, seed: int, cause: str = "") -> Failure | None:
+def failure_of(scenario: Scenario, seed: int, cause: str = "") -> FailedRun | None:
     """Play the seed, and return its failure; None if it has none, or none with this `cause`. Raises RunFailed."""
     return _played(scenario, seed, cause, scenario.expect)
 
 
-def _played(source: Scenario | Recording, seed: int | str, cause: str, expect: Expectations) -> Failure | None:
-    transcript = Transcript()
-    with Run.guarded(source, seed, observers=(transcript.watch,), settle=expect.settle) as running:
+def _played(source: Scenario | Recording, seed: int | str, cause: str, expect: Expectations) -> FailedRun | None:
+    transcript, boots = Transcript(), list[Turn]()
+
+    def note_boot(seen: Observation) -> None:
+        if type(seen) is Turn and type(seen.event) is Started and seen.at:
+            boots.append(seen)
+
+    with Run.guarded(source, seed, observers=(transcript.watch, note_boot), settle=expect.settle) as running:
         lives = Lives[Life](running.session.world, PROGRAM)
         running.session.world.add_observer(Watch(lives.observe, PROGRAM))
         running.play()
@@ -86,7 +96,10 @@ def _played(source: Scenario | Recording, seed: int | str, cause: str, expect: E
         return None
     settings = running.scenario.swarm_draw.settings if running.scenario.swarm_draw else ()
     run = running.recording_before_settling
-    return Failure(run, expect, failed[0], transcript.lines, result, settings, _background(lives, run.spec))
+    at = next((finding.at for finding in failed[0].findings if not finding.lasting), None)
+    restarted = tuple(dict.fromkeys(boot.node for boot in boots if at is None or boot.at <= at))
+    found = FailedRun(run, expect, failed[0], transcript.lines, result, settings, _background(lives, run.spec))
+    return found._replace(whole=running.recording, restarted=restarted)
 
 
 def _background(lives: Lives[Life], spec: Spec) -> Background:
@@ -98,7 +111,7 @@ def _background(lives: Lives[Life], spec: Spec) -> Background:
     )
 
 
-def shrunk(failure: Failure, least_time: int, seconds: float, are_peers: bool = False) -> Failure:
+def shrunk(failure: FailedRun, least_time: int, seconds: float, are_peers: bool = False) -> FailedRun:
     """The smallest run that fails in the same way. No attempt begins after `seconds`.
 
     `least_time` and `are_peers` are those of `Shrinker.attempts_for_programs`.
@@ -117,11 +130,11 @@ def shrunk(failure: Failure, least_time: int, seconds: float, are_peers: bool = 
     return smallest._replace(settings=failure.settings, stopped_by=TIME_LIMIT if is_late else "")
 
 
-def without_drawn_settings(failure: Failure, usual: Spec) -> Failure:
+def without_drawn_settings(failure: FailedRun, usual: Spec) -> FailedRun:
     """The same failure on the `usual` cluster, if it happens there too."""
     plain = _again(failure, replace(failure.run, spec=usual)) if failure.settings else None
     return plain._replace(stopped_by=failure.stopped_by) if plain else failure
 
 
-def _again(failure: Failure, run: Recording) -> Failure | None:
+def _again(failure: FailedRun, run: Recording) -> FailedRun | None:
     return _played(run, run.seed, cause_of(failure.check), failure.expect)

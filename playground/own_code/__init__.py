@@ -1,0 +1,17 @@
+"""The one path from a user's code to a verdict. `playground test` walks all of it, and other commands join it midway.
+
+| step | modules | result |
+| --- | --- | --- |
+| options | `options` | `Options`: what the user has said, and the `Limits` that follow from it |
+| sources | `sources` | the kind of code, and what its syntax tree shows |
+| observations | `observations` | what a dry run, without faults, has shown |
+| plan | `plan`, `node_plan` | `Plan`: each choice with its reason and its flag, made by a pure function |
+| search | `search`, `sweep` | `Examination`: a schedule search, then full simulations, and their decision |
+| report | `report`, `coverage`, `run_report` | lines, JSON and JUnit |
+
+Start with `preparation`, which takes the first four steps and returns an `Experiment`. Plain programs have their own
+observations and rules for a plan, in `programs`. Whichever search finds a bug, the result is the one record in
+`failure`, which `saving` writes and `debugger` stops in. `failed_run` replays and shrinks a full simulation.
+
+The steps share one budget of real time, and `io.deadline` breaks off whatever outlasts its part.
+"""

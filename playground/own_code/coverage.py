@@ -1,0 +1,80 @@
+"""Says what a pass covers: the properties that were checked, and the faults that they were checked under."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+from playground.checks.evidence import LEADER, Evidence
+from playground.io.wording import listed
+from playground.own_code.preparation import Experiment
+from playground.session.own_code import is_hosted
+from playground.systems.maelstrom.rules.declared import declared_in
+from playground.systems.maelstrom.specs import settings_of
+
+OF_CONDUCT = {
+    "no-crash": "no crash",
+    "one-leader": "one leader per term",
+    "one-holder": "one holder per lock",
+    "progress": "progress",
+    "liveness": "recovery after faults",
+    "ends": "termination",
+}
+OF_DATA = {
+    "echo": "correct echoes",
+    "unique-ids": "unique ids",
+    "broadcast": "no lost broadcast",
+    "g-set": "no lost element",
+    "g-counter": "correct counts",
+    "pn-counter": "correct counts",
+    "kafka": "consistent logs",
+    "lin-kv": "linearizability",
+    "txn-list-append": "isolated transactions",
+    "txn-rw-register": "isolated transactions",
+    "lock": "mutual exclusion",
+    "own": "answers that fit your model",
+    "linearizable": "linearizability",
+    "same-store": "equal stores",
+    "at-least-once": "no lost record",
+    "at-most-once": "no duplicate record",
+    "in-order": "records in order",
+    "rule": "your rules",
+    "always": "your rules",
+    "eventually": "your rules",
+}
+"""Both are by the name of a check or a workload, or by the kind of a `Seen`. A user's rules may be about data."""
+SAME_FAULTS = {
+    "lost message": "lose",
+    "reordered message": "reorder",
+    "copied message": "duplicate",
+    "restart": "kill",
+    "stalled disk": "slow-disk",
+}
+"""The schedule search counts faults under names of its own, which JSON has released. People read those of `--with`."""
+ESSENTIAL_FAULTS = ("kill", "power-loss", "pause", "lose", "duplicate", "reorder")
+"""No other fault stands in for one of these."""
+
+
+def checked(experiment: Experiment, evidence: Evidence) -> list[str]:
+    """The keys of what has had something to look at, and was not allowed to fail."""
+    seen = ("one-leader" if part.kind == LEADER else part.kind for part in evidence.seen if part.times)
+    found, spec = {*experiment.plan.checks, *seen}, experiment.scenario.spec
+    if is_hosted(spec) and (settings_of(spec).workload != "own" or declared_in(settings_of(spec)).has_model):
+        found |= {settings_of(spec).workload} if evidence.succeeded else set()
+    return [key for key in OF_CONDUCT | OF_DATA if key in found and key not in experiment.scenario.expect.may_fail]
+
+
+def in_words(keys: list[str]) -> str:
+    """For a headline."""
+    properties = listed([*dict.fromkeys((OF_CONDUCT | OF_DATA)[key] for key in keys)] or ["no failure"])
+    return properties if OF_DATA.keys() & keys else f"{properties}; no data was checked"
+
+
+def fault_lines(experiment: Experiment, evidence: Evidence, verbose: bool) -> list[str]:
+    """The faults that were injected, and those that were planned and never came. `verbose` adds all other kinds."""
+    counts, chaos = Counter[str](), experiment.scenario.chaos
+    for kind, times in evidence.faults:
+        counts[SAME_FAULTS.get(kind, kind)] += times
+    # The profiles for programs aim at what the programs do, and promise no kind.
+    planned = {*chaos.kinds} & {*ESSENTIAL_FAULTS} if chaos and not experiment.is_of_programs else set()
+    shown = ((kind, times) for kind, times in counts.items() if times or verbose or kind in planned)
+    return Evidence(faults=tuple(shown)).fault_lines()

@@ -1,0 +1,98 @@
+"""The one record of a bug in a user's code, whichever search has found it."""
+
+from __future__ import annotations
+
+import json
+import textwrap
+import tomllib
+from typing import NamedTuple
+
+from playground.debug.stored.saving import origin_of
+from playground.debug.travel.sharing import as_scenario, tidied
+from playground.own_code.plan import Circumstance
+from playground.own_code.sweep import Found
+from playground.search.own_nodes import Counterexample
+from playground.search.stored_story import save_with_story
+from playground.session.recording import Recording, save
+
+NUMBERED = "Its steps name messages by their numbers, so it fits only this version of the code."
+
+
+class Failure(NamedTuple):
+    """A shrunk run in which `check` fails. `sentence` says what went wrong."""
+
+    check: str
+    sentence: str
+    recording: Recording
+    before_settling: Recording
+    """The same without the final healing, after which the code must recover. That may take `settle` (us)."""
+    settle: int
+    circumstances: frozenset[Circumstance]
+    description: str
+    """For the file of a scenario."""
+    trace: Counterexample | Found
+    """Numbered steps from the schedule search, or the faults and the output of a full simulation."""
+    may_fail: tuple[str, ...] = ()
+
+    @classmethod
+    def of_schedule(cls, found: Counterexample) -> Failure:
+        return cls(
+            check=found.check,
+            sentence=found.sentence,
+            recording=found.recording,
+            before_settling=found.before_settling,
+            settle=found.settle,
+            circumstances=_circumstances(found.recording, any(step.kind == "restart" for step in found.told.steps)),
+            description="\n".join((NUMBERED, *found.story)),
+            trace=found,
+        )
+
+    @classmethod
+    def of_simulation(cls, found: Found) -> Failure:
+        smallest, check = found.smallest, found.smallest.check
+        return cls(
+            check=check.name,
+            sentence=check.violations[0].sentence if check.violations else check.detail,
+            recording=smallest.whole or smallest.run,
+            before_settling=smallest.run,
+            settle=smallest.expect.settle,
+            circumstances=_circumstances(smallest.run, bool(smallest.restarted), bool(smallest.faults)),
+            description=textwrap.fill(str(check.violations[0] if check.violations else check.detail), 116),
+            trace=found,
+            may_fail=smallest.expect.may_fail,
+        )
+
+    @property
+    def seed(self) -> int | str | None:
+        """Of the full simulation that has failed first."""
+        return self.trace.first.run.seed if isinstance(self.trace, Found) else None
+
+    def suffix_for(self, path: str) -> str:
+        """The format of a file: `.toml` for a scenario, `.json` for a recording. Only that can keep numbered steps."""
+        usual = ".json" if self.seed is None else ".toml"
+        return next((suffix for suffix in (".json", ".toml") if path.lower().endswith(suffix)), usual)
+
+    def content(self, path: str) -> bytes:
+        """For a file of this name."""
+        if self.suffix_for(path) == ".toml":
+            return self._as_scenario().encode()
+        if isinstance(self.trace, Counterexample):
+            return save_with_story(self.recording, self.trace.told)
+        return save(self.recording, origin_of(self.recording))
+
+    def _as_scenario(self) -> str:
+        title = f"A small run that breaks {self.check}"
+        text = tidied(as_scenario(self.before_settling, title, self.settle, f"{self.description}\n"))
+        if not self.may_fail:
+            return text
+        table = "" if "expect" in tomllib.loads(text) else "\n[expect]\n"  # It is the last one.
+        return f"{text}{table}may_fail = {json.dumps(self.may_fail)}\n"
+
+
+def _circumstances(run: Recording, has_restart: bool, has_faults: bool = True) -> frozenset[Circumstance]:
+    facts: dict[Circumstance, bool] = {
+        "several-servers": len(run.spec.nodes) > 1,
+        "restart": has_restart,
+        "no-fault": not has_faults,
+    }
+    return frozenset(name for name, holds in facts.items() if holds)

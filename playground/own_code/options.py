@@ -1,0 +1,154 @@
+"""What the user has said about a test, on the command line or in a marker, and how much work that allows."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from typing import Literal, NamedTuple
+
+from msgspec import Struct
+
+from playground.io.processes import cores
+from playground.io.ranges import WHOLE
+from playground.search.own_nodes import USUAL_STEPS
+from playground.systems.maelstrom.options import read_changes
+
+SEEDS = 100
+STEPS = 600_000
+SEARCH_TIME, SWEEP_TIME, SHORT_SHRINK_TIME = 18.0, 28.0, 10.0
+"""Real seconds. Unless the user sets a limit, the schedule search ends at the first and the sweep at the second. The
+work on a failure may take the third in addition."""
+SHRINK_TIME = 30.0
+"""Real seconds, if the user has set a limit."""
+ENDLESS = 100_000
+"""So many seeds stand for a sweep that only its time ends."""
+
+
+class Options(Struct, frozen=True, kw_only=True):
+    """The flags of `playground test`, whose help explains them. An empty value leaves the choice to the plan."""
+
+    programs: tuple[str, ...] = ()
+    kind: Literal["node", "programs", ""] = ""
+    nodes: int | None = None
+
+    # How much to try.
+    seed: int | None = None
+    seeds: int = 0
+    time: float = 0.0
+    """Real seconds."""
+    jobs: int = 0
+
+    # The report.
+    to: str | None = None
+    json: str | None = None
+    junit: str | None = None
+    pdb: str | None = None
+    force: bool = False
+    verbose: bool = False
+
+    # Only for a node.
+    workload: str = ""
+    steps: int = 0
+    varied: tuple[str, ...] = ()
+    real_time: bool = False
+
+    # Only for plain programs: their simulation.
+    servers: tuple[str, ...] = ()
+    client: str = ""
+    scenario: str = ""
+    profile: str | None = None
+    services: tuple[str, ...] = ()
+    lossy: bool = False
+    real_timings: bool = False
+    env: tuple[str, ...] = ()
+    topics: tuple[str, ...] = ()
+    input: tuple[str, ...] = ()
+    record: str = ""
+    duration: str = ""
+    restart: bool | None = None
+    spare: tuple[str, ...] = ()
+    test_file: str = ""
+    """Set by the marker `simulated`: the first program only calls a test in this file."""
+
+    # Their properties.
+    acknowledged: str = ""
+    processed: str = ""
+    exactly_once: bool = False
+    in_order: bool = False
+    acquired: str = ""
+    released: str = ""
+    leader: str = ""
+    never: tuple[str, ...] = ()
+    eventually: tuple[str, ...] = ()
+    sometimes: tuple[str, ...] = ()
+    progress: tuple[str, ...] = ()
+    patience: str = ""
+    allow: tuple[str, ...] = ()
+    known: tuple[str, ...] = ()
+    keep_going: bool = False
+
+    @property
+    def node_settings(self) -> dict[str, str]:
+        """The keys and values of `--with`, with the flags that stand for one. Raises BadInput."""
+        flags = {"workload": self.workload, "nodes": self.nodes}
+        return read_changes(",".join(self.varied)) | {key: str(value) for key, value in flags.items() if value}
+
+
+class Limits(NamedTuple):
+    """How much to try. Times are real seconds from the beginning of the examination."""
+
+    jobs: int = 1
+    seed: int = 1
+    """Of the schedule search."""
+    steps: int = USUAL_STEPS
+    search_time: float = math.inf
+    search_cpu: float = math.inf
+    """The processor time of all its processes together."""
+    seeds: Sequence[int] = ()
+    """Of the sweep."""
+    sweep_time: float = math.inf
+    """The sweep takes no further seed after this time."""
+    shrink_time: float = SHRINK_TIME
+    """For each failure of the sweep."""
+    known: tuple[str, ...] = ()
+    keeps_going: bool = False
+    total_time: float = math.inf
+    """If it is finite, runs are broken off at the end of their phase, and the work on a failure at this time."""
+    more_time: str = ""
+    """The advice for work that was broken off."""
+
+    def after(self, spent: float) -> Limits:
+        """What is left after so many seconds. The search and the sweep both give some."""
+        if self.total_time == math.inf or not self.sweep_time:
+            return self
+        left = max(0.0, self.sweep_time - spent)
+        search_time = self.search_time * left / self.sweep_time
+        return self._replace(search_time=search_time, sweep_time=left, total_time=self.total_time - spent)
+
+
+def limits_of(options: Options, are_programs: bool, untimed: str) -> Limits:
+    """The whole test takes 40 s at most, unless the user asks for a time or for an amount of work.
+
+    `untimed` is the user's command without `--time`.
+    """
+    first = 1 if options.seed is None else options.seed
+    seconds = options.time
+    is_one_run = options.seed is not None and are_programs
+    count = options.seeds or (ENDLESS if seconds else 1 if is_one_run else SEEDS)
+    is_usual = not (seconds or options.seeds or options.keep_going or is_one_run)
+    sweep_time = seconds or (SWEEP_TIME if is_usual else math.inf)
+    shrink_time = SHORT_SHRINK_TIME if is_usual else SHRINK_TIME
+    for_a_failure = min(max(seconds / 3, SHORT_SHRINK_TIME), 2 * SHRINK_TIME)
+    return Limits(
+        jobs=options.jobs or cores(),
+        seed=first,
+        steps=options.steps or (int(WHOLE.most) if seconds else STEPS),
+        search_time=seconds / 2 if seconds else math.inf if options.steps else SEARCH_TIME,
+        seeds=range(first, first + count),
+        sweep_time=sweep_time,
+        shrink_time=shrink_time,
+        known=options.known,
+        keeps_going=options.keep_going,
+        total_time=math.inf if options.steps and not seconds else sweep_time + for_a_failure,
+        more_time=f"give it more time: {untimed} --time {math.ceil(max(seconds, SWEEP_TIME) / 6)}min",
+    )

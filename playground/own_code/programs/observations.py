@@ -1,0 +1,74 @@
+"""What a dry run shows of plain programs."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass, field
+
+from playground.checks.histories.history import Operation
+from playground.own_code.programs.elections import Proposal
+from playground.own_code.programs.setup import CLIENTS, Setup
+from playground.own_code.programs.transcript import Printed
+from playground.runs.lives import Life
+
+STEADY = 4
+"""A program that was heard so often, and until the end, is expected to go on."""
+PATTERNS = ("acknowledged", "processed", "acquired")
+"""They must match without faults. A leader may release its lock only after one."""
+CALL = "promise: "
+"""Begins the line that a call of `cluster_playground.promises` prints."""
+
+
+@dataclass
+class ProgramObservations:
+    """Plain data, which `DryRun` fills in, so that a plan can be tested without a simulation. Times are in us."""
+
+    programs: tuple[str, ...]
+    """Their nodes, without those of the `client`."""
+    servers: tuple[str, ...] = ()
+    """The nodes of those that the user has called servers."""
+    has_services: bool = False
+    has_elections: bool = False
+    """Whether their syntax trees have the variables of an election."""
+    now: int = 0
+    turns: int = 0
+    lines: list[Printed] = field(default_factory=list)
+    lives: list[tuple[str, Life]] = field(default_factory=list)
+    ended: dict[str, int] = field(default_factory=dict)
+    """By node: when its program has ended, also by failing. A run must not stop before it gets that far."""
+    has_crashed: bool = False
+    talk: dict[str, list[int]] = field(default_factory=dict)
+    """By node: the looks before which its program was heard, or answered by a service."""
+    leader: Proposal | None = None
+    """The user's pattern of leaders or else ours, once a line has matched it."""
+    operations: tuple[Operation, ...] = ()
+    functions: tuple[str, ...] = ()
+    """The requests for which the `client` has functions."""
+    unreal_timeouts: tuple[str, ...] = ()
+    """As `Gateway.unreal_timeouts`, for all programs."""
+
+    @property
+    def listeners(self) -> set[str]:
+        """The nodes whose programs have opened a port."""
+        return {node for node, life in self.lives if any(address.is_bound for address in life.addresses)}
+
+    @property
+    def first_talk(self) -> int | None:
+        """When a program was first heard. The `client` is ours to start, so it does not count."""
+        return min((times[0] for node, times in self.talk.items() if node not in CLIENTS), default=None)
+
+    @property
+    def first_success(self) -> int | None:
+        """When a write of the `client` has first succeeded."""
+        writes = (call for call in self.operations if call.f == "put" and call.outcome == "ok")
+        return min((write.ended_at or 0 for write in writes), default=None)
+
+    def silent_patterns(self, setup: Setup) -> list[str]:
+        """The keys of the patterns for records and locks that no line has matched."""
+        given = ((key, setup.promises.get(key)) for key in PATTERNS)
+        printed = [line.text for line in self.lines if line.by_program]
+        return [key for key, pattern in given if pattern and not any(re.search(pattern, text) for text in printed)]
+
+    def has_called(self, name: str = "") -> bool:
+        """Whether a program has called this function of `promises`, or any."""
+        return any(f"{CALL}{name}" in line.text for line in self.lines)

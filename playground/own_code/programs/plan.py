@@ -1,0 +1,193 @@
+"""The plan for plain programs: what to check, and for how long. Nothing runs here."""
+
+from __future__ import annotations
+
+import re
+
+from msgspec.structs import replace
+
+from algorithms.units import MS, SECOND
+from playground.checks.evidence import Remark
+from playground.io.errors import BadInput
+from playground.io.escaping import brief
+from playground.io.wording import listed
+from playground.own_code.plan import Choice, Plan
+from playground.own_code.programs.observations import ProgramObservations
+from playground.own_code.programs.patterns import job_verbs, processed_pattern
+from playground.own_code.programs.peers import more_to_check, with_lasting_progress
+from playground.own_code.programs.setup import Setup
+from playground.runs.run import LOOK
+from playground.session.language import write_duration
+from playground.session.plugin.registry import system_of
+
+OF_RECORDS = ("at-least-once", "at-most-once", "in-order")
+NO_PROPERTIES = ("ends", "patience")
+SWITCHED_ON_BY = {
+    "always": ("never", "always"),
+    "eventually": ("eventually",),
+    "ends": ("ends",),
+    "progress": ("progress", "talking"),
+    "at-most-once": ("exactly_once",),
+    "in-order": ("in_order",),
+    "one-holder": ("acquired",),
+}
+"""By check: the settings, and the calls of `promises`, that give it something to look at."""
+CLIENT = Choice(
+    "client",
+    "there is a client",
+    "get must return exactly what put has stored, or None, and both must raise an error if they fail",
+    "--allow linearizable",
+    suspect_in="no-fault",
+    checks=("linearizable",),
+)
+SUPERVISOR = Choice(
+    "restart",
+    "a crash would hide what happens to the data",
+    "a program that crashes is restarted",
+    "--no-restart",
+    narrows=True,
+)
+
+
+def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
+    """Complete the plan under which the programs were observed. Raises BadInput for a flag that can check nothing."""
+    given, is_queue = plan.setup, _is_task_queue(plan.setup, seen)
+    plan = _doubting_one_server(plan, seen)
+    if given.input:
+        plan = _checking_input(plan, seen)
+    if is_queue:
+        plan = _checking_jobs(plan, seen)
+    if not seen.has_crashed:
+        _refuse_silent_patterns(given, seen)
+        plan = _with_incomplete_properties(plan, seen)
+    if given.client:
+        plan = plan.choosing(CLIENT)
+    is_stated = any(value for key, value in plan.setup.promises.items() if key not in NO_PROPERTIES)
+    has_properties = seen.has_called() or is_stated or bool(given.client)
+    # Most services leave a lost connection to their supervisor.
+    are_services = not seen.ended and not given.is_cluster and not given.promises.get("ends")
+    if has_properties and (is_queue or are_services) and given.restart is None:
+        plan = plan.choosing(SUPERVISOR).with_setup(restart=True)
+    plan = with_lasting_progress(_with_duration(plan, seen), seen, has_properties)
+    if not has_properties and not given.names and not any(choice.narrows for choice in plan.choices):
+        reason, what = "no property was stated", "no result is checked"
+        plan = plan.choosing(Choice("properties", reason, what, more_to_check(given), narrows=True))
+    return replace(plan, checks=_checks(plan.setup, seen))
+
+
+def _states(setup: Setup, seen: ProgramObservations, *keys: str) -> bool:
+    """Whether a setting, or a call of `promises`, has one of these names."""
+    return any(setup.promises.get(key) or seen.has_called(key) for key in keys)
+
+
+def _checks(setup: Setup, seen: ProgramObservations) -> tuple[str, ...]:
+    is_on = {check: _states(setup, seen, *keys) for check, keys in SWITCHED_ON_BY.items()} | {
+        "no-crash": not setup.restart,
+        "linearizable": bool(setup.client),
+        "at-least-once": _states(setup, seen, "acknowledged", "input"),
+    }
+    return tuple(check for check in is_on if is_on[check])
+
+
+def _doubting_one_server(plan: Plan, seen: ProgramObservations) -> Plan:
+    """Forbid a pass if several addresses lead to one service. Redlock would take them for independent servers."""
+    for adapter in (system_of(system).load_adapter() for system in plan.setup.systems()):
+        if not adapter.route:
+            continue
+        for _, life in seen.lives:
+            tried = [address for address in life.addresses if not address.is_bound]
+            ports = range(adapter.port, adapter.port + (plan.setup.nodes or 1))
+            near = [f"{address.host}:{address.port}" for address in tried if address.port in ports]
+            if len(near) > 1:
+                fact = f"{listed(near)} all lead to one {adapter.protocol}, not to {len(near)} independent ones"
+                advice = "a lock over several cannot be tested here"
+                plan = plan.remarking(Remark("one-server", fact, advice), forbids_a_pass=True)
+    return plan
+
+
+def _with_duration(plan: Plan, seen: ProgramObservations) -> Plan:
+    """The programs that have ended must end in every run, and the faults come while they work."""
+    setup = plan.setup
+    is_timed = setup.duration or setup.input or setup.scenario or setup.is_cluster
+    if not seen.ended:
+        what = f"each run has {len(setup.window) / SECOND:g} s of faults"
+        choice = Choice("duration", "no program ends by itself", what, "--duration TIME", is_announced=True)
+        return plan if is_timed else plan.choosing(choice)
+    took = max(seen.ended.values()) - setup.start
+    if not seen.has_crashed:
+        reason = f"the dry run has ended within {took / SECOND:.1f} s"
+        what = f"in every run, {listed(sorted(seen.ended))} must come to an end"
+        plan = plan.choosing(Choice("ends", reason, what, "--allow eventually", is_announced=True))
+    ends = [*dict.fromkeys((*setup.promises.get("ends", ()), *seen.ended))]
+    plan = plan.demanding(ends=ends, run_time=write_duration(took))
+    return plan if is_timed else plan.with_setup(duration=max(took - setup.warm_up - LOOK // 2, 10 * MS))
+
+
+def _is_task_queue(setup: Setup, seen: ProgramObservations) -> bool:
+    """Whether some programs end and others go on working, on a service that has only one address.
+
+    While that address leads nowhere, a sender has no other server to try. Its crash would hide what happens to jobs.
+    """
+    has_one_address = any(system_of(system).load_adapter().route for system in setup.systems())
+    has_both = set() < {*seen.ended} < {*setup.program_nodes()}
+    return has_one_address and has_both and not seen.has_crashed and not setup.promises.get("ends")
+
+
+def _checking_jobs(plan: Plan, seen: ProgramObservations) -> Plan:
+    """Every job must be done, unless the user has said anything about records."""
+    if _states(plan.setup, seen, "acknowledged", "processed"):
+        return plan
+    flag = "--acknowledged PATTERN --processed PATTERN"
+    if (verbs := job_verbs(seen.lines, seen.ended)) is None:
+        return plan.choosing(_unnoticed_loss('the programs print no lines like "sent ID" and "shipped ID"', flag))
+    sent, done = verbs
+    what = f'a job is accepted at a line like "{brief(sent.example, 100)}", and done at "{brief(done.example, 100)}"'
+    plan = plan.choosing(_read_from_output("both sides name the same jobs", what, flag))
+    return plan.demanding(acknowledged=sent.pattern, processed=done.pattern)
+
+
+def _checking_input(plan: Plan, seen: ProgramObservations) -> Plan:
+    """The input must be processed, if it can be seen when it is."""
+    if not _states(plan.setup, seen, "processed"):
+        flag = "--processed PATTERN"
+        if (found := processed_pattern(seen.lines, plan.setup.record)) is None:
+            return plan.choosing(_unnoticed_loss("no line of output names a record", flag))
+        pattern, example = found
+        what = f'a record counts as processed at a line like "{brief(example, 100)}"'
+        plan = plan.choosing(_read_from_output("the output names the records", what, flag)).demanding(processed=pattern)
+    return plan.demanding(input=plan.setup.input)
+
+
+def _read_from_output(reason: str, what: str, flag: str) -> Choice:
+    return Choice("records", reason, what, flag, is_announced=True, suspect_in="no-fault", checks=OF_RECORDS)
+
+
+def _unnoticed_loss(reason: str, flag: str) -> Choice:
+    return Choice("records", reason, "a loss goes unnoticed", flag, narrows=True)
+
+
+def _with_incomplete_properties(plan: Plan, seen: ProgramObservations) -> Plan:
+    """Point out half a property, which checks nothing. Raises BadInput if an option needs the other half."""
+    promises = plan.setup.promises
+    sees_work, sees_input = _states(plan.setup, seen, "processed"), _states(plan.setup, seen, "acknowledged", "input")
+    for key, option in (("exactly_once", "--exactly-once"), ("in_order", "--in-order")):
+        if promises.get(key) and not sees_work:
+            raise BadInput(f"nothing says when a record is processed, which {option} needs; add --processed")
+    if promises.get("in_order") and not sees_input:
+        raise BadInput("nothing says in which order records are sent, which --in-order needs; add --acknowledged")
+    if sees_work and not sees_input and not promises.get("exactly_once"):
+        plan = plan.choosing(_unnoticed_loss("no record is acknowledged", "--acknowledged PATTERN"))
+    if (released := promises.get("released")) and not any(re.search(released, line.text) for line in seen.lines):
+        plan = plan.remarking(Remark("unmatched", "without faults, no line matches the pattern of released"))
+    return plan
+
+
+def _refuse_silent_patterns(setup: Setup, seen: ProgramObservations) -> None:
+    """Raise BadInput for a pattern that no line matches. With a typing error, its check would pass for ever."""
+    for key in seen.silent_patterns(setup):
+        last = next((line.text for line in reversed(seen.lines) if line.by_program), "")
+        example = f'the last one is "{brief(last, 100)}"' if last else "the programs print nothing"
+        waited = f"in {(seen.now - setup.start) / SECOND:.0f} s without faults"
+        longer = "" if {*seen.programs} <= {*seen.ended} else "; if it comes later, add --patience 10min"
+        sentence = f'{waited}, no line matches the pattern of {key}, "{brief(setup.promises[key])}"'
+        raise BadInput(f"{sentence}; {example}{longer}")
