@@ -146,7 +146,6 @@ class PlaygroundApp(App[int]):
             await self.main.controls.mounts.settled()
         if isinstance(event, events.Key):
             self.main.inquiry.background.give_way()
-            self.main.run.give_way()
             event = self.main.as_meant(event)
         key = event.key if isinstance(event, events.Key) and not event.is_forwarded else ""
         if key and self._is_in_a_pane and await self._check_bindings(key):

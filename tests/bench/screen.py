@@ -53,6 +53,15 @@ One().run()
 """
 FRAME = "import asyncio, screen; print(asyncio.run(screen.frame(None, {key!r}, {frames})))"
 KEYS = "import asyncio, screen; print(asyncio.run(screen.key_to_paint(100)))"
+FIRST_KEYS = """
+import asyncio, random, screen
+class Pausing(random.Random):
+    def uniform(self, *usual):
+        return super().uniform(0.6, 1.0)
+screen.Random = Pausing
+print(asyncio.run(screen.key_to_paint(80)))
+"""
+"""Each key follows a pause, in which the screen may have begun other work. Older benchmarks have no option for it."""
 AS_IF_IDLE = """
 import selectors, time
 waited, select = 0.0, selectors.DefaultSelector.select
@@ -244,10 +253,11 @@ def first_paint(arguments: tuple[str, ...], *words: bytes, folder: str | None = 
 def keys(before: str | None) -> Iterator[tuple[str, float, str, float | None]]:
     """On the real clock, and on one that leaves out the time in which other processes have the core."""
     for clock, prelude in (("", ""), (", as if idle", AS_IF_IDLE)):
-        name = f"from a key to its picture at full speed, p95{clock}"
-        yield name, printed(str(Path(__file__).parents[2]), prelude + KEYS)[0], "ms", 33
-        if before:
-            yield f"{name}, before", printed(before, prelude + KEYS)[0], "ms", None
+        for which, program in (("a key", KEYS), ("the first key after a pause", FIRST_KEYS)):
+            name = f"from {which} to its picture at full speed, p95{clock}"
+            yield name, printed(str(Path(__file__).parents[2]), prelude + program)[0], "ms", 33
+            if before:
+                yield f"{name}, before", printed(before, prelude + program)[0], "ms", None
     yield "a paused screen's share of a processor", asyncio.run(paused()), "%", 1
 
 

@@ -5,6 +5,8 @@ from __future__ import annotations
 import json
 import zlib
 from base64 import b64decode
+from contextlib import closing
+from itertools import count
 from pathlib import Path
 from random import Random
 
@@ -140,30 +142,23 @@ def test_the_previous_fault_is_found_however_many_keyframes_ago_it_was() -> None
     assert found == [3 * SECOND, 3 * SECOND, SECOND // 2]
 
 
-def test_spare_time_pays_for_no_keyframe_while_keys_are_pressed(monkeypatch: pytest.MonkeyPatch) -> None:
-    """On this clock a keyframe takes 0.1 s, and the world's work takes no time."""
-    kept = []
-    monkeypatch.setattr(live, "perf_counter", lambda: 0.1 * len(kept))
-    monkeypatch.setattr(live, "TIME_PER_KEYFRAME", 7)
-    monkeypatch.setattr(live, "QUICK_REPLAY", 0)
-    monkeypatch.setattr(LiveRun, "keep", lambda run: kept.append(run.now) is None)
-    run = fresh(Spec(), 1, Pace(1.0))
-    run.put_off_keyframes(0)
-
-    def kept_in_two_seconds(with_keys: bool) -> int:
-        before = len(kept)
-        for _ in range(20):
-            if with_keys:
-                run.give_way()
-            run.advance(0.1)
-            while not run.work(600):
-                pass
-        return len(kept) - before
-
-    assert kept_in_two_seconds(with_keys=False) >= 2
-    assert kept_in_two_seconds(with_keys=True) == 0
-    assert kept_in_two_seconds(with_keys=False) >= 2
-    run.close()
+@pytest.mark.parametrize("command", ["", "kill n2"])
+def test_a_keyframe_is_made_in_steps_and_given_up_if_a_command_comes_between(command, monkeypatch):
+    """On this clock, each call of `work` has time for one step."""
+    monkeypatch.setattr(live, "perf_counter", count().__next__)
+    with closing(fresh(Spec(), 1, Pace(1.0))) as run:
+        run.advance(2.0)
+        while not run.is_keeping:
+            run.work(1.5)
+        at = run.now
+        for _ in range(10):
+            run.work(1.5)
+        assert (run.is_keeping, run.now, run.branches.keyframes.kept) == (True, at, [])
+        if command:
+            run.do(command)
+        while run.is_keeping:
+            run.work(1.5)
+        assert [each.at for each in run.branches.keyframes.kept] == ([] if command else [at])
 
 
 async def test_a_line_typed_during_a_jump_acts_at_its_end_and_undoes_nothing() -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
+from playground.debug.travel.keyframes import progress_of
 from tui.dashboard import layout
 from tui.dashboard.about import draw_about
 from tui.dashboard.charts import draw_charts
@@ -13,7 +14,7 @@ from tui.dashboard.header import draw_header
 from tui.dashboard.lanes import draw_lanes
 from tui.dashboard.machines import draw_machines
 from tui.dashboard.node import draw_node
-from tui.dashboard.picture import Picture, Viewpoint, machines_of, progress_of, topology_on_screen
+from tui.dashboard.picture import Picture, Viewpoint, machines_of, topology_on_screen
 from tui.dashboard.spotlight import draw_spotlight
 from tui.dashboard.tabs import draw_tabs
 from tui.dashboard.telling import draw_telling

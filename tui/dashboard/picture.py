@@ -9,6 +9,7 @@ from msgspec import Struct, field
 from msgspec.structs import replace
 
 from algorithms.machine import Record, counted
+from playground.debug.travel.keyframes import progress_of
 from playground.runs.topology import Topology, topology_of
 from playground.session.plugin.adapter import WithClients
 from playground.session.plugin.followed import Followed, Tone
@@ -207,11 +208,6 @@ class Picture(Struct, frozen=True):
     def called(self, service: str) -> str:
         """The service's name in a heading."""
         return self.run.monitor.title(service).removeprefix("the ")
-
-
-def progress_of(session: Session) -> tuple[int, ...]:
-    """Numbers of which at least one changes whenever the world does."""
-    return session.world.now, session.world.turns, len(session.interventions)
 
 
 def machines_of(session: Session) -> dict[str, Machine]:

@@ -44,8 +44,10 @@ class Driver:
     def frame(self) -> None:
         """Start the next frame."""
         now = perf_counter()
-        seconds, self._last = min(now - self._last, LONGEST_FRAME), now
-        self.run.advance(seconds)
+        seconds = min(now - self._last, LONGEST_FRAME)
+        if not self.run.is_keeping:  # The world gets the time of these frames when the keyframe is done.
+            self._last = now
+            self.run.advance(seconds)
         self._left = SHARE * seconds
         self._plan()
 

@@ -6,6 +6,7 @@ complete, and replays identically. This module knows nothing of Textual.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import replace
 from functools import cached_property, partial
 from math import inf
@@ -17,7 +18,7 @@ from algorithms.machine import Record
 from nodes.observation import Lost, Observation, Turn
 from playground.debug.travel.branches import Branches
 from playground.debug.travel.chronicle import Chronicle
-from playground.debug.travel.keyframes import Contents, Keyframe
+from playground.debug.travel.keyframes import Contents, Draft, Keyframe, parts_of, progress_of
 from playground.runs.story.monitor import Monitor
 from playground.runs.story.steps import NextStep
 from playground.session.events.happening import Happening
@@ -52,10 +53,10 @@ TIME_PER_KEYFRAME = 7
 """The next keyframe waits until the run has gone on this many times as long as the last one took to make."""
 QUICK_REPLAY = 0.11
 """Real seconds of the world's work between two keyframes, where there is time for them. Going back repeats it."""
-BETWEEN_KEYS = 0.5
-"""Real seconds after a key in which the next one is expected."""
 FEWEST_TURNS = 500
 """Between two keyframes. A slow-motion run spends its time between turns, and needs none for that."""
+UNPICKLABLE = (PicklingError, TypeError, AttributeError)
+"""What pickling another package's watcher may raise. Going back then starts at time 0."""
 
 
 class LiveRun:
@@ -98,7 +99,7 @@ class LiveRun:
         self._contents: Contents = {}
         self._time_until_keyframe = self._work_until_keyframe = 0.0
         """Real seconds: in all, and of the world's work."""
-        self._expects_keys_for = 0.0
+        self._keeping: Iterator[bool] | None = None
         self.pace, self.paused = pace, paused
         self.stops = Stops()
         self.rushing_to: int | None = None
@@ -206,34 +207,57 @@ class LiveRun:
             branch.extend_to(self.session)
             branch.violation = self.verdict.violation
 
-    def _keep_keyframe(self) -> None:
-        """Keep one if it is due. Where the run has been before, there are some already."""
+    def _begin_keyframe(self) -> None:
+        """Begin one if it is due. Where the run has been before, there are some already."""
         if max(self._time_until_keyframe, self._work_until_keyframe) > 0 or not self.can_go_back:
             return
-        keyframes, began = self.branches.keyframes, perf_counter()
         known = self.branches.current.interventions if self.is_past else self.session.interventions
-        last = keyframes.before(self.end, known)
-        is_due = self.session.world.turns >= (last.turns if last is not None else 0) + FEWEST_TURNS
-        is_impossible = is_due and not self.keep()
-        self._time_until_keyframe = TIME_PER_KEYFRAME * (perf_counter() - began)
-        self._work_until_keyframe = inf if is_impossible else min(QUICK_REPLAY, self._time_until_keyframe)
+        last = self.branches.keyframes.before(self.end, known)
+        if self.session.world.turns >= (last.turns if last is not None else 0) + FEWEST_TURNS:
+            self._keeping, self._time_until_keyframe = self._keyframe_steps(), 0.0
+            self._continue_keyframe(self._keeping)
 
-    def give_way(self) -> None:
-        """A key was pressed. A keyframe would hold up the next key, so spare time pays for none until the keys stop."""
-        self._expects_keys_for = BETWEEN_KEYS
+    def _continue_keyframe(self, steps: Iterator[bool]) -> None:
+        began = perf_counter()
+        try:
+            self._keeping = steps if next(steps, False) else None
+        except UNPICKLABLE:
+            self._keeping, self._work_until_keyframe = None, inf
+            return
+        self._time_until_keyframe += TIME_PER_KEYFRAME * (perf_counter() - began)
+        self._work_until_keyframe = min(QUICK_REPLAY, self._time_until_keyframe)
+
+    def _keyframe_steps(self) -> Iterator[bool]:
+        """Keep a keyframe in steps of a few milliseconds. In one piece, it would hold up a key for several frames.
+
+        It is given up if a command changes the world between two steps.
+        """
+        draft, moment = Draft((Display, Happening), self._contents), progress_of(self.session)
+        for part in (*parts_of(self.session.world), *self.watchers, self.log):
+            draft.write(part)
+            yield True
+            if progress_of(self.session) != moment:
+                return
+        keyframe = Keyframe(self.session, (self.log, self.watchers, self.monitor), draft=draft)
+        yield True
+        self.branches.keyframes.add(keyframe)
+
+    @property
+    def is_keeping(self) -> bool:
+        """Whether the world waits for a keyframe that `work` has begun."""
+        return self._keeping is not None
 
     def put_off_keyframes(self, seconds: float) -> None:
         """Keep no keyframe until the world has run for this many more real seconds."""
+        self._keeping = None
         self._work_until_keyframe += seconds
 
     def keep(self) -> bool:
-        """Keep a keyframe of this moment. Returns False if another package's watcher cannot be pickled."""
-        onlookers = self.log, self.watchers, self.monitor
+        """Keep a keyframe of this moment at once. Returns False if the run cannot be pickled."""
         try:
-            self.branches.keyframes.add(Keyframe(self.session, onlookers, (Display, Happening), self._contents))
-        except (PicklingError, TypeError, AttributeError):
-            return False  # Going back then starts at time 0.
-        return True
+            return all(self._keyframe_steps())
+        except UNPICKLABLE:
+            return False
 
     @property
     def failure(self) -> BaseException | None:
@@ -252,9 +276,8 @@ class LiveRun:
         self.real_speed = (world.now - self._frame_began_at) / (seconds * 1e6) if seconds > 0 else 0.0
         self.behind = not self.standing and self._goal is not None and world.now < self._goal
         had_time_to_spare = not self.behind and self._goal is not None
-        if had_time_to_spare and self._expects_keys_for <= 0:
+        if had_time_to_spare:
             self._time_until_keyframe -= seconds
-        self._expects_keys_for -= seconds
         self._shortfall.note(self.pace.speed, self.real_speed, seconds)
         self._frame_began_at = world.now
         if self.rushing_to is not None and world.now >= self.rushing_to:
@@ -335,16 +358,25 @@ class LiveRun:
             began = perf_counter()
             if began >= end:
                 return False
-            before, is_at_horizon = self.now, self.pump.run(end - began)
-            took = perf_counter() - began
-            self._stride.learn(self.now - before, took, is_jump=seconds >= MOMENT)
-            self._work_until_keyframe -= took
-            self._time_until_keyframe -= took
-            if is_at_horizon and not self.closed:
-                self._keep_keyframe()
-            if is_at_horizon and not self._go_on():
+            if self._keeping is not None:
+                self._continue_keyframe(self._keeping)
+            elif not self._run_slice(end - began, is_jump=seconds >= MOMENT):
+                continue
+            elif not self.closed:
+                self._begin_keyframe()
+            if not self.is_keeping and not self._go_on():
                 return True
         return True
+
+    def _run_slice(self, seconds: float, is_jump: bool) -> bool:
+        """Returns whether the world has reached its horizon."""
+        before, began = self.now, perf_counter()
+        is_at_horizon = self.pump.run(seconds)
+        took = perf_counter() - began
+        self._stride.learn(self.now - before, took, is_jump=is_jump)
+        self._work_until_keyframe -= took
+        self._time_until_keyframe -= took
+        return is_at_horizon
 
     def _go_on(self) -> bool:
         """The world has reached its horizon: let the story act, then raise the horizon. Returns False at the goal."""

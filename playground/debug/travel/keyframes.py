@@ -10,7 +10,7 @@ from __future__ import annotations
 import pickle
 import zlib
 from collections import deque
-from collections.abc import Callable, Collection, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from copy import copy
 from enum import Enum
 from functools import cache, cached_property
@@ -21,6 +21,7 @@ from sys import getsizeof
 from typing import Any, NamedTuple
 
 from algorithms.machine import Record
+from nodes.world import World
 from playground.io.garbage import without_collector
 from playground.session.plugin.system import System
 from playground.session.recording import Intervention
@@ -163,10 +164,47 @@ class _Reader(pickle.Unpickler):
         return self._shared[place]
 
 
+class Draft:
+    """The pickle of a keyframe while it is written. Parts can go in ahead of the whole, which then only refers to them.
+
+    That spreads the work over many short calls. No part may change until the keyframe is made.
+    """
+
+    def __init__(self, constant: tuple[type, ...] = (), contents: Contents | None = None) -> None:
+        self._file, self._contents = BytesIO(), {} if contents is None else contents
+        self._writer = _Writer(self._file, (Record, System, Enum, *constant), self._contents)
+
+    def write(self, part: object) -> None:
+        with without_collector():
+            self._writer.dump(part)
+
+    def finish(self, whole: object) -> tuple[bytes, list[Any]]:
+        """The compressed pickles, of which `whole` is the last, and the objects that they leave out."""
+        with without_collector():
+            self._writer.dump(whole)
+            self._writer.clear_memo()
+        self._contents.clear()
+        self._contents.update(self._writer.after)
+        return zlib.compress(self._file.getvalue(), 1), self._writer.shared
+
+
+def progress_of(session: Session) -> tuple[int, ...]:
+    """Numbers of which at least one changes whenever the world does."""
+    return session.world.now, session.world.turns, len(session.interventions)
+
+
+def parts_of(world: World) -> Iterator[object]:
+    """The world in small parts for a `Draft`. Each comes after those that it contains."""
+    for node in world.nodes.values():
+        yield from (*node.machines.values(), node.disk)
+    yield from (*world.network.links_from.values(), *world.nodes.values(), world)
+
+
 class Keyframe:
     """A session and its `onlookers` at the instant `at` (us). Objects of the `constant` types are not copied.
 
-    It shares what it can with the keyframe that was last given the same `contents`, which it updates.
+    It shares what it can with the keyframe that was last given the same `contents`, which it updates. A `draft`
+    brings its own `constant` and `contents`.
     """
 
     def __init__(
@@ -175,20 +213,14 @@ class Keyframe:
         onlookers: object = None,
         constant: tuple[type, ...] = (),
         contents: Contents | None = None,
+        draft: Draft | None = None,
     ) -> None:
         self.at, self.turns = session.world.now, session.world.turns
         self.interventions = tuple(session.interventions)
         self._kept = session.kept
-        bare, file = copy(session), BytesIO()
+        bare = copy(session)
         bare.kept = {}
-        writer = _Writer(file, (Record, System, Enum, *constant), contents or {})
-        with without_collector():
-            writer.dump((bare, onlookers))
-            writer.clear_memo()
-        self._content, self._shared = zlib.compress(file.getvalue(), 1), writer.shared
-        if contents is not None:
-            contents.clear()
-            contents.update(writer.after)
+        self._content, self._shared = (draft or Draft(constant, contents)).finish((bare, onlookers))
 
     @cached_property
     def size(self) -> int:
@@ -210,7 +242,11 @@ class Keyframe:
     def restore(self) -> tuple[Session, Any]:
         """A new session in that state, and a copy of the onlookers, which the caller has to attach to its world."""
         with without_collector():
-            session, onlookers = _Reader(BytesIO(zlib.decompress(self._content)), self._shared).load()
+            content = zlib.decompress(self._content)
+            reader = _Reader(file := BytesIO(content), self._shared)
+            while file.tell() < len(content):
+                last = reader.load()
+        session, onlookers = last
         session.kept = self._kept
         session.attach_ledgers()
         return session, onlookers
