@@ -142,8 +142,9 @@ async def test_clicks_type_an_answer_and_close_the_console() -> None:
 async def test_an_answer_is_typed_below_its_question_and_the_key_that_goes_on_places_it() -> None:
     body = "```predict\nHow many follow?\nanswer {count(follower(raft))}\n```\n\n```run\nwait 1s\n```\n"
     async with reading(written(body)) as reader:
+        assert "How many follow? Your bet: [______] Press Enter or a digit" in reader.sees
         await reader.press("n", "1")
-        assert ("How many follow?" in reader.sees, "Your bet: 1_" in reader.sees) == (True, True)
+        assert ("How many follow?" in reader.sees, "Your bet: [1_____]" in reader.sees) == (True, True)
         assert "again" not in reader.sees
         await reader.press("n")
         assert reader.screen.lesson.player.bets == {0: "1"}
@@ -171,6 +172,18 @@ async def test_the_first_lesson_follows_its_write_until_the_page_turns() -> None
 # ---------------------------------------------------------------- every sentence is seen
 
 
+def assert_the_text_comes_first(reader, seen):
+    """The steps and the question are in sight, and a bet is offered, only after all of the page's text."""
+    player, tutor = reader.screen.lesson.player, reader.screen.lesson.view.tutor
+    is_open = player.asked is not None and not tutor.is_before_question
+    if is_open or any(player.say(label) in reader.sees for label in ("runs-next", "predict", "quiz")):
+        assert [word for word in words_of(player.page.text) if word not in seen] == []
+
+
+def words_of(text):
+    return re.findall(r"[A-Za-z0-9]+|[\u4e00-\u9fff]", re.sub(r"```\w+", "", text))
+
+
 async def never_shown(sitting: Sitting, size: tuple[int, int], key: tuple[str, ...] = ("n",)) -> list[tuple[int, str]]:
     """Play with one key. Returns the words of each page that were never in sight; a Chinese word is one character."""
     wanted: dict[tuple[int, str], None] = {}
@@ -180,9 +193,10 @@ async def never_shown(sitting: Sitting, size: tuple[int, int], key: tuple[str, .
         while True:
             page, tutor = player.number + (player.stage is Stage.OVER), reader.screen.lesson.view.tutor
             assert reader.screen.region.contains_region(tutor.region)
-            text = re.sub(r"```\w+", "", " ".join(each.text for part in sheet(player, True) for each in part))
-            wanted |= {(page, word): None for word in re.findall(r"[A-Za-z0-9]+|[\u4e00-\u9fff]", text)}
+            text = " ".join(each.text for part in sheet(player, True) for each in part)
+            wanted |= {(page, word): None for word in words_of(text)}
             seen[page] = seen.get(page, "") + "".join(reader.sees.split())
+            assert_the_text_comes_first(reader, seen[page])
             if player.stage is Stage.OVER and not tutor.has_more:
                 return [(page, word) for page, word in wanted if word not in seen[page]]
             await reader.press(*key)
@@ -199,6 +213,27 @@ async def test_a_word_that_is_scrolled_past_is_found() -> None:
     assert (0, "17") in await never_shown(written(LONG), (80, 24), ("end", "n"))
 
 
+async def test_a_digit_scrolls_on_until_the_question_is_in_sight():
+    async with reading(written(LONG + ASK), (80, 24)) as reader:
+        while "What do you expect?" not in reader.sees:
+            assert " bet " not in reader.sees
+            await reader.press("1")
+            assert reader.screen.lesson.player.bets == {}
+        await reader.press("home", "1")
+        assert reader.screen.lesson.player.bets == {0: "1"}
+
+
+async def test_a_page_breaks_between_paragraphs():
+    async with reading(written(f"{'Many words. ' * 30}The end.\n\n" * 6), (80, 24)) as reader:
+        assert "The end. ... n more" in reader.sees
+
+
+async def test_a_goal_shows_the_commands_that_were_told_in_sentences():
+    async with reading(written(f"```run\nkill n4\nkill n5\nwait 1ms\n```\n{AIM}")) as reader:
+        await reader.press("n")
+        assert "has used: > kill n5 > wait 1ms Your turn" in reader.sees
+
+
 TRANSLATED = [(name, "zh") for name in names() if (Course().folder / "zh" / f"{name}.toml").exists()]
 
 
@@ -209,11 +244,11 @@ async def test_every_word_of_every_lesson_is_seen(name: str, language: str, size
     assert await never_shown(Sitting(Course(None, language), name), size) == []
 
 
-async def test_keys_scroll_under_the_question_and_alternate_with_the_cluster() -> None:
+async def test_keys_scroll_to_the_question_and_alternate_with_the_cluster() -> None:
     async with reading(written(LONG + ASK), (80, 24)) as reader:
         for key, is_top in (("pagedown", False), ("pageup", True), ("space", False), ("home", True), ("end", False)):
             await reader.press(key)
-            assert ("Sentence 0" in reader.sees, "Kill n1" in reader.sees) == (is_top, True)
+            assert ("Sentence 0" in reader.sees, "Kill n1" in reader.sees) == (is_top, key == "end")
         await reader.press("t")
         assert all(reader.screen.query_one(pane).size.height for pane in ("#board-tile-0", "#board-story"))
         await reader.press("t")

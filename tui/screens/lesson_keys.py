@@ -29,6 +29,9 @@ from tui.widgets.keybar import Button
 from tui.widgets.tutor import Tutor
 from tui.widgets.typing_line import TypingLine
 
+FIELD = 6
+"""Columns of the field for an answer."""
+
 
 class LessonControl:
     """Its actions come before all others. `replace_screen` is called with a run of another spec or another lesson."""
@@ -110,9 +113,17 @@ class LessonControl:
     def _closing_words(self) -> tuple[Passage, ...]:
         if self.player.stage is Stage.OVER:
             return (*self._following, Passage("muted", self.words("yours")))
-        if self.line.display:
-            return (GAP, Passage("ask", f"{self.line.value}_", self.words("your-bet")))
-        return (GAP, Passage("ask", "", self._doubt)) if self._doubt else ()
+        doubt = (GAP, Passage("ask", "", self._doubt)) if self._doubt else ()
+        if not (self.line.display or self._wants_typing):
+            return doubt
+        field = Passage("ask", f"[{self.line.value + '_':_<{FIELD}}]", self.words("your-bet"))
+        return field, Passage("muted", self.words("open-field" if self.line.display else "empty-field")), *doubt
+
+    @property
+    def _wants_typing(self) -> bool:
+        """Whether the page has a question without options, and no bet on it."""
+        asked = self.player.asked
+        return asked is not None and not asked.options and self.player.number not in self.player.bets
 
     def on_tutor_moved(self, _: Tutor.Moved | None = None) -> None:
         """Name the keys that matter now."""
@@ -137,7 +148,7 @@ class LessonControl:
         mend = {"repeat": "put-right"} if player.changes else {}
         onward = {"grow": "run" if isinstance(player.page.task, Demonstration) else "next"}
         match player.stage:
-            case Stage.ASKING if asked is not None:
+            case Stage.ASKING if asked is not None and not self.view.tutor.is_before_question:
                 bet = {f"0-{len(asked.options)}": "bet"} if asked.options else {"onward": "type"}
                 return mend | (onward if player.number in player.bets else {}) | bet
             case Stage.RUNNING if self.run.following is not None:
@@ -172,8 +183,7 @@ class LessonControl:
 
     def action_onward(self) -> None:
         """Type an answer or try code where that is wanted; elsewhere, go on."""
-        asked = self.player.asked
-        if asked is not None and not asked.options and self.player.number not in self.player.bets:
+        if self._wants_typing and not self.view.tutor.is_before_question:
             self._open_line()
         elif self.player.stage is Stage.CODING:
             self._move(lambda: self._voice.say(self.sitting.hand_in(self.player)))
@@ -215,6 +225,7 @@ class LessonControl:
 
     def _give_up(self, action: str) -> None:
         self.view.is_reading = True
+        self._show_goal()
         if not self.player.is_stuck or self._is_sure("sure-solution", action):
             self.run.paused = False
             self.player.give_up()
@@ -226,6 +237,7 @@ class LessonControl:
     def action_lesson_hint(self) -> None:
         self.view.is_reading = True
         self._move(self.player.hint)
+        self._show_goal()
 
     def action_branches(self) -> None:
         """Go back one page; from the score, to the last one."""
@@ -276,6 +288,15 @@ class LessonControl:
             raise SkipAction
         self._controls.console.close()
 
+    def action_console(self) -> None:
+        """The goal stays in sight while the reader types."""
+        self._show_goal()
+        raise SkipAction
+
+    def _show_goal(self) -> None:
+        if self.player.goal is not None:
+            self.view.tutor.skip_to_end()
+
     def action_read(self, pages: int) -> None:
         """Scroll the lesson."""
         self.view.tutor.turn(pages)
@@ -313,12 +334,14 @@ class LessonControl:
     # ------------------------------------------------------------ answers
 
     def read_key(self, event: events.Key) -> None:
-        """A digit bets on an option, or begins an answer. Escape leaves the answer's line."""
+        """A digit bets on an option, or begins an answer, once the question is in sight. Escape leaves its line."""
         asked, character = self.player.asked, event.character or ""
         if self.line.display and event.key == "escape":
             self._close_line()
         elif asked is None or not character.isdigit():
             return
+        elif self.view.tutor.is_before_question:
+            self.view.tutor.turn(1)
         elif asked.options:
             self.action_answer(character)
         else:
@@ -338,7 +361,7 @@ class LessonControl:
         self.view.is_reading, self.line.display, self._doubt = True, True, ""
         self._screen.set_focus(self.line)
         self._voice.paint()
-        self.view.tutor.turn(len(self.player.page.text))
+        self.view.tutor.skip_to_end()
 
     def typed(self) -> None:
         """The answer has changed. After a number, the key that goes on is no part of it, and places the bet."""

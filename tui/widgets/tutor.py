@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from itertools import takewhile
 
 from rich.style import Style
 from textual import events
@@ -15,8 +16,6 @@ from playground.teaching.lessons.sheet import GAP, Passage, Sheet
 from tui.drawing.passages import Inks, typeset
 from tui.widgets.keybar import Button, press
 
-FEWEST_ROWS = 5
-"""The task stays in sight while the text scrolls, if that leaves this many rows for the text."""
 ONE_ROW = 72
 """From so many columns on, the buttons need one row."""
 WHEEL = 3
@@ -38,8 +37,8 @@ class Tutor(Widget):
         self._strip: tuple[Passage, ...] | None = None
         self._keys: list[Button] = []
         self._flowing: list[Strip] = []
-        self._pinned: list[Strip] = []
-        self._room = self._top = 0
+        self._room = self._top = self._question_at = 0
+        self._was_asked = False
         self._is_read = False
         """Whether the end of this page has been in sight, so that it should stay there."""
         self._skips_text = False
@@ -55,6 +54,18 @@ class Tutor(Widget):
         return self._strip is None and self._top < self._last_top
 
     @property
+    def is_before_question(self) -> bool:
+        """Whether the reader has yet to scroll to the page's question."""
+        return self.has_more and not self._was_asked and self._end <= self._question_at
+
+    @property
+    def _end(self) -> int:
+        """The first line that is out of sight. A paragraph is broken only if most of the room would stay empty."""
+        end = self._top + self._room
+        gaps = (at for at in range(end, self._top + self._room // 3, -1) if not self._flowing[at].text.strip())
+        return next(gaps, end) if self.has_more else end
+
+    @property
     def _last_top(self) -> int:
         return max(0, len(self._flowing) - self._room)
 
@@ -63,7 +74,7 @@ class Tutor(Widget):
         if is_new or (sheet, strip) != (self._sheet, self._strip):
             self._sheet, self._strip = sheet, strip
             if is_new:
-                self._top, self._is_read, self._skips_text = 0, False, False
+                self._top, self._is_read, self._skips_text, self._was_asked = 0, False, False, False
             self._set()
 
     def offer(self, keys: list[Button]) -> None:
@@ -73,8 +84,12 @@ class Tutor(Widget):
             self.refresh()
 
     def turn(self, pages: float) -> None:
-        """Scroll by this many times the visible height; one line stays in sight."""
-        self._move(int(pages * max(1, self._room - 1)))
+        """Scroll by this many times the visible height. The next page begins with the first unseen line."""
+        self._move(self._end - self._top if pages == 1 else int(pages * max(1, self._room - 1)))
+
+    def skip_to_end(self) -> None:
+        """Scroll to the last line, and follow what is added there."""
+        self._move(len(self._flowing))
 
     def skip_to_task(self) -> None:
         """Scroll past the text, as soon as the sheet is in sight."""
@@ -83,6 +98,7 @@ class Tutor(Widget):
         self.post_message(self.Moved())
 
     def _move(self, rows: int) -> None:
+        self._was_asked = not self.is_before_question
         self._top, self._skips_text = max(0, min(self._last_top, self._top + rows)), False
         self._is_read = self._top == self._last_top
         self.refresh()
@@ -93,12 +109,10 @@ class Tutor(Widget):
         self.refresh()
         if self._strip is not None or not self.size.area:
             return
-        before, rows = self._flowing + self._pinned, max(1, self.size.height - 1 - self._key_rows)
-        body, task = self._lines(self._sheet.body), self._lines(self._sheet.task)
-        task = self._lines([GAP]) + task if body and task else task
-        pins = len(body) + len(task) > rows >= len(task) + FEWEST_ROWS
-        self._flowing, self._pinned = (body, task) if pins else (body + task, [])
-        self._room = rows - len(self._pinned[1:])  # The gap before the task is the row of the fold.
+        before, (text, task) = self._flowing, self._sheet
+        body = self._lines([*text, GAP] if text and task else text)
+        self._flowing, self._room = body + self._lines(task), max(1, self.size.height - 1 - self._key_rows)
+        self._question_at = len(body) + len(self._lines(takewhile(lambda each: each.tone != "ask", task)))
         if self._is_read:
             known = {line.text for line in before}
             below = range(self._top, len(self._flowing))
@@ -135,7 +149,7 @@ class Tutor(Widget):
             lines = self._lines(self._strip)
         else:
             fold = self._lines([Passage("muted", "...")] if self.has_more else [GAP])
-            lines = [*self._flowing[self._top : self._top + self._room], *fold, *self._pinned[1:]]
+            lines = [*self._flowing[self._top : self._end], *fold]
         keys = self._key_lines()
         first = self.size.height - len(keys)
         line = keys[y - first] if y >= first else lines[y] if y < len(lines) else Strip([])

@@ -28,6 +28,11 @@ class Bet(Record, frozen=True):
         tolerance = self.asked.tolerance if isinstance(self.asked, Predict) and not self.asked.options else 0.0
         return any(_agrees(self.given, truth, tolerance) for truth in self.truths)
 
+    @property
+    def is_close(self) -> bool:
+        """Whether it is right only thanks to the question's tolerance."""
+        return self.is_right and not any(_agrees(self.given, truth, 0.0) for truth in self.truths)
+
 
 def _agrees(given: str, truth: str, tolerance: float) -> bool:
     try:

@@ -19,10 +19,9 @@ from playground.io.escaping import brief
 from playground.runs.captions.steps import captions
 from playground.runs.meter import checked
 from playground.runs.predicates import calls_in
-from playground.runs.script import Line, named
-from playground.session.language import write_step
+from playground.runs.script import named
 from playground.session.language.conditions import Condition
-from playground.session.language.steps import Expect, ExpectFor, Let, Show, Wait
+from playground.session.language.steps import Let
 from playground.session.language.values import Group
 from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.session import Session
@@ -32,6 +31,7 @@ from playground.teaching.lessons.lesson import ENGLISH, Demonstration, Goal, Pre
 from playground.teaching.lessons.player import TYPED, LessonPlayer, Stage
 from playground.teaching.lessons.prediction import NO_IDEA, Bet, option_of, rounded
 from playground.teaching.lessons.scene import breach, faults_in
+from playground.teaching.lessons.vocabulary import code, examples, preview
 from playground.teaching.lessons.wording import demands, number_of, out_of_sight
 
 MOST_OPERATIONS = 8
@@ -68,7 +68,7 @@ def sheet(player: LessonPlayer, in_words: bool = False) -> Sheet:
         return Sheet(_spaced(*verdicts, _ending(player)), _spaced(_changes(player)))
     text = [Passage("prose", player.page.text)] if player.page.text else []
     notice = [Passage("muted", player.lesson.notice)] if player.lesson.notice and not player.number else []
-    body = _spaced(notice, *verdicts, text, readings(player))
+    body = _spaced(notice, *verdicts, text, readings(player), _examples(player) if in_words else ())
     task = _spaced(_commands(player, in_words), *_questions(player), _goal(player), _changes(player))
     return Sheet(body if body or task else (Passage("muted", player.say("look")),), task)
 
@@ -83,23 +83,6 @@ def in_english(passage: Passage, player: LessonPlayer) -> tuple[Passage, ...]:
     if player.lesson.language == ENGLISH:
         return (passage,)
     return passage._replace(text=""), passage._replace(label="")
-
-
-def code(lines: tuple[Line, ...]) -> str:
-    """Steps in the command language."""
-    return "\n".join(write_step(line.step) for line in lines)
-
-
-def preview(run: Demonstration) -> str:
-    """What a run does, without what it expects: that would give the answer away."""
-    steps = []
-    for step in (line.step for line in run.lines if not isinstance(line.step, Expect | Show)):
-        if isinstance(step, ExpectFor):
-            step = Wait(step.duration)
-        elif actions := getattr(step, "actions", ()):
-            step = replace(step, actions=tuple(replace(each, refused=False) for each in actions))
-        steps.append(write_step(step))
-    return "\n".join(steps)
 
 
 def steps_of(run: Demonstration, spec: Spec, language: str, names: dict[str, Group] | None = None) -> list[Passage]:
@@ -152,8 +135,11 @@ def _answer(asked: Predict | Quiz, answer: str, say: Phrases) -> str:
     return say("no-idea") if answer == NO_IDEA else option_of(asked, answer).text
 
 
-def verdict(bet: Bet, say: Phrases) -> Iterator[Passage]:
-    """The question, whether the bet was right, and only then the explanations. A skipped one is not wrong."""
+def verdict(bet: Bet, say: Phrases, near: str = "") -> Iterator[Passage]:
+    """The question, whether the bet was right, and only then the explanations. A skipped one is not wrong.
+
+    `near` stands for an answer that is close, where that is not known yet.
+    """
     asked, right = bet.asked, [option_of(bet.asked, each) for each in bet.truths]
     label = say(f"{'predict' if isinstance(asked, Predict) else 'quiz'}-{'right' if bet.is_right else 'truth'}")
     yield Passage("muted", asked.text)
@@ -162,11 +148,20 @@ def verdict(bet: Bet, say: Phrases) -> Iterator[Passage]:
         yield Passage("bad", wrong.text, say("wrong"))
         if wrong.why:
             yield Passage("plain", wrong.why)
-    yield Passage("good" if bet.is_right else "plain", " / ".join(each.text for each in right) or say("none"), label)
+    truth = " / ".join(each.text for each in right) or say("none")
+    if near or bet.is_close:
+        truth, label = say("close-answer", near or bet.given, truth), say("close")
+    yield Passage("good" if bet.is_right else "plain", truth, label)
     yield from (Passage("plain", why) for why in (*(each.why for each in right), asked.why) if why)
 
 
 # ---------------------------------------------------------------- goals
+
+
+def _examples(player: LessonPlayer) -> Iterator[Passage]:
+    """A goal is reached with commands, and a reader who has had the runs in sentences has seen none."""
+    if player.goal is not None and player.goal.exercise is None and (lines := examples(player.lesson, player.number)):
+        yield from (Passage("muted", player.say("examples")), Passage("code", "\n".join(lines)))
 
 
 def _goal(player: LessonPlayer) -> Iterator[Passage]:

@@ -10,7 +10,8 @@ from playground.teaching.lessons.catalogue import HOME, Phrases
 from playground.teaching.lessons.lesson import ENGLISH, Demonstration, Goal, Lesson, Page, Predict
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.progress import AttemptSummary
-from playground.teaching.lessons.sheet import preview, rules
+from playground.teaching.lessons.sheet import rules
+from playground.teaching.lessons.vocabulary import preview
 from playground.teaching.lessons.wording import demands
 
 

@@ -38,7 +38,13 @@
     const verdict = (name) => document.querySelector(`[data-of="${question.dataset.page}"][data-bet="${name}"]`);
     verdict("wrong").querySelector(".bad").lastChild.textContent = ` ${given}`;
     if (given === "" || given === "?") return "?";
-    return agrees(given, verdict("right").dataset) ? "right" : "wrong";
+    const { truth, tolerance } = verdict("right").dataset;
+    if (agrees(given, { truth, tolerance: 0 })) return "right";
+    if (!agrees(given, { truth, tolerance })) return "wrong";
+    const reply = verdict("close").querySelector(".good");
+    reply.dataset.words ??= reply.lastChild.textContent;
+    reply.lastChild.textContent = reply.dataset.words.replace("…", given);
+    return "close";
   }
 
   function bet(question, button) {

@@ -29,13 +29,13 @@ from playground.teaching.lessons.sheet import (
     checklist,
     diagram_of,
     moment_of,
-    preview,
     readings,
     rules,
     solution,
     steps_of,
     verdict,
 )
+from playground.teaching.lessons.vocabulary import preview
 
 MARKDOWN = MarkdownIt("commonmark", {"html": False}).enable("table")
 PAGE = "teaching/lessons/web.html"
@@ -123,7 +123,7 @@ class _Author:
         return f'<fieldset data-page="{self.player.number}">{ask}{line}{"".join(buttons)}</fieldset>'
 
     def _verdicts(self, decided: Bet) -> Iterator[str]:
-        """One for each possible bet. The script compares a typed answer, and fills it in if it is wrong."""
+        """One for each possible bet. The script compares a typed answer, and fills it in unless it is exact."""
         asked = decided.asked
         bets = {str(number): str(number) for number in range(1, len(asked.options) + 1)}
         for name, given in ({NO_IDEA: NO_IDEA} | (bets or {"right": decided.truths[0], "wrong": "…"})).items():
@@ -132,6 +132,9 @@ class _Author:
             marks = f'data-of="{bet.page}" data-bet="{name}"{"" if name == NO_IDEA else " hidden"}'
             if name == "right" and isinstance(asked, Predict):
                 marks += f' data-truth="{escape(given)}" data-tolerance="{asked.tolerance}"'
+                if asked.tolerance:
+                    close = _html(verdict(bet, self.say, near="…"))
+                    yield f'<aside data-of="{bet.page}" data-bet="close" hidden>{close}</aside>'
             yield f"<aside {marks}>{_html(verdict(bet, self.say))}{counter}</aside>"
 
     def _goal(self, goal: Goal) -> Iterator[str]:

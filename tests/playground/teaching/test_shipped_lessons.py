@@ -10,13 +10,14 @@ from pathlib import Path
 import pytest
 
 from playground.teaching.lessons import library, names
-from playground.teaching.lessons.catalogue import drift, interface, translated_captions
+from playground.teaching.lessons.catalogue import Phrases, drift, interface, translated_captions
 from playground.teaching.lessons.check import play_once, prove
 from playground.teaching.lessons.lesson import Demonstration, Goal
 from playground.teaching.lessons.library import Course
-from playground.teaching.lessons.sheet import preview, steps_of
+from playground.teaching.lessons.prediction import Bet
+from playground.teaching.lessons.sheet import steps_of, verdict
 from playground.teaching.lessons.text import text_of
-from playground.teaching.lessons.vocabulary import unintroduced
+from playground.teaching.lessons.vocabulary import preview, unintroduced
 
 SHIPPED = names()
 RELEASED = Path(__file__).parents[2] / "released"
@@ -28,6 +29,21 @@ load = cache(library.load)
 def test_no_solution_uses_a_command_before_the_course_has_introduced_it() -> None:
     course = [load(name) for name in SHIPPED]
     assert [(each.name, *found) for at, each in enumerate(course) for found in unintroduced(each, course[:at])] == []
+
+
+@pytest.mark.slow
+def test_the_reply_to_each_typed_answer_quotes_it_unless_it_is_exact():
+    questions = [page.question for name in SHIPPED for page in load(name).pages if page.question]
+    typed = [question for question in questions if not question.options]
+    assert {bool(question.tolerance) for question in typed} == {True, False}
+    for question in typed:
+        exact, near = (
+            " ".join(f"{each.label} {each.text}" for each in verdict(Bet(0, question, given, ("100",)), Phrases("en")))
+            for given in ("100.0", "99")
+        )
+        assert "As you expected: 100" in exact
+        close, wrong = "Close: you said 99, and the answer is 100.", "You answered: 99 What happened: 100"
+        assert (close if question.tolerance else wrong) in near
 
 
 def test_no_lesson_needs_a_shell_because_its_reader_may_be_in_a_browser() -> None:
