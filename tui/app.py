@@ -41,8 +41,9 @@ from tui.live.signals import Ending
 from tui.screens.main import MainScreen
 from tui.screens.restarting import MOST_EARLIER, Replaced, Shown
 from tui.screens.tools import LessonChosen, Loaded
+from tui.terminal.abilities import has_light_background
 from tui.widgets.part import Part
-from tui.widgets.themes import themes
+from tui.widgets.themes import first_theme, remember_theme, themes
 
 if TYPE_CHECKING:
     from rich.console import RenderableType
@@ -94,7 +95,7 @@ class PlaygroundApp(App[int]):
         self.set_class(main.config.glyphs == "ascii", "plain")
         for theme in themes():
             self.register_theme(theme)
-        self.theme = main.config.theme or next(iter(OWN))
+        self.theme = main.config.theme or first_theme(self.available_themes, has_light_background(os.environ))
 
     def on_mount(self) -> None:
         """Show the main screen."""
@@ -102,6 +103,7 @@ class PlaygroundApp(App[int]):
         self.set_keymap(
             {key.action: key.keys for key in self.main.controls.keys if key.action in self.main.config.keys}
         )
+        self.watch(self, "theme", remember_theme, init=False)
         self.push_screen(self.main)
         self._tell_saved_run(self._saved_run)
         collecting = asyncio.get_running_loop().call_later(START, self._resume_collector)

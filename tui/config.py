@@ -41,7 +41,7 @@ class Config:
     glyphs: str = "unicode"
     """`unicode` or `ascii`. The default is `ascii` where the terminal or the locale lacks Unicode."""
     theme: str = ""
-    """The name of a theme (ctrl+p lists them); empty for the playground's own."""
+    """The name of a theme (ctrl+p lists them); empty for the one chosen last, or one that suits the terminal."""
     frames: int = 30
     """Frames per second, 5 to 60."""
     paused: bool = False

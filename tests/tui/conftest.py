@@ -26,7 +26,7 @@ def _own_home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)  # The key S writes a script there.
     for variable in ("XDG_CONFIG_HOME", "XDG_STATE_HOME", "XDG_DATA_HOME"):
         monkeypatch.setenv(variable, str(tmp_path / variable.lower()))
-    for variable in ("NO_COLOR", "PLAYGROUND_SPEED", "PLAYGROUND_GLYPHS"):
+    for variable in ("NO_COLOR", "COLORFGBG", "PLAYGROUND_SPEED", "PLAYGROUND_GLYPHS"):
         monkeypatch.delenv(variable, raising=False)
 
 

@@ -6,9 +6,12 @@ from itertools import combinations
 from math import dist
 
 import pytest
+from helpers.screen.piloting import opened, press
 from textual.color import Color, rgb_to_lab
 
+from tui.config import Config
 from tui.drawing.theme import OWN
+from tui.terminal.abilities import has_light_background
 
 HUES = ("gold", "sky", "pink", "mint", "vermilion")
 
@@ -49,3 +52,18 @@ def test_text_has_the_contrast_that_wcag_asks_for(theme: str) -> None:
 def test_any_two_hues_differ_at_a_glance(theme: str, eye: str) -> None:
     looks = {name: seen(getattr(OWN[theme], name), eye) for name in HUES}
     assert [(a, b) for a, b in combinations(HUES, 2) if dist(looks[a], looks[b]) < 10] == []
+
+
+@pytest.mark.parametrize(("colours", "is_light"), [("0;15", True), ("0;default;7", True), ("15;0", False), ("", False)])
+def test_the_terminal_tells_its_background(colours, is_light):
+    assert has_light_background({"COLORFGBG": colours}) is is_light
+
+
+async def test_a_setting_beats_the_last_choice_which_beats_the_terminals_background(monkeypatch):
+    monkeypatch.setenv("COLORFGBG", "0;15")
+    async with opened(at=0) as (app, pilot):
+        assert app.theme == "playground-light"
+        await press(pilot, "T")
+    for config, theme in ((Config(theme="nord"), "nord"), (Config(), "playground-contrast")):
+        async with opened(at=0, config=config) as (app, _):
+            assert app.theme == theme

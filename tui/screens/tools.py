@@ -94,7 +94,8 @@ class Tools:
         """Switch to the next of the playground's own themes."""
         app, names = self._screen.app, list(OWN)
         app.theme = names[(names.index(app.theme) + 1) % len(names) if app.theme in names else 0]
-        self._voice.say(hint(f'theme = "{app.theme}" in config.toml keeps these colours', f"Theme: {app.theme}."))
+        is_overruled = self._controls.config.theme not in ("", app.theme)
+        self._voice.say(f"Theme: {app.theme}." + " Your settings choose another one at the next start." * is_overruled)
 
     def action_leave(self) -> None:
         """Leave the program, or a lesson that was opened from the library."""

@@ -24,6 +24,11 @@ def colour_depth(environment: Mapping[str, str], detected: str | None) -> Depth:
     return "truecolor" if detected == "truecolor" else "256" if detected == "256" else "standard"
 
 
+def has_light_background(environment: Mapping[str, str]) -> bool:
+    """COLORFGBG ends with the background's number among the 16 colours, of which 0 to 6 and 8 are dark."""
+    return environment.get("COLORFGBG", "").rpartition(";")[2] in map(str, (7, *range(9, 16)))
+
+
 def needs_ascii(environment: Mapping[str, str]) -> bool:
     """Whether the terminal or the locale lacks Unicode. No locale at all, as in most containers, says nothing."""
     if environment.get("TERM") in WITHOUT_GLYPHS:

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Container
+from contextlib import suppress
 from dataclasses import replace
 from functools import lru_cache
 
 from textual.theme import Theme
 
+from playground.io.folders import state_folder
 from tui.drawing.theme import DARK, LIGHT, OWN, Palette, mix
 
 HEX = re.compile(r"#[0-9a-fA-F]{6}$")
@@ -16,6 +19,21 @@ HEX = re.compile(r"#[0-9a-fA-F]{6}$")
 def themes() -> tuple[Theme, ...]:
     """The palettes as Textual themes, so that menus and inputs match."""
     return tuple(_theme(name, palette) for name, palette in OWN.items())
+
+
+def first_theme(known: Container[str], is_terminal_light: bool) -> str:
+    """The theme that the user chose last, or else the one that suits the terminal."""
+    with suppress(OSError, UnicodeError):
+        if (name := (state_folder() / "theme").read_text(encoding="utf-8").strip()) in known:
+            return name
+    return "playground-light" if is_terminal_light else "playground"
+
+
+def remember_theme(name: str) -> None:
+    """Start with this theme next time. On a read-only disk it is merely forgotten."""
+    with suppress(OSError):
+        state_folder().mkdir(parents=True, exist_ok=True)
+        (state_folder() / "theme").write_text(name, encoding="utf-8")
 
 
 def _theme(name: str, palette: Palette) -> Theme:
