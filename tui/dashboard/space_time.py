@@ -153,7 +153,7 @@ def _lanes(canvas: Canvas, plot: Plot) -> None:
 
 def _name_bands(canvas: Canvas, plot: Plot) -> None:
     """Write each state at the first free place. In a long band without one, it covers turns, but not the selected."""
-    kept = plot.cell(plot.selected) if plot.selected and plot.diagram.shows(plot.selected) else (0, 0)
+    kept = plot.cell(plot.selected) if plot.selected and plot.selected.node in plot.diagram.rows else (0, 0)
     for y, columns, state, stroke, style in _bands(plot, canvas.look):
         words = f"{stroke}{state}{stroke}"
         x = "".join(_row(canvas, y)).find(stroke * len(words), columns.start, columns.stop)

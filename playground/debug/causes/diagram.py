@@ -61,8 +61,11 @@ class Diagram:
 
     @cached_property
     def rows(self) -> list[str]:
-        """The nodes that are drawn. One that is not asked for stays, as the other end of messages."""
-        return [each for each in self.graph.nodes if f"-{each}" not in self._words]
+        """The nodes that are drawn: the servers, and the clients that are asked for or take part in this stretch."""
+        active = {each.node for each in self.points}
+        active |= {end for each in self.flights for end in (each.sender.node, each.target)}
+        idle = set(self.graph.recording.spec.clients).difference(active, self._words)
+        return [each for each in self.graph.nodes if f"-{each}" not in self._words and each not in idle]
 
     @cached_property
     def _patterns(self) -> list[tuple[re.Pattern[str], bool]]:
@@ -81,7 +84,8 @@ class Diagram:
         """Whether `only` lets it through. A fault always passes."""
         if isinstance(thing, Flight):
             ends = (thing.sender.node, thing.target)
-            is_between = all(each in self.rows for each in ends) and any(each in self._nodes for each in ends)
+            is_hidden = any(f"-{each}" in self._words for each in ends)
+            is_between = not is_hidden and any(each in self._nodes for each in ends)
             return thing.sender.service in self.services and is_between and self._fits(thing.kind, thing.message)
         if thing.turn is None:
             return True
