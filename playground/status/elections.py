@@ -243,7 +243,7 @@ class ElectionState(ServiceState):
 
     def _led_without(self, missing: Sequence[str], present: Sequence[str]) -> Status:
         is_tight = spare(self.everyone[self.leader].to_work, present) <= 0
-        headline = f"no spare {self.vote_noun}" if is_tight else self._electorate.short_absence(missing)
+        headline = f"just enough {self.voters_noun}" if is_tight else self._electorate.short_absence(missing)
         deposed = [old.node for old in self.leaders if old.node in missing and self.servers.runs(old.node)]
         trouble = f"{deposed[0]} still thinks that it leads" if deposed else self._electorate.absence(missing)
         return Status(Health.DEGRADED, headline, f"{self._leads}; {trouble}.")

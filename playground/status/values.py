@@ -87,7 +87,7 @@ class Line(Record, frozen=True):
     is_outcome: bool = False
     """Whether it ends an episode, so that the picture is worth a longer look."""
     actor: str = ""
-    """Who acted if no command did: a `trigger` that was set earlier, or a `machine` that has crashed."""
+    """Who acted if no command did: a `trigger` that was set earlier, or a `node` that has crashed."""
     kind: LineKind = LineKind.OTHER
     offer: Offer | None = None
 

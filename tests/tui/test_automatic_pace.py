@@ -140,7 +140,7 @@ def test_no_reaction_keeps_the_viewer_waiting(dashboard, seed, before, command, 
     run.do(command)
     seen = until_calm(run, most)
     assert longest_wait(seen) <= 2
-    assert shown_for(seen, lambda each: each.words == "holding for a moment") >= 0.7
+    assert shown_for(seen, lambda each: each.words == "short pause to read") >= 0.7
 
 
 @pytest.mark.slow
@@ -189,7 +189,7 @@ def test_an_outcome_that_repeats_itself_holds_time_only_once(dashboard):
     run, holds = dashboard(watched=("raft",), spec=Spec()), []
     for text in ("n1 leads in term 7.", "n1 leads in term 8.", "n2 leads in term 9."):
         run.monitor.tell(Line(run.now, "raft", text, is_outcome=True))
-        holds.append(frames(run, 1)[0].words == "holding for a moment")
+        holds.append(frames(run, 1)[0].words == "short pause to read")
     assert holds == [True, False, True]
 
 

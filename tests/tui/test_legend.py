@@ -35,11 +35,11 @@ async def test_every_glyph_of_an_enlarged_part_is_explained_and_nothing_else():
 @pytest.mark.parametrize("glyphs", ["unicode", "ascii"])
 async def test_a_sign_is_in_the_legend_while_it_is_on_the_screen(glyphs):
     async with opened(config=Config(glyphs=glyphs)) as (app, pilot):
-        assert "a machine that is down" not in meanings(app)
+        assert "a node that is down" not in meanings(app)
         await press(pilot, "x")
-        assert meanings(app)["a machine that is down"] == ("x" if glyphs == "ascii" else "✕")
+        assert meanings(app)["a node that is down"] == ("x" if glyphs == "ascii" else "✕")
         await press(pilot, "x")
-        assert "a machine that is down" not in meanings(app)
+        assert "a node that is down" not in meanings(app)
 
 
 async def test_help_has_the_legend_and_its_pages_leave_out_no_line():

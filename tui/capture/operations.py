@@ -32,7 +32,7 @@ class Stretch(Struct, frozen=True):
     p99: int = 0
 
 
-OUTCOMES = ("running", "ok", "refused", "failed", "unknown", "uncounted")
+OUTCOMES = ("running", "ok", "refused", "failed", "unknown", "other")
 
 
 class Performance(Struct, frozen=True):
@@ -65,7 +65,7 @@ class Operations:
         for each in (turn.event, *turn.effects):
             if type(each) is Asked or type(each) is Invoke:
                 if (call := self._system.requests.reading.call(each.command)) is None:
-                    self._outcomes["uncounted"] += type(each) is Asked
+                    self._outcomes["other"] += type(each) is Asked
                 elif call[0] != "poll" or call[0] not in self._kind.blocking:
                     self._open[turn.node, each.request_id] = turn.at, each.command
             elif type(each) is Answer and (key := (turn.node, each.request_id)) in self._open:
@@ -103,7 +103,7 @@ class Operations:
         self._stretches += (_stretch(each, width) for each in self._latencies[len(self._stretches) : last])
         # An interval that has just begun would make one success look like a burst.
         stretches = *self._stretches[:last], _stretch(self._latencies[last], max(width // 2, now % width))
-        counts = len(self._open), ends["ok"], ends["refused"], ends["fail"], ends["info"], ends["uncounted"]
+        counts = len(self._open), ends["ok"], ends["refused"], ends["fail"], ends["info"], ends["other"]
         return Performance(width, stretches, _stretch(self._all_latencies, max(1, now)), counts)
 
 

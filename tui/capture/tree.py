@@ -112,6 +112,8 @@ def _children(entry: Entry, parts: Mapping[object, object]) -> Iterator[Entry]:
         yield Entry("...", words=f"{len(parts) - MAX_CHILDREN:,} earlier ones are left out")
     for name, part in list(parts.items())[-MAX_CHILDREN:]:
         was = before.get(name) if entry.is_changed else UNSET
+        if isinstance(entry.value, Record) and part == () and was in (UNSET, ()):
+            continue  # Such a field belongs to another role: only a leader keeps a list of its peers.
         is_named = isinstance(entry.value, tuple) and isinstance(part, Record) and name == _first(part)
         yield part if isinstance(part, Entry) else Entry(str(name), part, _fields(part, 1) if is_named else None, was)
 
@@ -191,7 +193,7 @@ def _condition(world: World, node: Node) -> Iterator[Entry]:
 def _troubles(world: World, node: Node) -> Iterator[str]:
     disk, link = node.disk, world.network.link
     wrong = {
-        f"{len(node.inbox)} in the machine's inbox": node.inbox,
+        f"{len(node.inbox)} in the node's inbox": node.inbox,
         f"clock {signed(node.clock.offset(world.now))}": node.clock.ppm or node.clock.offset(world.now),
         f"slow: {duration(node.service_time)} a turn": node.service_time != node.usual_service_time,
         f"disk slow: {duration(disk.latency)}": disk.latency != disk.usual_latency,

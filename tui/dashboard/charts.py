@@ -135,7 +135,7 @@ def _outcomes(canvas: Canvas, picture: Picture, performances: Mapping[str, Perfo
     colors, width = canvas.colors, min(11, (canvas.width - label) // len(OUTCOMES))
     canvas.text(label, 0, "".join(word.rjust(width) for word in OUTCOMES), colors.text, bold=True)
     canvas.text(0, 0, "requests", colors.text, bold=True)
-    canvas.explain("uncounted", colors.text, 'commands that these figures leave out, such as "call" or "topic create"')
+    canvas.explain("other", colors.text, 'commands that these figures leave out, such as "call" or "topic create"')
     for y, (service, performance) in enumerate(performances.items(), 1):
         _name(canvas, y, picture, service)
         x = label

@@ -11,6 +11,7 @@ from rich.cells import cell_len
 from playground.session.events.happening import Happening, Sort
 from playground.session.events.sentences import in_all, repeats, sentence
 from tui.capture.happenings import SORTS
+from tui.dashboard.layout import EVENTS
 from tui.dashboard.picture import EventPlace, Picture, draw_box, draw_hint
 from tui.dashboard.story import NEW
 from tui.drawing.canvas import Canvas
@@ -84,7 +85,7 @@ def _tag(line: Happening, has_tags: bool) -> str:
 
 def whole(line: Happening) -> str:
     """The sentence with the section of the paper and the rule."""
-    origin = ", ".join(filter(None, (line.source, line.rule and f"rule {line.rule}")))
+    origin = ", ".join(filter(None, (_cited(line.source), line.rule and f"rule {line.rule}")))
     return in_all(sentence(line)) + (f" ({origin})" if origin else "")
 
 
@@ -129,7 +130,7 @@ def _hints(place: EventPlace, keys: Mapping[str, str]) -> Iterator[str]:
 
 
 def _draw_row(row: Canvas, picture: Picture, shown: Shown, tag: str) -> None:
-    """The time, the sort, the sentence, and its source if there is room."""
+    """The time, the sort, the sentence, and its source if the log has the focus and there is room."""
     line, colors, look = shown.line, row.colors, row.look
     is_picked = line.number == picture.view.events.picked
     if is_picked:
@@ -148,5 +149,10 @@ def _draw_row(row: Canvas, picture: Picture, shown: Shown, tag: str) -> None:
     x = row.text(x + 1, 0, look.glyphs.sorts[line.sort], look.sort(line.sort), bold=True)
     x = row.text(x + 1, 0, tag)
     x = row.text(x, 0, clip(shown.text, row.width - x), color)
-    if line.source and not is_picked and len(line.source) + 2 <= row.width - x:
-        row.right(0, line.source)
+    source = _cited(line.source) if picture.view.focus == EVENTS and not is_picked else ""
+    if len(source) + 2 <= row.width - x:
+        row.right(0, source)
+
+
+def _cited(source: str) -> str:
+    return source.replace("dissertation", "Raft dissertation, section")

@@ -24,7 +24,7 @@ from tui.dashboard.picture import draw_box, draw_hint
 from tui.drawing.canvas import Canvas
 from tui.live.what_if import WhatIf, spec_of
 
-MACHINES = Variable("nodes", "machines", "Every machine runs a server of each system.")
+MACHINES = Variable("nodes", "nodes", "Every node runs a server of each system.")
 
 WHERE = "form"
 MOST = 999
@@ -150,10 +150,10 @@ class Form:
     def _refuse_more_than_machines(self) -> None:
         machines = self._machines
         if machines not in NODES:
-            raise BadInput(f"a cluster has {NODES.least} to {NODES.most} machines, not {machines}")
+            raise BadInput(f"a cluster has {NODES.least} to {NODES.most} nodes, not {machines}")
         for field in self.fields:
             if field.variable.one_per_machine and not 1 <= int(value := self.value(field)) <= machines:
-                wanted = f"{value} {field.variable.label} on {counted(machines, 'machine')}"
+                wanted = f"{value} {field.variable.label} on {counted(machines, 'node')}"
                 raise BadInput(f"{self.title(field.service)} cannot have {wanted}")
 
     def _settings(self) -> tuple[str, ...]:

@@ -28,9 +28,9 @@ LINES = {
 }
 
 FAULTS = {
-    Sort.DOWN: ("✕", "a machine or a service went down"),
-    Sort.TROUBLE: ("╳", "a fault of the network or of a machine, or a trigger, was set"),
-    Sort.UP: ("↑", "a machine or a service started"),
+    Sort.DOWN: ("✕", "a node or a service went down"),
+    Sort.TROUBLE: ("╳", "a fault of the network or of a node, or a trigger, was set"),
+    Sort.UP: ("↑", "a node or a service started"),
     Sort.HEALED: ("↺", "a repair"),
 }
 

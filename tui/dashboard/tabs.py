@@ -43,7 +43,7 @@ def _machines(canvas: Canvas, x: int, picture: Picture, names: Names) -> int:
     for name in names:
         is_selected, start = name == picture.view.node, x + 1
         if is_selected:
-            canvas.sign(x, 0, canvas.look.glyphs.pointer, canvas.colors.bright, "the machine that keys act on")
+            canvas.sign(x, 0, canvas.look.glyphs.pointer, canvas.colors.bright, "the node that keys act on")
         elif picture.machines[name].hue is None:
             canvas.ailment(x, 0, name)
         x = canvas.name(start, 0, name) if picture.machines[name].hue is None else canvas.chip(start, 0, name)

@@ -81,7 +81,7 @@ def _connected(canvas: Canvas, clients: dict[str, list[str]]) -> None:
         if place and len(name) > room:
             canvas.text(x, 0, f"+{left}")
             return
-        x = canvas.sign(x, 0, "⇄", colors.bright, "a real client, and the servers that it is connected to")
+        x = canvas.sign(x, 0, "⇄", colors.bright, "a real client, and the nodes that it is connected to")
         x = canvas.text(x + 1, 0, clip(name, room), colors.bright)
         for server in servers if with_servers else ():
             x = canvas.name(x + 1, 0, server)

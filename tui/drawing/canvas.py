@@ -172,9 +172,9 @@ class Canvas:
     def ailment(self, x: int, y: int, name: str) -> bool:
         """Draw the sign of a machine that is down or paused. Returns whether it is."""
         if not self.is_up(name):
-            self.sign(x, y, "✕", self.colors.vermilion, "a machine that is down")
+            self.sign(x, y, "✕", self.colors.vermilion, "a node that is down")
         elif name in self.machines and self.machines[name].paused:
-            self.sign(x, y, self.look.glyphs.frozen, self.colors.vermilion, "a machine whose process is paused")
+            self.sign(x, y, self.look.glyphs.frozen, self.colors.vermilion, "a node whose process is paused")
         else:
             return False
         return True
@@ -185,10 +185,10 @@ class Canvas:
         style = ink(colors.ink, self.color_of(name), bold=True)
         if not self.is_up(name):
             sign, style = glyphs.roles[Role.DOWN], ink(colors.vermilion, mix(self.ground, colors.grey, 0.22), True)
-            self.explain(sign, colors.vermilion, "a machine that is down")
+            self.explain(sign, colors.vermilion, "a node that is down")
         elif machine is not None and machine.paused:
             sign, style = glyphs.frozen, ink(self.color_of(name), mix(self.ground, colors.grey, 0.22), True)
-            self.explain(sign, colors.text, "a machine whose process is paused")
+            self.explain(sign, colors.text, "a node whose process is paused")
         behind = self.put(x, y, f"{sign}{name}{end}", style)
         self.target(x, y, behind - x, "node", name)
         return behind

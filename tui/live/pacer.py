@@ -152,7 +152,7 @@ class Pacer:
         self._holding -= seconds
         self._take_news(watched)
         if self._holding > 0:
-            self.tempo = Tempo(0.0, "holding for a moment")
+            self.tempo = Tempo(0.0, "short pause to read")
             return self.tempo
         statuses = {name: self._status(name) for name in watched}
         self._listen([name for name in watched if statuses[name].episode], len(watched) == 1)

@@ -19,7 +19,16 @@ from tui.drawing.theme import ink
 from tui.frame.scene import Flight, Scene
 from tui.tiles.election import Campaign, Refusal, tell_election
 from tui.tiles.graph import Graph
-from tui.tiles.logs import DIM, Column, Logs, draw_indexes, draw_logs, draw_outline, explain_cells, has_dim_entries
+from tui.tiles.logs import (
+    UNSAVED,
+    Column,
+    Logs,
+    draw_indexes,
+    draw_logs,
+    draw_outline,
+    explain_cells,
+    has_unsaved_entries,
+)
 from tui.tiles.member import with_timers
 from tui.tiles.replicas import DETAILED, ROOMY_GRAPH, draw_list, draw_with_graph
 
@@ -64,8 +73,7 @@ def draw_consensus(canvas: Canvas, scene: Scene, consensus: Consensus) -> None:
     if is_detailed and canvas.height >= wanted + servers + 2 + ROOMY_GRAPH:
         wanted += servers + 2  # For an empty row above each log.
     if not draw_with_graph(canvas, scene, graph, draw_panel, rows, wanted, is_long=True):
-        dim = DIM if canvas.width >= 35 else "dim: unsaved"
-        draw_list(canvas, scene, graph, dim if has_dim_entries(consensus.logs()) else "log", draw_row)
+        draw_list(canvas, scene, graph, UNSAVED if has_unsaved_entries(consensus.logs()) else "log", draw_row)
 
 
 def _followed_key(scene: Scene, consensus: Consensus) -> list[Column]:

@@ -26,6 +26,8 @@ class Refusal(NamedTuple):
     candidate: str
     brief: str
     reason: str
+    leader: str = ""
+    """The leader that the voter still follows, if that is the reason."""
 
 
 class Campaign(NamedTuple):
@@ -58,7 +60,7 @@ def refusals_of(scene: Scene, campaigns: Sequence[Campaign], reasons: Reasons) -
         if line.at >= campaign.since if campaign else is_news:
             granted = campaign.tally.granted if campaign else ()
             voters = (name for name in line.node.split() if name not in granted and scene.world.node(name).up)
-            voters = (name for name in voters if refusal.brief != f"heard {name}")  # A leader hears itself.
+            voters = (name for name in voters if name != refusal.leader)  # A leader hears itself.
             found = dict.fromkeys(voters, refusal) | found
     return found
 
@@ -70,7 +72,7 @@ def _refusal(words: Words | None, reasons: Reasons) -> Refusal | None:
     if why.rule not in reasons:
         return None
     brief, reason = (filled(each, why.values) for each in reasons[why.rule])
-    return Refusal(words.values["candidate"], brief, reason)
+    return Refusal(words.values["candidate"], brief, reason, why.values.get("leader", ""))
 
 
 def refusing(member: Member, refusals: Mapping[str, Refusal]) -> Member:

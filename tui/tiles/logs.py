@@ -29,7 +29,7 @@ END = 3
 """Of a log that is far behind, at most so many entries are shown."""
 
 COMMIT_POINT, GAP = "┃", "⋯"
-DIM = "dim: not on disk"
+UNSAVED = "italic: unsaved"
 
 SHORT_VALUE, LONG_VALUE = 3, 14
 """The least and the most columns for a value."""
@@ -174,8 +174,8 @@ def draw_outline(canvas: Canvas, scene: Scene, logs: Logs) -> None:
     point = f"{final} up to {COMMIT_POINT}"
     headings = [f"{title}  {point}", point]
     is_known = not any((entry := log.entry(log.known + 1)) and entry.is_final for log in logs.copies.values())
-    if has_dim_entries(logs):
-        headings = [f"{title}  {point}  {DIM}", f"{point}  {DIM}", DIM]
+    if has_unsaved_entries(logs):
+        headings = [f"{title}  {point}  {UNSAVED}", f"{point}  {UNSAVED}", UNSAVED]
     elif is_known and any(_open_tail(log) > IN_TRANSIT for log in logs.copies.values()):
         known = max(log.known for log in logs.copies.values())
         is_drawn = any(cell.index == known for cell in cells(canvas.width - 1 - max(map(len, scene.moment.servers))))
@@ -184,7 +184,7 @@ def draw_outline(canvas: Canvas, scene: Scene, logs: Logs) -> None:
     canvas.target(0, 0, canvas.fitted(0, 0, heading), "thing", "logs")
 
 
-def has_dim_entries(logs: Logs) -> bool:
+def has_unsaved_entries(logs: Logs) -> bool:
     """Whether a row of indexes has an entry that is final, and not on its server's disk."""
     ends = ((log, log.last - _open_tail(log)) for log in logs.copies.values())
     return any(log.entry(last_final) and not log.is_on_disk(last_final) for log, last_final in ends)
@@ -226,7 +226,7 @@ def _tell_lag(room: Canvas, logs: Logs, log: Log) -> None:
     newest = max(logs.copies.values(), key=lambda other: (_term(other, other.last) or 0, other.last))
     tail, behind = _open_tail(log), newest.last - log.last
     is_own = tail and _term(newest, log.last) != _term(log, log.last)  # Else the longer logs have that tail too.
-    wordings = [f"(at risk from {log.last - tail + 1} on)", "(end at risk)", "(at risk)"] if is_own else []
+    wordings = [f"(last {tail} {logs.terms.open})", f"({logs.terms.open})", "(differs)"] if is_own else []
     wordings += [f"({behind} behind)", "(behind)"] if behind > 0 else []
     room.text(0, 0, next((words for words in wordings if len(words) <= room.width), ""), room.colors.gold)
 
@@ -247,12 +247,14 @@ def _entry(row: Canvas, scene: Scene, logs: Logs, name: str, cell: Cell, entry: 
         text = clip(followed.label if followed and is_followed else logs.words(entry.payload, room), room)
         text += " " * (room - cell_len(text))
     if not log.is_on_disk(cell.index) and (cell.has_value or entry.is_final):
-        ends, style, meaning = "()", ink(colors.text if is_followed else colors.dim, row.ground), "not on disk yet"
+        ends, style, meaning = "()", _unsaved(row), "not on disk yet"
     elif entry.is_final is None:
-        ends, style, meaning = "  ", ink(colors.text, row.ground), f"perhaps {terms.final}: no server runs to tell"
+        ends, style, meaning = "  ", ink(colors.text, row.ground), f"perhaps {terms.final}: no node runs to tell"
         if any(cell.index <= each.compacted for each in logs.copies.values()):
-            meaning = "older than another server's snapshot"
+            meaning = "older than another node's snapshot"
         meaning = meaning if terms.final else "in the log"
+    elif entry.is_final and cell.index <= log.known and not is_followed and _is_shared(row, logs, cell.index):
+        ends, style, meaning = "  ", _quiet(row), f"{terms.final}, and on every node that is up"
     elif entry.is_final and cell.index <= log.known:
         ends, style, meaning = "  ", _filled(row, color), terms.final
     elif entry.is_final:
@@ -265,6 +267,12 @@ def _entry(row: Canvas, scene: Scene, logs: Logs, name: str, cell: Cell, entry: 
     row.explain(text, style, f"a log entry, by its {'value' if cell.has_value else 'index'}, that is {meaning}")
 
 
+def _is_shared(canvas: Canvas, logs: Logs, index: int) -> bool:
+    """Whether every server that is up has the final entry at this index. One that is down would keep all bright."""
+    copies = (log for name, log in logs.copies.items() if canvas.is_up(name) and index > log.compacted)
+    return all((entry := log.entry(index)) is not None and entry.is_final for log in copies)
+
+
 def _color(canvas: Canvas, term: int | None, author: str) -> str:
     """The leader of a term is unknown if a scenario has put its entries on the disks."""
     return canvas.color_of(author) if author else mix(canvas.colors.dim, canvas.look.node_hue(term or 0), 0.6)
@@ -274,8 +282,16 @@ def _filled(canvas: Canvas, color: str) -> Style:
     return ink(canvas.colors.ink, mix(canvas.ground, color, 0.82))
 
 
+def _quiet(canvas: Canvas) -> Style:
+    return ink(canvas.colors.dim, mix(canvas.ground, canvas.colors.dim, 0.14))
+
+
+def _unsaved(canvas: Canvas) -> Style:
+    return ink(canvas.colors.text, canvas.ground, italic=True)
+
+
 def _underlined(canvas: Canvas) -> Style:
-    return ink(canvas.colors.text, canvas.colors.line, underline=True)
+    return ink(canvas.colors.bright, canvas.colors.line, underline=True)
 
 
 def _tinted(canvas: Canvas, color: str) -> Style:
@@ -372,14 +388,15 @@ def _start(cells: Sequence[Cell]) -> int:
 
 
 def explain_cells(flow: Flow, terms: Terms) -> None:
-    """What the marks and the four kinds of cell mean, in one row or two."""
+    """What the marks and the kinds of cell mean, in one row or two."""
     canvas = flow.canvas
     color = canvas.colors.text
     strong = ink(color, canvas.ground, bold=True)
     flow.line().key(f"{terms.term[0]}1", strong, f"{terms.term} 1")
-    flow.key(" # ", _filled(canvas, color), f"{terms.final} up to {COMMIT_POINT}")
+    flow.key(" # ", _quiet(canvas), f"{terms.final} up to {COMMIT_POINT}")
     flow.key("[#]", _underlined(canvas), terms.open)  # A value has the brackets, and a bare index the line.
     if flow.rows_left > 3 and canvas.width < 96:
         flow.line()
-    flow.key("(#)", ink(canvas.colors.dim, canvas.ground), "not on disk yet")
+    flow.key("(#)", _unsaved(canvas), "not on disk yet")
     flow.key(" # ", _tinted(canvas, color), f"{terms.final}, node unaware")
+    flow.key(" # ", _filled(canvas, color), "a node lacks it")

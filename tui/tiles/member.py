@@ -97,7 +97,7 @@ def candidate(canvas: Canvas, name: str, caption: str, tally: Tally | None = Non
         return Member(name, "paused", ill=True)
     meaning = "a candidate in an election"
     if caption.endswith("pre-votes"):
-        meaning = "a server that asks for pre-votes: it begins an election only if enough others miss the leader too"
+        meaning = "a node that asks for pre-votes: it begins an election only if enough others miss the leader too"
     return Member(name, caption, canvas.look.glyphs.roles[Role.CANDIDATE], meaning, loud=True, tally=tally)
 
 
@@ -210,7 +210,7 @@ def draw_rows(canvas: Canvas, scene: Scene, draw: Callable[[Canvas, str], None])
         else:
             wall_row(canvas, y)
     if len(shown) < len(servers):
-        canvas.text(0, len(shown), f"and {len(servers) - len(shown)} more" if shown else f"{len(servers)} servers")
+        canvas.text(0, len(shown), f"and {len(servers) - len(shown)} more" if shown else f"{len(servers)} nodes")
 
 
 def draw_state(row: Canvas, member: Member) -> None:

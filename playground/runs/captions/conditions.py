@@ -176,7 +176,7 @@ def _comparison(comparison: ValueComparison, naming: Naming) -> str:
     if isinstance(left, Call) and isinstance(right, Constant) and (count := _count(left, operator, right, naming)):
         return count
     if isinstance(left, Call) and (_is_role(left) or left.function in PLACES) and operator == "!=":
-        return f"a machine other than {_noun(right, naming)} is {_noun(left, naming)}"  # A vacancy does not count.
+        return f"a node other than {_noun(right, naming)} is {_noun(left, naming)}"  # A vacancy does not count.
     if isinstance(left, Call) and isinstance(right, Word) and operator == "==":
         if left.function == "answer" and right.text in ANSWERS:
             return f"the request {ANSWERS[right.text]}"

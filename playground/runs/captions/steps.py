@@ -105,8 +105,8 @@ class _Name(Struct):
         if nodes:
             return f"{listed(nodes)}{_aside(about)}"
         if self.used_in:
-            return about or f"the machine of step {self.used_in}"
-        return about or f"the machine that was {self.selector} before step {self.given_before}"
+            return about or f"the node of step {self.used_in}"
+        return about or f"the node that was {self.selector} before step {self.given_before}"
 
 
 def _aside(words: str) -> str:

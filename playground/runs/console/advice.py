@@ -169,7 +169,7 @@ def _unknown_machine(situation: Situation, problem: str) -> str:
 
 
 def _no_machine(situation: Situation, word: str) -> str:
-    return f'There is no machine "{word}". The machines are {listed(situation.machines, MOST_LISTED)}.'
+    return f'There is no node "{word}". The nodes are {listed(situation.machines, MOST_LISTED)}.'
 
 
 def _explained(situation: Situation, line: str, problem: str) -> str:

@@ -169,7 +169,7 @@ def _about_request(situation: Situation, typed: Command, done: Ask, before: dict
         yield f"The tile of {title} is not on the screen."
     key = getattr(done.request, "key", "")
     if verb == "delete" and key in situation.servers:
-        yield f'"{key}" is taken for a key here.{offer(situation, "stop the machine", f"kill {key}")}'
+        yield f'"{key}" is taken for a key here.{offer(situation, "stop the node", f"kill {key}")}'
     if before.get(client := done.client or "") in ("down", "paused"):
         yield f"{client} is {before[client]}, so it cannot send the request now."
 
@@ -179,9 +179,9 @@ def _only_there(
 ) -> str:
     """A change of members concerns one service, although the machine runs all of them."""
     if verb == "add node":
-        new = "" if node in before else f"{node} is a new machine, and runs every service. "
+        new = "" if node in before else f"{node} is a new node, and runs every service. "
         key = situation.keys.get("grow")
-        way = f" The key {key} adds a machine to every system that can give it a share." if key else ""
+        way = f" The key {key} adds a node to every system that can give it a share." if key else ""
         return f"{new}This asks only {title}. No data of {listed(others, ALL)} moves to {node} by this request.{way}"
-    way = offer(situation, "stop the whole machine", f"kill {node}") if verb in ("remove node", "shut down") else ""
+    way = offer(situation, "stop the whole node", f"kill {node}") if verb in ("remove node", "shut down") else ""
     return f"This asks only {title}; {listed(others, ALL)} {'get' if others[1:] else 'gets'} no such request.{way}"

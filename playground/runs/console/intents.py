@@ -35,9 +35,9 @@ _RESTART = (("start {down} again", "restart {down}"), ("let {nodes} continue", "
 _LEAD = (("make {one} lead {title}", "{service}: transfer {one}"),)
 _ELECT = (("cause an election in {title}", "kill leader({service})"),)
 _STATUS = (("see how each system is doing", "status"),)
-_ADD_NODE = (("add a machine", f"{KEY}grow"), ("add one to {title} alone", "{service}: add node"))
-_NO_MACHINE = "{Title} is no machine, but a system that runs on the machines"
-_PARTITION = (("cut a random minority off", "partition minority"), ("cut one machine off", "isolate {node}"))
+_ADD_NODE = (("add a node", f"{KEY}grow"), ("add one to {title} alone", "{service}: add node"))
+_NO_MACHINE = "{Title} is no node, but a system that runs on the nodes"
+_PARTITION = (("cut a random minority off", "partition minority"), ("cut one node off", "isolate {node}"))
 _STOPS = r"^(kill|crash|stop|restart|start|pause|resume|isolate|shut ?down)"
 _MACHINE = r"(node|machine|server|broker|replica|host|member|peer|instance)s?"
 
@@ -51,7 +51,7 @@ INTENTS = (
     Intent(r"^go\w? -\d", (("go back {time}", "go -{time}"),)),
     Intent(r"^(go\w?|goto|jump)( to)? \+?\d",
            (("let {time} pass", "go +{time}"), ("go to the moment {time}", "go {time}"))),
-    Intent(r"^(pause|resume)$", (("stop or start time", f"{KEY}pause"), ("{verb} one machine", "{verb} {node}"))),
+    Intent(r"^(pause|resume)$", (("stop or start time", f"{KEY}pause"), ("{verb} one node", "{verb} {node}"))),
     Intent(r"^(pause|resume|unpause|freeze|stop|start|play|run|go)( time| clock| simulation)?$",
            (("stop or start time", f"{KEY}pause"),)),
     Intent(r"^(step|next|tick)\b", (("run to the next event", f"{KEY}step"), ("let {time} pass", "go +{time}"))),
@@ -65,7 +65,7 @@ INTENTS = (
     Intent(r"^(clear|cls)$", (), "The console keeps its lines; Esc closes it"),
     Intent(r"^(lessons?|tutorial|scenarios?|library|examples?|play|open)\b", (("open the library", f"{KEY}library"),)),
     Intent(r"^(show|print|logs?|info|inspect|describe|dump|view|status|state|stat|ls|look|ping)\b.*\bNODE\b",
-           (("look into the selected machine", f"{KEY}inspect"), *_STATUS)),
+           (("look into the selected node", f"{KEY}inspect"), *_STATUS)),
     Intent(r"^(who|which|what|where|is|show|print|list|ls$|ps$|top$|info|status|state|stats|health|nodes|machines|"
            r"servers|leaders?\b(?!.*\bNODE\b)|term|topics|keys|logs?|consumers|partitions|lag)\b", _STATUS),
     Intent(r"^follow( a| the)?( write| read| request)?$", (("follow a write", "follow put x 1"),
@@ -85,24 +85,24 @@ INTENTS = (
            r"^(new|change|start|force|trigger|cause|hold)\b.*\b(leader|election)", _ELECT),
     # Members
     Intent(r"^(rebalance|(add|new|start|create)( a| another| new)* (consumer|reader))",
-           (("cause a rebalance of the consumers", "add consumer"), ("move data to a new machine", f"{KEY}grow"))),
+           (("cause a rebalance of the consumers", "add consumer"), ("move data to a new node", f"{KEY}grow"))),
     Intent(r"^join\b.*\b[a-z]\d+$", (("add {last} to {title}", "{service}: add node {last}"),)),
     Intent(rf"^(add|new|create|spawn|join)( a| another| new| one)* ({_MACHINE}\b|any|random)|"
            r"^(add|grow|scale( up| out)?)$",
            _ADD_NODE),
     Intent(r"^(leave|remove|delete|evict|kick|shrink)\b.*\bNODE\b",
-           (("take {one} out of {title}", "{service}: remove node {one}"), ("stop the machine", "kill {one}"))),
+           (("take {one} out of {title}", "{service}: remove node {one}"), ("stop the node", "kill {one}"))),
     # Faults
     Intent(rf"{_STOPS}( a| the| one)? (consumer|reader)s?$",
            (("kill a consumer", "kill {consumer}"), ("let one leave in good order", "remove consumer")),
-           "A machine is called by its name"),
+           "A node is called by its name"),
     Intent(rf"{_STOPS}( a| the| one)? (client|producer|app)s?$", (("{verb} a client", "{verb} {client}"),),
-           "A machine is called by its name"),
+           "A node is called by its name"),
     Intent(rf"{_STOPS}( all)? followers$", (("{verb} all but the leader", "{verb} all but leader({service})"),)),
-    Intent(r"^(restart|start)( the)? SERVICE$", (("start it on one machine", "start {service} on {node}"),),
+    Intent(r"^(restart|start)( the)? SERVICE$", (("start it on one node", "start {service} on {node}"),),
            _NO_MACHINE),
     Intent(r"^(kill|crash|stop|shut ?down)( the)? SERVICE$",
-           (("kill its leader", "kill leader({service})"), ("stop it on one machine", "stop {service} on {node}")),
+           (("kill its leader", "kill leader({service})"), ("stop it on one node", "stop {service} on {node}")),
            _NO_MACHINE),
     Intent(r"^(clock|time|skew)\b.*\bNODE\b", (("set its clock ahead", "skew {one} +{time}"),
                                                ("set it back", "skew {one} -{time}"))),
@@ -126,7 +126,7 @@ INTENTS = (
     Intent(r"^(slow|delay|lag|latency)\b(?!.*(->|--))(.*\bNODE\b){2}",
            (("slow the link between them", "slow {one} -- {other} {delay}"),)),
     Intent(r"^(slow|delay|lag|latency)\b(?!.*(->|--)).*\bNODE\b",
-           (("slow the machine", "slow-node {one} {delay}"), ("slow its links", "slow {one} -- * {delay}"))),
+           (("slow the node", "slow-node {one} {delay}"), ("slow its links", "slow {one} -- * {delay}"))),
     Intent(r"^(slow|delay|latency)\b(?!.*(->|--|#))", (("slow all links", "slow * -- * {delay}"),)),
     # Data
     Intent(r"^(SERVICE: )?produce( [^-\s]\S*){0,2}( --.*)?$", (("send one", "{record}"),),

@@ -14,7 +14,7 @@ from playground.session.language.spellings import VERBS
 from playground.session.language.table import language
 
 FIRST = (
-    ("Machines", ("kill {node}", "restart {down}", "pause {node}", "add consumer")),
+    ("Nodes", ("kill {node}", "restart {down}", "pause {node}", "add consumer")),
     ("Network", ("isolate {node}", "cut {node} {other}", "partition minority", "heal")),
     ("Requests", ("put x 1", "get x", "produce orders k v", "create /a 1")),
     ("Screen", ("status", "go +1s", "go -1s", "quit")),

@@ -155,7 +155,7 @@ def _sentence(fault: Fault, **subject: str) -> str:
 def _partition(groups: tuple[tuple[str, ...], ...], servers: Sequence[str]) -> str:
     names = [name for each in groups for name in each]
     if any({*each} == {*names} for each in groups):
-        return "Cut no link: one group has all the machines that are named."
+        return "Cut no link: one group has all the nodes that are named."
     if len(groups) != 2:
         parts = "groups" if len(names) == len(set(names)) else "groups that overlap"
         unnamed = [name for name in servers if name not in names]

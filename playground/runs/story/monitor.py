@@ -143,10 +143,10 @@ class Monitor:
             self._tell_of(seen.at, seen.fault)
         elif type(seen) is Crashed:
             text = f"{seen.node} crashed: {seen.reason}."
-            self.tell(Line(seen.at, "", text, (seen.node,), Health.DOWN, actor="machine"))
+            self.tell(Line(seen.at, "", text, (seen.node,), Health.DOWN, actor="node"))
         elif type(seen) is Booted and seen.life == 1 and seen.at == self._world.node(seen.node).booted_at > 0:
             is_cut = any(link.blocked for link in self._world.network.links())
-            text = f"Added the machine {seen.node}{', with links to all' * is_cut}."
+            text = f"Added the node {seen.node}{', with links to all' * is_cut}."
             self.tell(Line(seen.at, "", text, (seen.node,), kind=LineKind.MACHINE_ADDED))
 
     def _end_command(self) -> None:

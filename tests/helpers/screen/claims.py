@@ -140,7 +140,7 @@ ELECTIONS = {
     "no leader|Nobody leads|leader is (cut off|paused)": lambda f: f.is_leaderless,
     "election, {term} <#>": lambda f, term: f.is_leaderless and (f.service != "raft" or term in map(f.term, f.running)),
     "election, pre-vote": lambda f: f.is_leaderless and any(is_asking(f, name) for name in f.running),
-    "no spare {votes}": lambda f: any(f.works(name) and is_tight(f, name) for name in f.running),
+    "just enough {voters}": lambda f: any(f.works(name) and is_tight(f, name) for name in f.running),
     "<n> leads {term} <#>( and reaches all <#> {voters})?": lambda f, name, term, count: (
         f.works(name) and f.term(name) == term and (not count or count == len(f.reach(name, f.voters)) == len(f.voters))
     ),

@@ -102,7 +102,7 @@ def test_a_result_says_where_it_came_from():
         ("unpartition", 'no command "unpartition"', ["heal"]),
         ("unmute n1", 'no command "unmute"', ["heal n1", "heal"]),
         ("unkill n1", "n1 is running", []),
-        ("kill n9", "The machines are n1, n2, n3, n4, n5, app1, app2, c1 and c2.", []),
+        ("kill n9", "The nodes are n1, n2, n3, n4, n5, app1, app2, c1 and c2.", []),
         ("kil node 3", "Did you mean", ["kill n3"]),
         ("kill all followers", "all but the leader", ["kill all but leader(raft)"]),
         ("elect n2", "a command of the broker", ["raft: transfer n2"]),

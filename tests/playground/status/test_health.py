@@ -145,7 +145,7 @@ def test_a_bare_majority_has_nothing_to_spare(kind):
     followers = watched.system.in_role(watched.session.world, kind, "follower")
     watched.session.do(f"kill {followers[0]} {followers[1]}")
     assert watched.status.health is Health.DEGRADED
-    assert watched.status.headline.startswith("no spare")
+    assert watched.status.headline.startswith("just enough")
     watched.session.do(f"kill {followers[2]}")
     assert watched.status.health is Health.DOWN
     assert watched.status.sentence.startswith("Only 2 of 5")

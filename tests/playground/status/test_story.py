@@ -89,7 +89,7 @@ def test_a_leader_in_the_minority_steps_down_and_drops_what_it_could_not_commit(
 @pytest.mark.slow
 def test_a_join_says_how_many_copies_move_and_what_the_machine_is_to_the_others():
     told = after(*watched(showcase()), "ring: add node n6")
-    assert told[""] == ["Added the machine n6."]
+    assert told[""] == ["Added the node n6."]
     assert told["ring"] == [
         "n6 joins the ring, so 161 of 720 copies of keys must move.",
         "The store has 6 nodes now; 161 copies were made (370 if placed by hash mod 6 instead of a ring).",
@@ -191,7 +191,7 @@ def test_why_explains_the_very_turn_that_a_line_tells_of():
         ("kill n1 n2", "Killed n1 and n2."),
         ("partition n3 n5 | n1 n2 n4", "Cut n3 and n5 off from the other servers."),
         ("partition n3 n5 | n1 n2 n4 c1", "Cut n3 and n5 off from the other servers and c1."),
-        ("partition n1 | n1 n2", "Cut no link: one group has all the machines that are named."),
+        ("partition n1 | n1 n2", "Cut no link: one group has all the nodes that are named."),
         ("partition n1 n2 n4 | n3 n5 c1", "Cut n3, n5 and c1 off from the other servers."),
         ("partition n1 | n2 n3", "Cut n1 off from n2 and n3."),
         ("partition n1 n2 n3 | n3 n4 n5", "Cut n1 and n2 off from n4 and n5, with n3 as a bridge between them."),
@@ -320,6 +320,6 @@ def test_a_partition_that_opens_links_tells_that_the_earlier_one_has_ended(secon
 
 def test_a_machine_that_is_added_during_a_partition_is_said_to_be_outside_it():
     session, monitor = watched(Spec(services=(service_of("ring"),)), 10 * MS)
-    assert after(session, monitor, "add node n6", 0)[""] == ["Added the machine n6."]
+    assert after(session, monitor, "add node n6", 0)[""] == ["Added the node n6."]
     session.do("partition n1 n2 | n3 n4 n5 n6")
-    assert after(session, monitor, "add node n7", 0)[""] == ["Added the machine n7, with links to all."]
+    assert after(session, monitor, "add node n7", 0)[""] == ["Added the node n7, with links to all."]

@@ -288,7 +288,7 @@ def test_requests_in_the_instant_of_a_fault_are_told_in_the_order_of_the_command
 def test_a_new_machine_hides_only_the_requests_that_make_room_for_it(board):
     board.do(*add_machine(board.run.session).commands, "add consumer")
     text = board.text("story", (120, 14))
-    assert text.index("Added the machine n6.") < text.index("Added the consumer c3.")
+    assert text.index("Added the node n6.") < text.index("Added the consumer c3.")
     assert "Ran" not in text
 
 

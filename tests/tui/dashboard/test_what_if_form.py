@@ -43,11 +43,11 @@ def test_fields_that_the_user_has_left_alone_follow_the_machines():
 @pytest.mark.parametrize(
     ("values", "sentence"),
     [
-        ({"nodes": 0}, "A cluster has 1 to 50 machines, not 0."),
-        ({"raft__members": 6}, "Raft cannot have 6 voters on 5 machines."),
-        ({"raft__members": 0}, "Raft cannot have 0 voters on 5 machines."),
+        ({"nodes": 0}, "A cluster has 1 to 50 nodes, not 0."),
+        ({"raft__members": 6}, "Raft cannot have 6 voters on 5 nodes."),
+        ({"raft__members": 0}, "Raft cannot have 0 voters on 5 nodes."),
         ({"ring__r": 4}, "r = 4 of n = 3 replicas cannot answer a read; r is 3 at most."),
-        ({"broker__default_replication_factor": 4, "nodes": 3}, "Broker cannot have 4 replicas on 3 machines."),
+        ({"broker__default_replication_factor": 4, "nodes": 3}, "Broker cannot have 4 replicas on 3 nodes."),
     ],
 )
 def test_impossible_numbers_get_a_sentence(values, sentence):
@@ -84,7 +84,7 @@ async def test_a_restart_keeps_the_run_before_with_its_future(monkeypatch):
         commands, end = texts(app), app.main.run.now
         answer(app, "go -150ms")
         await press(pilot, "W", "down", "9", "enter")
-        assert "Raft cannot have 9 voters on 5 machines." in shown(app)
+        assert "Raft cannot have 9 voters on 5 nodes." in shown(app)
         await another_screen(app, pilot, "backspace", "up", "3", "enter")
         assert app.main.run.session.recording().spec.nodes == ("n1", "n2", "n3")
         saved = read(Path(app.main.status.plain.rpartition(" in ")[2]).read_bytes(), "the file").recording

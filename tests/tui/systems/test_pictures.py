@@ -190,7 +190,7 @@ def test_a_refused_vote_says_why(board):
     board.do(f"cut {leader} -- {lonely}")
     step_until(board, lambda: False in raft(board, lonely).votes.values())
     text = " ".join(text_of(board, "raft").split())
-    assert f"no: heard {leader}" in text
+    assert f"no: follows {leader}" in text
     assert re.search(rf"refuses {lonely}: it has heard|refuse {lonely}: each has heard", text)
 
 
@@ -198,7 +198,7 @@ def test_only_a_refused_vote_counts_as_a_refusal_in_an_election():
     stale = raft_rules.STALE_CANDIDATE.words(term=3)
     assert _refusal(raft_rules.STALE_TERM.words(leader="n1", old_term=2, term=3), REASONS) is None
     refused = raft_rules.REFUSE_VOTE.words(candidate="n1", term=2, reason=stale)
-    assert _refusal(refused, REASONS) == ("n1", "in term 3", "it was in term 3 already")
+    assert _refusal(refused, REASONS) == ("n1", "in term 3", "it was in term 3 already", "")
 
 
 @pytest.mark.slow

@@ -16,11 +16,11 @@ def watched(kind="raft", **settings):
     return closing(Watched(spec_of(kind, tuple(settings.items()))))
 
 
-def test_dim_entries_are_explained_while_there_are_any():
+def test_unsaved_entries_are_explained_while_there_are_any():
     with watched() as board:
-        assert "dim" not in board.text("raft", SMALL)
+        assert "italic" not in board.text("raft", SMALL)
         board.do("disk n1 full", then=300 * MS)
-        assert all("dim: not on disk" in board.text("raft", size) for size in (SMALL, SHORT))
+        assert all("italic: unsaved" in board.text("raft", size) for size in (SMALL, SHORT))
 
 
 def test_a_short_row_says_in_words_how_far_its_log_is_behind():
@@ -44,7 +44,7 @@ def test_a_dead_leaders_last_entry_does_not_become_final_when_the_others_take_a_
         board.do(f"cut {old} -> *", "put x 1", then=10 * MS)
         board.do(f"kill {old}", then=1_500 * MS)
         meanings = " ".join(board.canvas(kind, SMALL).marks.legend)
-        assert "older than another server's snapshot" in meanings
+        assert "older than another node's snapshot" in meanings
 
 
 def test_a_short_row_says_that_its_server_is_paused():
@@ -80,3 +80,14 @@ def test_no_row_is_called_uncommitted_just_because_it_has_room_for_the_word():
     with played("raft-figure-7") as board:
         board.do(then=50 * MS)
         assert not re.search(r"n\d .*t1 1 .*uncommitted", text_of(board, "raft"))
+
+
+def test_a_committed_entry_is_quiet_unless_a_node_that_is_up_lacks_it():
+    def kinds():
+        return {meaning.partition("that is ")[2] for meaning in board.canvas("raft").marks.legend}
+
+    with closing(Watched()) as board:
+        board.do("kill n1", then=300_000)
+        assert ("committed, and on every node that is up" in kinds(), "committed" in kinds()) == (True, False)
+        board.do("isolate n2", then=300_000)
+        assert "committed" in kinds()

@@ -67,7 +67,7 @@ def test_a_service_is_not_down_for_requests_that_were_given_up_before_its_new_le
     assert "Paxos: recovering" in board.text("header", (120, 1))
     assert "leads now, but the clients are still unserved" in board.text("paxos", (120, 20))
     board.do(then=800 * MS)
-    assert board.run.monitor.status("paxos").headline == "no spare promise"
+    assert board.run.monitor.status("paxos").headline == "just enough acceptors"
     board.do("calm", then=200 * MS)
     assert board.run.monitor.status("paxos").health is Health.OK
 

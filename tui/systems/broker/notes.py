@@ -25,7 +25,7 @@ KEY = {
 }  # fmt: skip
 """The signs that the last row explains, if they are in the picture."""
 BY_MEANING = {
-    LEADS: "a leader",
+    LEADS: "partition leader",
     UNREAD: "unread",
     STRAY: "newest leader lacks it",
     REMOVED: "removed",

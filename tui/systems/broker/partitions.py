@@ -69,8 +69,8 @@ def _partition(state: BrokerState, record: PartitionRecord) -> Partition:
         trouble = (f"leader {state.servers.trouble(leader)}", why, "stuck")
     elif awaited := " ".join(state.awaited(record)):
         trouble = (f"new records wait for {awaited}", f"waits for {awaited}", f"needs {awaited}", "stuck")
-    elif len(record.in_sync_replicas) < needs:
-        trouble = ("too few replicas in sync", "too few in sync", "too few", "few")
+    elif (count := len(record.in_sync_replicas)) < needs:
+        trouble = ("too few replicas in sync", f"only {count} in sync", f"{count} in sync", f"{count} synced", "stuck")
     return Partition(record, log, needs, trouble, is_led)
 
 
@@ -82,7 +82,7 @@ def draw_replica(canvas: Canvas, x: int, y: int, partition: Partition, name: str
         canvas.explain(move, colors.bright, f"a replica that a reassignment {'adds' if move == '+' else 'takes away'}")
     if name == record.leader and partition.is_led:
         crown = canvas.look.glyphs.roles[Role.LEADER]
-        canvas.explain(crown, colors.text, "a leader")
+        canvas.explain(crown, colors.text, "the leader of a partition")
         return canvas.chip(x, y, name, crown + move, "")
     if (name in record.in_sync_replicas or not canvas.is_up(name)) and canvas.ailment(x, y, name):
         return canvas.name(x + 1, y, name)

@@ -21,6 +21,9 @@ MAX_NAMES = 2
 
 MAX_RECORDS = 3
 
+PLAIN_NAMES = {"AlterPartition": "in-sync change", "AlterPartitionReassignments": "reassignment"}
+"""For the requests whose names in Kafka do not say what they do."""
+
 
 def place(partition: TopicPartition) -> str:
     """`orders/0`."""
@@ -52,7 +55,7 @@ def broker_words(message: Record) -> str:
 def _name(message: Record) -> str:
     """The name of a request or response: `join group` for JoinGroupResponse."""
     name = type(message).__name__.removesuffix("Request").removesuffix("Response")
-    return "".join(f" {char.lower()}" if char.isupper() else char for char in name).strip()
+    return PLAIN_NAMES.get(name) or "".join(f" {char.lower()}" if char.isupper() else char for char in name).strip()
 
 
 def _records(batches: Iterable[RecordBatch]) -> str:
@@ -76,8 +79,8 @@ def _data_words(message: Record) -> str:
             return f"{_records(batch for each in full for batch in each.batches)} of {where}" if full else "nothing new"
         case kafka.OffsetForLeaderEpochRequest(partitions=partitions):
             return f"where does epoch {partitions[0].leader_epoch} end?" if partitions else ""
-        case kafka.AlterPartitionRequest(partitions=partitions):
-            return " ".join(f"ISR {place(each.partition)} {','.join(each.in_sync_replicas)}" for each in partitions[:1])
+        case kafka.AlterPartitionRequest(partitions=[first, *_]):
+            return f"{_name(message)} {place(first.partition)} {','.join(first.in_sync_replicas)}"
         case _:
             return ""
 

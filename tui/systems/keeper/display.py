@@ -21,7 +21,7 @@ def light_view(world: World, node: str, service: str) -> Record | None:
 
 DISPLAY = Display(
     name="keeper",
-    help="The servers and the clients' sessions, and the tree of the selected server with its watches and locks. Below "
+    help="The nodes and the clients' sessions, and the tree of the selected node with its watches and locks. Below "
     "are the latest transactions, each with its zxid. Up and down, or a click, choose a znode to be shown in full.",
     picture=draw_tile,
     view=light_view,

@@ -80,7 +80,10 @@ def _member(canvas: Canvas, scene: Scene, ensemble: Ensemble, leading: Mapping[s
         member = Member(name, "read-only", ill=True)
     else:
         member = _following(ensemble, view)
-    return member._replace(badge=f"at {zxid_words(view.last_committed)}")
+    zxid = view.last_committed
+    badge = f"epoch {zxid.epoch} #{zxid.counter}"
+    canvas.explain(badge, canvas.colors.dim, "a node's last committed write; write #8 of epoch 1 has the zxid 1_8")
+    return member._replace(badge=badge)
 
 
 def _clients(canvas: Canvas, ensemble: Ensemble) -> list[Member]:
@@ -211,14 +214,14 @@ def draw_transactions(canvas: Canvas, scene: Scene) -> None:
                 sign = _sign(canvas, states[name].log, states[name].last_committed, zxid)
                 canvas.text(left + place * pitch, y, sign, canvas.color_of(name))
             else:
-                canvas.sign(left + place * pitch, y, "?", colors.dim, "a server that is down: its log is not shown")
+                canvas.sign(left + place * pitch, y, "?", colors.dim, "a node that is down: its log is not shown")
     glyphs, style = canvas.look.glyphs, ink(colors.text, canvas.ground)
     keys = Flow(canvas.part(0, len(zxids) + 1, canvas.width, 1))
     keys.key(glyphs.block, style, "applied").key(glyphs.open_block, style, "only in its log")
     if len(states) < len(servers):
         keys.key("?", ink(colors.dim, canvas.ground), "down")
-    canvas.explain(glyphs.block, style, "a transaction that this server has applied to its tree")
-    canvas.explain(glyphs.open_block, style, "a transaction that this server has logged, and not applied yet")
+    canvas.explain(glyphs.block, style, "a transaction that this node has applied to its tree")
+    canvas.explain(glyphs.open_block, style, "a transaction that this node has logged, and not applied yet")
 
 
 def _sign(canvas: Canvas, log: Log, applied: Zxid, zxid: Zxid) -> str:

@@ -27,9 +27,9 @@ from tui.tiles.logs import Column, Entry, Log, Logs, Terms
 from tui.tiles.member import Member, Tally, candidate, leaders
 
 REASONS: Reasons = {
-    rules.ANSWER_PRE_PREPARE: ("heard {leader}", "it has heard {leader} lately"),
-    rules.STICKINESS: ("heard {leader}", "it has heard {leader} lately"),
-    rules.MAY_STILL_LEAD: ("heard a leader", "it has heard a leader lately"),
+    rules.ANSWER_PRE_PREPARE: ("follows {leader}", "it has heard {leader} lately"),
+    rules.STICKINESS: ("follows {leader}", "it has heard {leader} lately"),
+    rules.MAY_STILL_LEAD: ("has a leader", "it has heard a leader lately"),
     rules.JUST_PROMISED: ("has {promised}", "it has promised ballot {promised}"),
     rules.P1A: ("has {promised}", "it has promised ballot {promised}"),
     rules.REFUSE_LEADER: ("has {promised}", "it has promised ballot {promised}"),

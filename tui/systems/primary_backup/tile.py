@@ -32,7 +32,7 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
         _store(row, scene, views, primaries, name)
 
     def draw_panel(panel: Canvas) -> None:
-        panel.fitted(0, 0, "data on each server")
+        panel.fitted(0, 0, "data on each node")
         table = panel.part(0, 1, panel.width, panel.height)
         draw_rows(table, scene, draw_store)
         flow = Flow(table.part(0, len(rows_of(scene, table.height)) + 1, table.width, table.height))
@@ -60,7 +60,7 @@ def _member(canvas: Canvas, views: Views, primaries: Mapping[str, Member], name:
         member = primaries[name]._replace(caption="primary", remark="", ill=len(primaries) > 1)
     elif view.primary in primaries and (behind := views[view.primary].version - view.version) > 0:
         member = member._replace(remark=f"{behind} behind", tone="waiting")
-    canvas.explain(f"v{view.version}", canvas.colors.dim, "the version of a server's data: it grows with each write")
+    canvas.explain(f"v{view.version}", canvas.colors.dim, "the version of a node's data: it grows with each write")
     return member._replace(badge=f"v{view.version}")
 
 

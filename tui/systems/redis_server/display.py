@@ -11,7 +11,7 @@ from tui.systems.redis_server.tile import draw_tile
 
 DISPLAY = Display(
     name="redis_server",
-    help="Who takes writes, and the last writes that each server has.",
+    help="Who takes writes, and the last writes that each node has.",
     picture=draw_tile,
     messages={
         Replicate: Label(

@@ -88,7 +88,7 @@ def _member(canvas: Canvas, servers: Mapping[str, Server], primaries: Mapping[st
         member = primaries[name]
     elif view.primary in primaries and (behind := servers[view.primary].view.offset - view.offset) > 0:
         member = member._replace(remark=f"{behind} behind", tone="waiting")
-    canvas.explain(f"#{view.offset}", canvas.colors.dim, "the number of writes that a server has")
+    canvas.explain(f"#{view.offset}", canvas.colors.dim, "the number of writes that a node has")
     return member._replace(badge=f"#{view.offset}")
 
 

@@ -64,8 +64,8 @@ def test_a_name_is_never_shown_and_expectations_are_left_out():
         (2, "Wait until there is a leader and the old leader is down."),
         (5, "Wait 1 s."),
         (6, "Restart the old leader."),
-        (7, "Cut the machine that was a follower before step 2 off from the other servers."),
-        (8, "Restore the links of the machine of step 3."),
+        (7, "Cut the node that was a follower before step 2 off from the other servers."),
+        (8, "Restore the links of the node of step 3."),
     ]
 
 
@@ -135,7 +135,7 @@ def test_a_step_that_names_two_machines_does_not_stand_for_one_of_them():
     steps = [line.step for line in load("keeper-observer").lines]
     assert [each.text for each in captions(steps, ("keeper",)) if each.acts][-2:] == [
         "Kill the leader and a follower.",
-        "Restart the machine that was a follower before step 6.",
+        "Restart the node that was a follower before step 6.",
     ]
 
 
@@ -161,7 +161,7 @@ def test_an_acl_is_either_read_or_set():
     [
         ("lost(orders) == 0", "the number of acknowledged records that the leaders do not have (orders) is 0"),
         ("lost(cut) == 0", "the number of packets lost so far (cut) is 0"),
-        ("leader(raft) != n1", "a machine other than n1 is the leader"),
+        ("leader(raft) != n1", "a node other than n1 is the leader"),
         ("count(acceptors(red)) == 2", "red is accepted by 2 acceptors"),
         ("not broken(linearizable)", "the check linearizable does not fail"),
     ],
