@@ -279,7 +279,7 @@ async def test_a_key_says_that_it_has_changed_nothing_until_a_command_does() -> 
         assert not app.main.status.plain
 
 
-@pytest.mark.parametrize(("setting", "keys"), [("nodes=2", "mich"), ('raft.members=["n1"]', "michlsb")])
+@pytest.mark.parametrize(("setting", "keys"), [("nodes=2", "micho"), ('raft.members=["n1"]', "michlsbo")])
 async def test_a_small_cluster_has_the_usual_keys_but_no_minority_for_its_leader(setting: str, keys: str) -> None:
     async with opened(spec=varied(Spec(), [setting])) as (app, pilot):
         await pilot.press("p")

@@ -72,8 +72,8 @@ class Window:
 def test_bytes_that_no_keyboard_sends_break_no_terminal(seed: int, tmp_path: Path) -> None:
     rng, window = Random(seed), Window(tmp_path)
     before = termios.tcgetattr(window.master)
-    window.read(until=b"machines")
-    assert b"machines" in window.seen
+    window.read(until=b"nodes")
+    assert b"nodes" in window.seen
     for _ in range(150):
         os.write(window.master, noise(rng))
         if rng.random() < 0.1:

@@ -59,7 +59,7 @@ async def test_each_zoom_keeps_the_header_the_story_and_the_timeline_and_escape_
         for key, words in (("enter", " Raft "), ("o", "unavailable"), ("E", "events of Raft")):
             await press(pilot, key)
             assert words in "".join(shown(app).splitlines()[2:])
-            assert " machines " not in shown(app)
+            assert "╭ nodes " not in shown(app)
             assert [view.parts[name].plain for name in (layout.STORY, layout.LANES)] == around
             header = shown(app).splitlines()[0]
             assert (header[:21], header[-20:]) == (before[:21], before.splitlines()[0][-20:])

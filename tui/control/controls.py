@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from functools import partial
 from inspect import isawaitable
 from typing import Any
 
@@ -19,6 +20,7 @@ from tui.control.following import FollowControl
 from tui.control.growth import Growth
 from tui.control.jobs import Jobs
 from tui.control.menus import Menus
+from tui.control.node_menu import NodeMenu
 from tui.control.partitions import Partitions
 from tui.control.playback import Playback
 from tui.control.presenting import Presenting
@@ -48,7 +50,7 @@ class Controls:
         transcript = Transcript()
         self.mounts, self.menus = Mounts(screen), Menus(screen)
         self.voice = voice = Voice(self.status, transcript, paint)
-        self.playback = playback = Playback(run, config, voice)
+        self.playback = playback = Playback(run, config, voice, self.key_names)
         self.selection = selection = Selection(playback, voice)
         self.jobs = Jobs(screen, playback, voice)
         self.console = console = ConsoleControl(
@@ -56,7 +58,10 @@ class Controls:
         )
         self.touring = Touring(screen, playback, selection, voice, self.key_names)
         self.faults = Faults(playback, selection, voice, self.menus)
-        partitions = Partitions(screen, playback, selection, self.touring, config, console.action_console)
+        partitions = Partitions(screen, playback, selection, self.touring, config, console.action_console, self.faults)
+        self.press = partial(screen.call_next, self.perform)
+        """Carries out an action as soon as the present key or click has been handled."""
+        node_menu = NodeMenu(playback, selection, self.faults, self.menus, self.key_names, self.press)
         growth = Growth(playback, selection, voice)
         self.travel = Travel(playback, selection, voice, self.jobs, self.menus)
         console.readers.append(self.travel.read)
@@ -69,7 +74,7 @@ class Controls:
         """Controllers that come before the view, such as a lesson's."""
         self.shared: list[object] = [playback, selection, console, self.touring, growth, self.faults, partitions]
         """Controllers that come after the view."""
-        self.shared += [self.travel, breakpoints]
+        self.shared += [self.travel, breakpoints, node_menu]
 
     @property
     def run(self) -> LiveRun:

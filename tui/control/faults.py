@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from tui.control.menus import Menus
 from tui.control.playback import Playback
 from tui.control.selection import Selection
@@ -47,9 +49,10 @@ class Faults:
 
     def _do(self, action: str) -> None:
         """Carry out a key whose meaning depends on the system."""
-        self._voice.attempt(lambda: self._playback.act(self._command(action)))
+        self._voice.attempt(lambda: self._playback.act(self.command_for(action)))
 
-    def _command(self, action: str) -> str:
+    def command_for(self, action: str) -> str:
+        """What one of `Display.actions` would do to the selected node. Raises CannotNow."""
         run, service = self._playback.run, self._selection.able(action)
         if not service:
             raise CannotNow(key_commands.SYSTEM_KEYS[action])
@@ -68,9 +71,16 @@ class Faults:
 
     def action_links(self) -> None:
         """Choose the other end of a link, then what to do to it."""
+        self._choose_link("a link", self.open_link)
+
+    def cut_link(self) -> None:
+        """Choose the other end of a link, and cut it."""
+        self._choose_link("cut a link", lambda source, target: self._playback.act(f"cut {source} -- {target}"))
+
+    def _choose_link(self, title: str, then: Callable[[str, str], None]) -> None:
         source, session = self._selection.node, self._playback.run.session
         others = key_commands.other_ends(session.world, source, hidden=idle_clients(session))
-        self._menus.open(f"a link of {source}", others, lambda other: self.open_link(source, other.command))
+        self._menus.open(f"{title} of {source}", others, lambda other: then(source, other.command))
 
     def on_link_drawn(self, event: LinkDrawn) -> None:
         """A drag between two machines opens the menu of their link."""

@@ -15,7 +15,7 @@ class Menus:
     def __init__(self, screen: DOMNode) -> None:
         self._screen = screen
 
-    def open(self, title: str, choices: tuple[Choice, ...], then: Callable[[Choice], None]) -> None:
+    def open(self, title: str, choices: tuple[Choice, ...], then: Callable[[Choice], object]) -> None:
         """`then` is called with the choice, unless the user leaves without one."""
         from tui.dialogs.menu import Menu
 

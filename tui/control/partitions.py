@@ -9,11 +9,12 @@ from typing import TYPE_CHECKING
 from textual.dom import DOMNode
 
 from tui.config import Config
+from tui.control.faults import Faults
 from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.control.touring import Touring
 from tui.drawing.glyphs import SETS
-from tui.input.key_commands import Choice
+from tui.input.key_commands import ONE_LINK, Choice
 
 if TYPE_CHECKING:
     from tui.dashboard.sides import Sides
@@ -24,16 +25,16 @@ class Partitions:
 
     def __init__(
         self, screen: DOMNode, playback: Playback, selection: Selection, touring: Touring, config: Config,
-        type_in: Callable[[str], None],
+        type_in: Callable[[str], None], faults: Faults,
     ) -> None:  # fmt: skip
         self._screen, self._playback, self._selection, self._touring = screen, playback, selection, touring
-        self._glyphs, self._type_in = SETS[config.glyphs], type_in
+        self._glyphs, self._type_in, self._faults = SETS[config.glyphs], type_in, faults
 
     def action_partition(self) -> None:
         """Open the choice of a partition. In the tour, the leader already stands in the minority."""
         from playground.runs.topology import side_label, voting
-        from tui.dashboard.picture import machines_of
-        from tui.dashboard.sides import Sides, classic_choices, leader_minority
+        from tui.dashboard.picture import machines_of, topology_on_screen
+        from tui.dashboard.sides import Sides, classic_choices, groups_of, leader_minority
         from tui.dialogs.partition import PartitionWindow
 
         session, service = self._playback.run.session, self._selection.able("elect") or self._selection.service
@@ -44,12 +45,14 @@ class Partitions:
             return str(side_label(voting(session, (service, *self._playback.run.watched)), side, is_planned=True))
 
         sides = Sides(servers, clients, classic_choices(session, self._selection.node, leader), label)
-        if any(link.cut for link in session.world.network.links()):
-            sides.warning = "Earlier cuts are not drawn here. h heals them."
-        elif any(link.parted for link in session.world.network.links()):
-            sides.warning = "There is a partition already. New sides replace it."
+        topology = topology_on_screen(session, machines)
+        if len(groups_of(topology)) in (2, 3):
+            sides.present = topology
+            sides.clear()
+        if topology.cuts or len(groups_of(topology)) > 3:
+            sides.warning = "Some earlier cuts are not drawn here. h heals them."
         self._touring.acted("partition")
-        if self._touring.tour is not None and self._touring.tour.action == "cut":
+        if self._touring.tour is not None and self._touring.tour.action == "cut" and sides.present is None:
             sides.across = leader_minority(session, leader or servers[0])
         cut, moved = partial(sides.command, session), partial(self._tell_tour, sides)
         moved()
@@ -62,9 +65,11 @@ class Partitions:
             self._touring.follow()
 
     def _picked(self, choice: Choice | None) -> None:
-        if choice is not None and choice.command:
-            self._playback.act(choice.command)
+        for command in choice.command.splitlines() if choice is not None else ():
+            self._playback.act(command)
         if self._touring.tour is not None:
             self._touring.tour.cancelled()
-        if choice is not None and not choice.command:
+        if choice is not None and choice.key == ONE_LINK:
+            self._faults.cut_link()
+        elif choice is not None and not choice.command:
             self._type_in("partition ")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 
 from textual.message_pump import MessagePump
@@ -14,7 +14,7 @@ from playground.io.wording import value_words
 from tui.config import Config
 from tui.control.voice import Voice
 from tui.input.actions import idle_clients
-from tui.input.key_commands import CannotNow
+from tui.input.key_commands import CannotNow, left_after_healing
 from tui.live.driver import Driver
 from tui.live.live import LiveRun
 from tui.live.pace import AUTOMATIC, Pace
@@ -26,7 +26,7 @@ SLOW_PANES = 3
 class Playback:
     """Owns the run that is shown. Other controllers ask for `run` each time, because going back replaces it."""
 
-    def __init__(self, run: LiveRun, config: Config, voice: Voice) -> None:
+    def __init__(self, run: LiveRun, config: Config, voice: Voice, keys: Mapping[str, str]) -> None:
         self.run = run
         self.frames = 0
         """How many frames have passed."""
@@ -40,7 +40,7 @@ class Playback:
         self.waits_for_dialogs = True
         """Whether time stands while a window is open. It cannot if real clients use the cluster."""
         self._is_covered = False
-        self._config, self._voice = config, voice
+        self._config, self._voice, self._keys = config, voice, keys
         self._timer: Timer | None = None
         self._driver: Driver | None = None
 
@@ -113,7 +113,9 @@ class Playback:
         machines = [name for name in run.session.world.names if name not in spare]
         situation = Situation(run.session, run.session.spec.services[0].name, machines, run.watched)
         answer = carry_out(situation, command, lambda line: run.do(line, "key")).partition("\n")[0]
-        self._voice.say(answer if run.following is not None or answer.startswith(UNCHANGED) else "")
+        said = answer if run.following is not None or answer.startswith(UNCHANGED) else ""
+        left = left_after_healing(run.session.world, self._keys) if command == "heal" else ""
+        self._voice.say(f"{said} {left}".strip())
 
     def report(self) -> None:
         """Tell which requests have ended and which breakpoint was hit. Raises the exception that ended the run."""

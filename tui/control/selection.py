@@ -56,7 +56,7 @@ class Selection:
         if number <= len(names):
             self.select(names[number - 1])
         else:
-            self._voice.warn(f"This cluster has only {len(names)} machines.")
+            self._voice.warn(f"This cluster has only {len(names)} nodes.")
             self._voice.paint()
 
     def action_select_next(self) -> None:

@@ -77,8 +77,12 @@ class Touring:
             self._voice.say(f"You have left the tour. Press {self._keys['tutor']} to resume it.")
 
     def aim(self, view: Viewpoint) -> None:
-        """Show what the tour speaks of. Where there has been none, the spotlight may be a lesson's."""
+        """Show and select what the tour speaks of. Where there has been none, the spotlight may be a lesson's."""
         if self._subjects:
+            is_new = self._spotlight.service not in ("", view.spotlight.service)
+            # A zoom stays where the user has put it, and the console keeps the service to which its requests go.
+            if is_new and not view.zoom and not self._screen.has_class("typing"):
+                self._selection.look_at(self._spotlight.service)
             view.spotlight, view.subjects = self._spotlight, self._subjects
 
     def _light(self, spotlight: Spotlight) -> None:

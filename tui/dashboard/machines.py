@@ -10,7 +10,7 @@ from playground.runs.topology import Cut, Side, SideLabel, side_label, voting
 from playground.session.load import load_of
 from playground.status.servers import hindrance
 from playground.status.words import listed
-from tui.dashboard.picture import Picture, draw_box
+from tui.dashboard.picture import Picture, draw_box, draw_hint
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink
 from tui.frame.link_words import disorder
@@ -31,9 +31,12 @@ class Group(NamedTuple):
 def draw_machines(canvas: Canvas, picture: Picture) -> None:
     """Two rows in a border: the machines, and a word about each."""
     topology, colors = picture.topology, canvas.colors
-    is_troubled = not topology.is_whole
-    draw_box(canvas, "" if topology.is_split else "machines", colors.vermilion if is_troubled else "")
     groups = _groups(picture)
+    for group in reversed([group for group in groups if not group.side.servers]):
+        canvas = _set_apart(canvas, group, picture)
+    groups = [group for group in groups if group.side.servers]
+    is_troubled = not topology.is_whole
+    draw_box(canvas, "" if topology.is_split else "nodes", colors.vermilion if is_troubled else "")
     walls = len(topology.sides) - 1
     clients = sum(_width_of_clients(group) for group in groups)
     servers, room = sum(len(group.side.servers) for group in groups), canvas.width - 3 - clients
@@ -44,10 +47,21 @@ def draw_machines(canvas: Canvas, picture: Picture) -> None:
     is_open = not (topology.stranded or any(side.clients for side in topology.sides))
     effect = "nothing crosses" if not topology.shared else "clients can cross" if is_open else "some clients pass"
     for place, group in enumerate(groups):
-        if 0 < place <= walls:
+        if place:
             x = _wall(inner, x, wall, effect)
         x = _group(inner, x, slot, group, picture)
-    _remarks(canvas, picture)
+    end = _remarks(canvas, picture)
+    if key := picture.view.keys.get("node_menu"):
+        draw_hint(canvas, canvas.height - 1, f"{key}: what you can do to {picture.view.node}", after=end)
+
+
+def _set_apart(canvas: Canvas, group: Group, picture: Picture) -> Canvas:
+    """Draw clients that are on no side in a box of their own, at the right. Returns the room that is left."""
+    width = min(_width_of_clients(group) + 1, canvas.width // 2)
+    box = canvas.part(canvas.width - width, 0, width, canvas.height)
+    draw_box(box, "clients")
+    _group(box.part(0, 0, width - 1, box.height), 0, 0, group, picture)
+    return canvas.part(0, 0, canvas.width - width, canvas.height)
 
 
 def _groups(picture: Picture) -> list[Group]:
@@ -111,7 +125,7 @@ def _group(canvas: Canvas, left: int, slot: int, group: Group, picture: Picture)
 
 
 def _pointer(canvas: Canvas, start: int, end: int) -> None:
-    canvas.sign(start - 1, 1, canvas.look.glyphs.pointer, canvas.colors.bright, "the machine that keys act on")
+    canvas.sign(start - 1, 1, canvas.look.glyphs.pointer, canvas.colors.bright, "the node that keys act on")
     canvas.text(end, 1, "◂", canvas.colors.bright, bold=True)
 
 
@@ -139,7 +153,7 @@ def _caption(canvas: Canvas, picture: Picture, name: str, room: int) -> tuple[st
             "♛",
         ]
     elif name not in run.session.spec.nodes:
-        options, color = ["new machine", "new"], canvas.color_of(name)
+        options, color = ["new node", "new"], canvas.color_of(name)
     return next((each for each in options if len(each) <= room), ""), color
 
 
@@ -170,8 +184,8 @@ def _leads(picture: Picture, name: str, service: str) -> bool:
     return timeline.leader == name and has_roles and timeline.state().leader == name
 
 
-def _remarks(canvas: Canvas, picture: Picture) -> None:
-    """Cuts that separate no sides, and other trouble of links, are spelt out in the lower border."""
+def _remarks(canvas: Canvas, picture: Picture) -> int:
+    """Spell out cuts that separate no sides, and other trouble of links, in the lower border. Returns their end."""
     remarks = [_cut(each) for each in picture.topology.cuts]
     links = (it for it in picture.run.session.world.network.links() if not it.blocked and it.is_disturbed)
     disturbed = [it for it in links if it.source in picture.machines and it.target in picture.machines]
@@ -187,7 +201,8 @@ def _remarks(canvas: Canvas, picture: Picture) -> None:
         row = canvas.part(2, canvas.height - 1, canvas.width - 4, 1)
         if len("; ".join(remarks)) + 2 > row.width and (cuts := len(picture.topology.cuts)):
             remarks[:cuts] = [counted(cuts, "partial cut")]  # The machines' captions have the rest.
-        row.fitted(0, 0, f" {'; '.join(remarks)} ", canvas.colors.vermilion, bold=True)
+        return 2 + row.fitted(0, 0, f" {'; '.join(remarks)} ", canvas.colors.vermilion, bold=True)
+    return 0
 
 
 def _cut(cut: Cut) -> str:

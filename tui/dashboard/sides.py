@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass, field
+from itertools import combinations, product
 
-from playground.runs.topology import Side, voting
+from playground.runs.topology import Side, Topology, voting
 from playground.session.session import Session
 from playground.status.state import ServiceState
 from playground.status.words import listed
 from tui.dashboard.picture import draw_box
 from tui.drawing.canvas import Canvas
-from tui.input.key_commands import Choice, partition_choices
+from tui.input.key_commands import ONE_LINK, Choice, partition_choices
 
 DIGITS = "1234567890"
 THIRD_SIDE = "t"
@@ -33,13 +34,19 @@ class Sides:
     beyond: set[str] | None = None
     """The machines of `across` that stand behind a second wall; None if there is no such wall."""
     marked: int = 0
-    """The choice that Enter takes while no server is across."""
+    """The choice that Enter takes unless the sides are changed."""
     warning: str = ""
     """About links that are blocked already, which the window does not draw."""
+    apart: set[str] = field(default_factory=set)
+    """The clients that are on no side, and reach all."""
+    present: Topology | None = None
+    """The partition that exists already, if there is one that the window can draw."""
 
     def move(self, name: str) -> None:
         """Put the machine on the next side, or from the last one on the first."""
-        if self.beyond is None or name not in self.across:
+        if name in self.apart:
+            self.apart.remove(name)
+        elif self.beyond is None or name not in self.across:
             self.across ^= {name}
         elif name not in self.beyond:
             self.beyond.add(name)
@@ -52,19 +59,39 @@ class Sides:
         self.beyond = set() if self.beyond is None else None
 
     def clear(self) -> None:
-        """Take down the walls."""
-        self.across.clear()
-        self.beyond = None
+        """Undo the user's moves."""
+        self.across, beyond, self.apart = self._unmoved
+        self.beyond = beyond or None
+
+    @property
+    def _unmoved(self) -> tuple[set[str], set[str], set[str]]:
+        """`across`, `beyond` and `apart` in the network as it is."""
+        if self.present is None:
+            return set(), set(), set()
+        groups = groups_of(self.present)
+        return set().union(*groups[1:]), set().union(*groups[2:]), set(self.present.shared)
+
+    @property
+    def is_changed(self) -> bool:
+        """Whether the sides differ from those of the network, so that Enter applies them."""
+        if self.present is None:
+            return self.is_partition
+        return (self.across, self.beyond or set(), self.apart) != self._unmoved
 
     @property
     def parts(self) -> list[Side]:
         """From left to right, also those that are empty."""
         beyond = self.beyond or set()
-        groups = [{*self.servers, *self.clients} - self.across, self.across - beyond, beyond]
+        groups = [{*self.servers, *self.clients} - self.across - self.apart, self.across - beyond, beyond]
         return [
             Side(*(tuple(name for name in names if name in group) for names in (self.servers, self.clients)))
             for group in groups[: 2 if self.beyond is None else 3]
         ]
+
+    @property
+    def digits(self) -> dict[str, str]:
+        """By machine."""
+        return dict(zip((*self.servers, *self.clients), DIGITS, strict=False))
 
     def with_digit(self, digit: str) -> str:
         """The machine that has this digit; empty if there is none."""
@@ -76,14 +103,32 @@ class Sides:
         return sum(bool(side.servers or side.clients) for side in self.parts) > 1
 
     def command(self, session: Session) -> str:
-        """The command that cuts the network between the sides."""
-        return partition_command(session, self.across - (self.beyond or set()), self.beyond or set())
+        """The commands that give the network these sides, one on each line."""
+        if not self.is_partition:
+            return "heal"
+        beyond = self.beyond or set()
+        cut = partition_command(session, self.across - beyond, beyond, apart=self.apart)
+        return "\n".join((cut, *self._reunions(session)))
+
+    def _reunions(self, session: Session) -> Iterator[str]:
+        """A new partition replaces the last one, but a wall that `isolate` or `cut` has made must be healed."""
+        groups, link = groups_of(self.present) if self.present else [], session.world.network.link
+        for side, pair in product(self.parts, combinations(groups, 2)):
+            left, right = ([name for name in (*side.servers, *side.clients) if name in group] for group in pair)
+            if any(link(one, other).cut or link(other, one).cut for one, other in product(left, right)):
+                yield f"heal {' '.join(left)} -- {' '.join(right)}"
 
 
-def partition_command(session: Session, *sides: set[str]) -> str:
-    """The command that puts every other machine on a side of its own. A client that no side names would reach all."""
+def groups_of(topology: Topology) -> list[set[str]]:
+    """The machines of each side. Clients that reach no server are a side too."""
+    groups = [*({*side.servers, *side.clients} for side in topology.sides), set(topology.stranded)]
+    return [group for group in groups if group]
+
+
+def partition_command(session: Session, *sides: set[str], apart: Collection[str] = ()) -> str:
+    """The command that puts every other machine on a side of its own. Only the clients `apart` still reach all."""
     names = session.world.names
-    groups = ([name for name in names if name in side] for side in (*sides, set(names).difference(*sides)))
+    groups = ([name for name in names if name in side] for side in (*sides, set(names).difference(apart, *sides)))
     return "partition " + " | ".join(" ".join(group) for group in groups if group)
 
 
@@ -123,7 +168,7 @@ def classic_choices(session: Session, selected: str, leader: str) -> tuple[Choic
         rest = [name for name in servers if name != bridge]
         left, right = (" ".join(half) for half in (rest[: len(rest) // 2], rest[len(rest) // 2 :]))
         found.append(Choice("b", f"Bridge: cut {left} from {right}, but not from {bridge}", f"cut {left} -- {right}"))
-    return tuple(found)
+    return (*found, Choice(ONE_LINK, f"Cut one link of {selected}", ""))
 
 
 def draw_sides(canvas: Canvas, sides: Sides) -> None:
@@ -133,19 +178,21 @@ def draw_sides(canvas: Canvas, sides: Sides) -> None:
     draw_box(canvas, "partition the network", colors.sky, is_selected=True)
     for place, side in enumerate(parts):
         _side(canvas.part(place * width + 2, 1, width - 3, 5), sides, side, sides.label(side.servers))
-        for y in range(1, 6) if place else ():
+        for y in range(1, 5 if sides.apart else 6) if place else ():
             canvas.text(place * width - 1, y, "╳╳", colors.vermilion if sides.is_partition else colors.faint, True)
     which, count = ("other", "three") if sides.beyond is None else ("next", "two")
-    hints = f"A digit or a click moves a machine to the {which} side.", "A digit moves a machine."
+    hints = f"A digit or a click moves a node to the {which} side.", "A digit moves a node."
     x = canvas.fitted(2, 6, hints[canvas.width < len(hints[0]) + len("t: three sides") + 5], colors.text) + 1
     end = canvas.text(canvas.text(x, 6, THIRD_SIDE, colors.gold, bold=True), 6, f": {count} sides", colors.text)
     canvas.target(x, 6, end - x, "choice", THIRD_SIDE)
-    if sides.is_partition:
-        canvas.text(2, 7, "Enter: cut the network here.", colors.gold, bold=True)
-        canvas.target(2, 7, 28, "choice", "enter")
+    if sides.is_changed:
+        words = "Enter: cut the network here." if sides.is_partition else "Enter: heal the network."
+        canvas.text(2, 7, words, colors.gold, bold=True)
+        canvas.target(2, 7, len(words), "choice", "enter")
     canvas.fitted(2, 8, sides.warning, colors.vermilion)
+    _apart(canvas.part(2, 5, canvas.width - 4, 1), sides)
     for y, choice in enumerate(sides.choices, ABOVE):
-        is_marked = y - ABOVE == sides.marked and not sides.is_partition
+        is_marked = y - ABOVE == sides.marked and not sides.is_changed
         canvas.text(1, y, canvas.look.glyphs.pointer if is_marked else " ", colors.bright)
         x = canvas.text(2, y, f"{choice.key}  ", colors.gold, bold=True)
         canvas.part(0, 0, canvas.width - 1, canvas.height).fitted(x, y, choice.label, colors.text, is_marked)
@@ -153,13 +200,18 @@ def draw_sides(canvas: Canvas, sides: Sides) -> None:
     canvas.part(0, 0, canvas.width - 2, canvas.height).right(canvas.height - 1, " Esc: close ")
 
 
+def _apart(row: Canvas, sides: Sides) -> None:
+    x = row.text(0, 0, "On no side: " if sides.apart else "", row.colors.text)
+    for name in (name for name in sides.clients if name in sides.apart):
+        x = row.text(row.chip(x, 0, name) + 1, 0, sides.digits.get(name, ""), row.colors.gold, bold=True) + 2
+
+
 def _side(canvas: Canvas, sides: Sides, side: Side, label: str) -> None:
-    digits = dict(zip((*sides.servers, *sides.clients), DIGITS, strict=False))
     if side.servers and sides.is_partition:
         canvas.fitted(0, 0, label, canvas.colors.bright, bold=True)
     for y, names in ((1, side.servers), (3, side.clients)):
         x, pad = 0, " " if sum(len(name) + 3 for name in names) <= canvas.width else ""
         for name in names:
             end = canvas.chip(x, y, name, pad, pad)
-            canvas.centred((x + end) // 2, y + 1, digits.get(name, ""), canvas.colors.gold, bold=True)
+            canvas.centred((x + end) // 2, y + 1, sides.digits.get(name, ""), canvas.colors.gold, bold=True)
             x = end + 1

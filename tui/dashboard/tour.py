@@ -11,12 +11,13 @@ import re
 from collections.abc import Callable, Collection, Mapping
 from typing import NamedTuple
 
-from playground.runs.topology import Topology, topology_of
+from playground.runs.topology import Cut, Topology, topology_of
 from playground.status.state import ServiceState
 from playground.status.values import Health
 from playground.status.words import listed
 from tui.dashboard.picture import Spotlight
 from tui.input.actions import consumers
+from tui.input.key_commands import ONE_LINK
 from tui.live.live import LiveRun
 
 AT_LEAST = 400_000
@@ -33,24 +34,24 @@ ELECTING, GROWING, CONSUMED = "electing", "growing", "consumed"
 """The parts that the services play in the tour: Raft, the ring and the broker."""
 
 TERMS = {
-    "^": "Each tile is one system, and all run on the same machines.",  # Any first text.
-    r"Raft|\blog\b": "Raft keeps the same log, a list of writes, on several machines.",
-    r"\blead": "One machine, the leader, takes the writes.",
+    "^": "Each tile is one system, and all run on the same nodes.",  # Any first text.
+    r"Raft|\blog\b": "Raft keeps the same log, a list of writes, on several nodes.",
+    r"\blead": "One node, the leader, takes the writes.",
     r"\belect": "If the leader fails, the others elect a new one.",
     r"\bterm\b": "A term is one leader's time in office; each election begins the next.",
     "pre-vote": "A pre-vote is a trial vote.",
-    "majority|minority": "A majority is more than half of all machines that have a vote.",
+    "majority|minority": "A majority is more than half of all nodes that have a vote.",
     "commit": "The leader commits a write, which makes it final, once a majority has it.",
-    r"\bring\b": "The ring spreads keys over the machines, in several copies.",
-    r"\bhint": "A hint is a write that one machine keeps for another that is away.",
+    r"\bring\b": "The ring spreads keys over the nodes, in several copies.",
+    r"\bhint": "A hint is a write that one node keeps for another that is away.",
     "broker|topic": (
         "The broker works like Kafka: producers write records to a topic. Its lanes are called partitions, but "
         "have nothing to do with cuts of the network."
     ),
-    "consumer": "Each partition has replicas, copies on several machines, and is read by one consumer.",
-    "coordinator": "One machine, the coordinator, keeps track of the consumers.",
+    "consumer": "Each partition has replicas, copies on several nodes, and is read by one consumer.",
+    "coordinator": "One node, the coordinator, keeps track of the consumers.",
     "rebalanc": "To rebalance is to share the data out anew.",
-    "network partition": "In a network partition, some machines cannot reach the others.",
+    "network partition": "In a network partition, some nodes cannot reach the others.",
 }
 """Patterns of terms, with their explanations. An explanation uses only the terms before it."""
 
@@ -145,7 +146,7 @@ def _after_kill(now: Situation) -> Words:
         if leader:
             term = now.state.as_leader(leader).term
             return Words(f"{leader} has won the votes, and leads Raft now, in term {term}.", ELECTING, ("node", leader))
-        text = "Watch the timers run out. A machine whose timer runs out asks for pre-votes, and then for votes."
+        text = "Watch the timers run out. A node whose timer runs out asks for pre-votes, and then for votes."
         return Words(text, ELECTING, ("thing", "timer"))
     if now.servers:
         fact = f"{leader} still leads Raft. " if leader and leader == now.old_leader else ""
@@ -177,7 +178,7 @@ def _before_cut(now: Situation) -> Words:
     sides = [[name for name in servers if walls[name] == count] for count in range(3)]
     majority = next((side for side in sides if state.has_quorum(side)), None)
     if not now.across:
-        return Words("Click a machine to move it behind the wall, or choose from the list.", ELECTING)
+        return Words("Click a node to move it behind the wall, or choose from the list.", ELECTING)
     if majority is None:
         fact = "No side has enough running voters for a majority in Raft. "
     elif state.leader:
@@ -205,19 +206,42 @@ def _before_heal(now: Situation) -> Words:
     if now.topology.is_whole:
         return Words("This is the past, before the network was cut. Let time run on.")
     if not now.state.has_quorum(now.state.servers.names):
-        return Words("Press {key} to heal the network. Raft also needs more machines that run.", ELECTING)
+        return Words("Press {key} to heal the network. Raft also needs more nodes that run.", ELECTING)
     fact = "In Raft, a side needs a majority to commit. " if now.topology.is_split else ""
     return Words(f"{fact}Press {{key}} to heal the network.", ELECTING)
 
 
 def _after_heal(now: Situation) -> Words:
-    text = "Watch the machines rejoin. Where a Raft log differs, the leader's entries win."
+    text = "Watch the nodes rejoin. Where a Raft log differs, the leader's entries win."
     return Words(text, ELECTING, ("thing", "logs")) if now.is_sound() else Words(WATCH)
+
+
+def _before_link(now: Situation) -> Words:
+    leader = now.state.leader
+    whose = f"of the leader {leader}" if leader else "of the selected node"
+    text = f"A single link can fail too. Press {{key}}, then {ONE_LINK}, to cut one link {whose}."
+    return Words(text, ELECTING, ("node", leader))
+
+
+def _after_link(now: Situation) -> Words:
+    match now.topology.cuts:
+        case [Cut([one], [other], False)] if not now.topology.is_split:
+            leader = now.state.leader
+            is_kept = leader in (one, other) and leader == now.old_leader
+            fact = f" {leader} still reaches a majority, so it goes on leading." if is_kept else ""
+            return Words(f"{one} and {other} cannot talk to each other.{fact}", ELECTING)
+        case _:
+            return Words(WATCH)
+
+
+def _before_link_heal(now: Situation) -> Words:
+    fact = _after_link(now)
+    return fact._replace(text=f"{fact.text} Press {{key}} to heal the link.") if fact.part else _before_heal(now)
 
 
 def _after_grow(now: Situation) -> Words:
     new = now.state.servers.names[-1]
-    text = f"Watch the ring rebalance: {new} takes its places, and copies only the keys whose walk now meets it."
+    text = f"Watch the ring rebalance: {new} gets its tokens, and copies only the keys whose walk now meets one."
     return Words(text, GROWING, ("node", new))
 
 
@@ -236,11 +260,13 @@ class Step(NamedTuple):
     action: str
     ask: Words | Callable[[Situation], Words]
     look: Words | Callable[[Situation], Words] | None = None
+    is_sequel: bool = False
+    """Whether it counts as one with the step before it."""
 
 
 WALK = (
-    "A key walks clockwise round the ring, and is stored on the first machines that it meets. Each machine has "
-    "several places: the more, the more even the load. Press {key} to add a machine."
+    "A key walks clockwise round the ring, and is stored on the first nodes that it meets. Each node has "
+    "several tokens, positions on the ring: the more, the more even the load. Press {key} to add a node."
 )
 PILE = "Watch the consumers let go of their partitions and rebalance. Unread records pile up meanwhile, and then drain."
 HEIRS = "Watch the records pile up while the coordinator waits for the dead consumer. Then the others rebalance."
@@ -249,8 +275,10 @@ STEPS = (
     Step("kill", _before_kill, _after_kill),
     Step("restart", _before_restart, _after_restart),
     Step("partition", Words("Press {key} to make a network partition.", ELECTING)),
-    Step("cut", _before_cut, _after_cut),
+    Step("cut", _before_cut, _after_cut, is_sequel=True),
     Step("heal", _before_heal, _after_heal),
+    Step("cut_link", _before_link, _after_link),
+    Step("heal", _before_link_heal, _after_heal, is_sequel=True),
     Step("grow", Words(WALK, GROWING, ("thing", "walk")), _after_grow),
     Step(
         "add_consumer",
@@ -260,13 +288,11 @@ STEPS = (
     Step("kill_consumer", _before_consumer_kill, Words(HEIRS, CONSUMED, ("thing", "unread"))),
     Step(
         "follow_write",
-        Words("Press {key} to follow one write."),
+        Words("Press {key} to follow one write.", ELECTING),
         Words("Space shows the next step. Esc stops following."),
     ),
     Step("jump_back", Words("Everything was recorded. Press {key} to go back to just before the last fault.")),
-    Step(
-        "zoom", Words("The arrows select a machine, and with Shift a tile. Press {key} to zoom in, and Esc to leave.")
-    ),
+    Step("zoom", Words("The arrows select a node, and with Shift a tile. Press {key} to zoom in, and Esc to leave.")),
     Step("library", _before_library),
 )
 
@@ -274,7 +300,7 @@ COMMANDS = {
     "kill ": "kill", "restart ": "restart", "partition ": "cut", "isolate ": "cut", "cut ": "cut", "heal": "heal",
     "calm": "heal", "add node": "grow", "add consumer": "add_consumer",
 }  # fmt: skip
-FAULTS = ("kill", "restart", "cut", "heal")
+FAULTS = ("kill", "restart", "cut", "cut_link", "heal")
 REBALANCES = ("grow", "add_consumer", "kill_consumer")
 CHANGES = (*FAULTS, "grow", "add_consumer")
 
@@ -284,12 +310,18 @@ def action_of(command: str) -> str:
     return next((action for words, action in COMMANDS.items() if command.split(": ")[-1].startswith(words)), "")
 
 
+def _number(place: int) -> int:
+    """The number under which the user sees this item of `STEPS`."""
+    return sum(not step.is_sequel for step in STEPS[: place + 1])
+
+
 class Tour:
     """Follows the leader of `service`. `keys` are the keys' names by action."""
 
     def __init__(self, service: str, keys: Mapping[str, str]) -> None:
         self._service = service
         self._keys = {**keys, "restart": keys["kill"], "kill_consumer": keys["kill"], "cut": "Enter"}
+        self._keys["cut_link"] = keys["partition"]
         self._place = 0
         self._since: int | None = None
         """When the present step's key was pressed; None while the step asks for it."""
@@ -316,7 +348,7 @@ class Tour:
 
     def subject(self, run: LiveRun) -> str:
         """The node that must be selected for the present step; empty if any will do."""
-        if self.action == "kill":
+        if self.action in ("kill", "cut_link"):
             return self._situation(run).state.leader
         if self.action == "kill_consumer":
             return self._situation(run).consumer
@@ -330,9 +362,11 @@ class Tour:
         is_late = action == "kill" and not self.is_over and STEPS[self._place].action.endswith("consumer")
         if is_late and any(consumer.name in nodes for consumer in consumers(run.session)):
             action = "kill_consumer"
+        if action == "cut" and self.action == "cut_link":
+            action = "cut_link"
         ahead = [place for place in range(self._place, len(STEPS)) if STEPS[place].action == action]
-        is_pointless = action == "heal" and self.action == "partition"
-        if ahead and ahead[0] <= self._place + 2 and not is_pointless:
+        is_pointless = action == "heal" and bool(ahead) and ahead[0] > self._place + (self._since is not None)
+        if ahead and _number(ahead[0]) <= _number(self._place) + 2 and not is_pointless:
             is_repeated = ahead[0] == self._place and self._since is not None
             known = tuple(name for name in nodes if name in run.session.world.nodes)
             self._nodes = tuple(dict.fromkeys((*self._nodes, *known))) if is_repeated else known or self._nodes
@@ -402,7 +436,7 @@ class Tour:
         key = self._keys[step.action]
         if self.action == "kill" and not subject:
             if now.is_stuck:
-                return Words(f"{STUCK} {self._keys['heal']} heals the network, and {key} restarts a machine.", ELECTING)
+                return Words(f"{STUCK} {self._keys['heal']} heals the network, and {key} restarts a node.", ELECTING)
             return Words("Raft has no leader that works at the moment. Watch for an election.", ELECTING)
         if subject and subject != selected:
             key = f"the arrows until {subject} is selected, then {key}"
@@ -422,6 +456,5 @@ class Tour:
 
     @property
     def progress(self) -> str:
-        """`3 of 8`. Opening the choice of a partition and cutting count as one step."""
-        steps = [step for step in STEPS if step.action != "cut"]
-        return f"{sum(step in steps for step in STEPS[: self._place + 1])} of {len(steps)}"
+        """`3 of 8`."""
+        return f"{_number(self._place)} of {_number(len(STEPS))}"

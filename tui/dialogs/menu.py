@@ -29,7 +29,7 @@ class Menu(Modal[None]):
     CSS_PATH = "menu.tcss"
     BINDINGS: ClassVar[list[BindingType]] = [Binding(key, f"press('{key}')", show=False, priority=True) for key in KEYS]
 
-    def __init__(self, title: str, choices: tuple[Choice, ...], then: Callable[[Choice], None]) -> None:
+    def __init__(self, title: str, choices: tuple[Choice, ...], then: Callable[[Choice], object]) -> None:
         super().__init__()
         self._title = title
         self._choices = choices
@@ -45,7 +45,8 @@ class Menu(Modal[None]):
 
     def action_press(self, key: str) -> None:
         """A choice's own key selects it. j, k and q move and leave, unless a choice uses them."""
-        found = next((choice for choice in self._choices if choice.key == key.lower()), None)
+        by_key = {choice.key: choice for choice in reversed(self._choices)}
+        found = by_key.get(key) or by_key.get(key.lower())
         match key:
             case _ if found is not None:
                 self._pick(found)

@@ -54,7 +54,7 @@ class PartitionWindow(Modal[None]):
         sides, key = self.sides, key.lower()
         found = next((choice for choice in sides.choices if choice.key == key), None)
         if key == "enter":
-            found = Choice("", "", self._cut()) if sides.is_partition else sides.choices[sides.marked]
+            found = Choice("", "", self._cut()) if sides.is_changed else sides.choices[sides.marked]
         if found is not None or key in ("escape", "q"):
             if self.on_top:
                 self.dismiss()

@@ -69,6 +69,7 @@ def pictures() -> Iterator[Paper]:
     while tour.action != "follow_write":
         view.node, view.pace = tour.subject(run) or view.node, run.pace_words()
         view.spotlight = tour.spotlight(run)
+        view.service = view.spotlight.service or view.service
         subjects.append((run.now, view.spotlight.service))
         taken = board.take(run, view, FRAME)
         if frames % KEPT == 0:
@@ -114,6 +115,8 @@ def _take_step(run: Replay, tour: Tour, service: str, node: str) -> None:
             "cut",
             [partition_command(session, leader_minority(session, session.timelines[service].leader))],
         )
+    elif action == "cut_link":
+        commands = [f"cut {node} -- {next(name for name in session.spec.nodes if name != node)}"]
     elif action == "grow":
         commands = list(add_machine(session).commands)
     else:

@@ -6,10 +6,13 @@ through such a line, it is recorded, and the same line can be typed.
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+
 from msgspec import Struct
 
 from nodes.world import World
 from playground.io.browser import hint
+from playground.status.servers import hindrance
 
 
 class CannotNow(Exception):
@@ -23,6 +26,9 @@ class Choice(Struct, frozen=True):
     label: str
     command: str
 
+
+ONE_LINK = "o"
+"""The key of the choice that cuts a single link, in the window for partitions."""
 
 SYSTEM_KEYS = {
     "elect": "no service here can be asked for another leader",
@@ -44,6 +50,18 @@ def pause_or_resume(world: World, node: str) -> str:
     if not world.node(node).up:
         raise CannotNow(f"{node} is down: press x to restart it")
     return f"resume {node}" if world.node(node).paused else f"pause {node}"
+
+
+def left_after_healing(world: World, keys: Mapping[str, str]) -> str:
+    """The trouble of a node that healing the network does not end, and the key that does; empty if there is none."""
+    for node in world.nodes.values():
+        if not node.up:
+            return f"{node.name} is down: select it and press {keys['kill']} to restart it."
+        if node.paused:
+            return f"{node.name} is paused: select it and press {keys['freeze']} to resume it."
+        if trouble := hindrance(node):
+            return f"{node.name} still has a fault ({trouble}): press {keys['calm']} to end all faults."
+    return ""
 
 
 def link_choices(source: str, target: str) -> tuple[Choice, ...]:

@@ -1,4 +1,4 @@
-"""Help: the twelve keys, and on the next page what the screen shows. A search finds what the palette finds."""
+"""Help: the keys that the footer lacks, its own, and what the screen shows. A search finds what the palette finds."""
 
 from __future__ import annotations
 
@@ -21,6 +21,9 @@ from tui.screens.palette import Palette
 Explained = tuple[str, Style, str]
 """A sign as it is on the screen, its style there, and its meaning."""
 
+FIRST = ("faster", "slower", "step", "step_back", "console", "node_menu", "links", "save")
+"""The most wanted actions among those that the footer does not show."""
+
 
 class Help(Palette):
     """Enter or a click carries out a line."""
@@ -32,24 +35,28 @@ class Help(Palette):
         self._about = f"Esc leaves a window, a zoom or the tour. {names['leave']} quits."
         self._controls, self._part = controls, controls.view.about()
         self._taught = taught(controls.keys)
+        self._first = tuple(key for action in FIRST for key in controls.keys if key.action == action and key.is_listed)
         conclusion = controls.view.still().conclusion
         has_failed = conclusion is not None and conclusion.harm and any(each.tone == "bad" for each in conclusion.notes)
         if controls.run.verdict.violation or has_failed:
-            self._taught = (Key("violation", "", "", "Why?", "Explain the check that has failed."), *self._taught)
+            self._first = (Key("violation", "", "", "Why?", "Explain the check that has failed."), *self._first)
         self._legend = legend_of(controls.screen)
         if controls.config.glyphs == "ascii":
             self._legend = [("".join(map(in_ascii, sign)), style, meaning) for sign, style, meaning in self._legend]
 
     def entries(self, words: str) -> list[Entry]:
         """A search leaves out the headings, and lists the signs last."""
-        controls, width = self._controls, self.line_width
+        width = self.line_width
         signs = [Entry(_sign_line(*each, width)) for each in self._legend if has_all(words, f"{each[0]} {each[2]}")]
         if words:
             return [*super().entries(words), *signs]
         rest = Key("palette", "", "", "All else", "Type its name, or choose this line.")
-        keys = [Entry(_key_line(key, width), partial(controls.perform, key.action)) for key in (*self._taught, rest)]
+        keys = [*map(self._entry, (*self._first, rest)), _heading("In the footer"), *map(self._entry, self._taught)]
         about = [_heading(f"On the screen: {self._part.title}"), Entry(Content(self._part.text))]
         return [*keys, *about, _heading("Signs on the screen"), *signs]
+
+    def _entry(self, key: Key) -> Entry:
+        return Entry(_key_line(key, self.line_width), partial(self._controls.perform, key.action))
 
 
 def legend_of(screen: Screen[Any]) -> list[Explained]:

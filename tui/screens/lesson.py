@@ -112,7 +112,8 @@ class LessonHelp(Help):
             for key in controls.keys
             if key.action == action
         ]
-        self._taught = (*own, *(key for key in self._taught if key.action not in ("grow", "zoom", *REFUSED)))
+        self._first = (*own, *self._first)
+        self._taught = tuple(key for key in self._taught if key.action not in ("grow", "zoom", *REFUSED))
         self._terms = terms_of(controls.run.session.spec)
         self._used = terms_in(
             " ".join(f"{each.label} {each.text}" for part in sheet(player) for each in part), self._terms

@@ -145,9 +145,9 @@ class DashboardView:
         placed = self._placed
         if run.following is not self._following and (run.following is None or run.following.shown):
             self._zoom_for(run.following)
+        self._controls.touring.aim(view)
         if self._regions(self.widget.size) != placed:
             self.widget.rearrange()
-        self._controls.touring.aim(view)
         spoken_of = tuple(name for name in view.tiles if name == view.spotlight.service)
         run.watched = (view.service,) if view.zoom == TILE else spoken_of or view.tiles
         shown = self.past or run
@@ -467,7 +467,7 @@ class DashboardView:
         """Press the key that a hint names."""
         actions = {name: action for action, name in self._controls.key_names.items()}
         if action := actions.get(shown) or actions.get(shown.lower()):
-            self._controls.screen.call_next(self._controls.perform, action)
+            self._controls.press(action)
         elif shown.endswith("PgDn"):
             self._move("pagedown")
 

@@ -14,8 +14,9 @@ ABOUTS = {
         About(
             TILES,
             "dashboard",
-            "Each tile is one system, and all of them run on the machines in the strip above. The thick border marks "
-            "the selected tile. Drag from one machine to another to cut or slow down their link.",
+            "Each tile is one system, and all of them run on the nodes in the strip above. The thick border marks "
+            "the selected tile. A right click on a node lists what can be done to it. Drag from one node to another "
+            "to cut or slow down their link.",
         ),
         About(
             layout.STORY,
@@ -45,7 +46,7 @@ ABOUTS = {
         About(
             layout.EVENTS,
             "events",
-            "What the machines of the selected service did and why, and all faults. Up and down select a line and "
+            "What the nodes of the selected service did and why, and all faults. Up and down select a line and "
             "show it whole, and End follows again. The filter takes nodes, services, rules and words.",
         ),
     )

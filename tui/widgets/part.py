@@ -27,6 +27,8 @@ MIN_WIDTH = 12
 WHEEL = 3
 """Rows."""
 
+RIGHT_BUTTON = 3
+
 Painter = Callable[[str, Size, Look], Canvas | None]
 """Paints the part with this name; None while there is nothing to show."""
 
@@ -40,6 +42,14 @@ class PartClicked(Message):
     def __init__(self, part: str, x: int, target: Target | None, is_double: bool, service: str = "") -> None:
         super().__init__()
         self.part, self.x, self.target, self.is_double, self.service = part, x, target, is_double, service
+
+
+class NodeRightClicked(Message):
+    """A click with the right button on a node, in the tile of `service` or else outside the tiles."""
+
+    def __init__(self, node: str, service: str) -> None:
+        super().__init__()
+        self.node, self.service = node, service
 
 
 class LinkDrawn(Message):
@@ -172,6 +182,9 @@ class Part(Widget):
             self.post_message(LinkDrawn(source, target))
 
     def on_click(self, event: events.Click) -> None:
+        if event.button == RIGHT_BUTTON and (node := self._machine_at(event)):
+            self.post_message(NodeRightClicked(node, self.marks.service))
+            return
         target = self.marks.at(event.x, event.y)
         self.post_message(PartClicked(self.part, event.x, target, event.chain > 1, self.marks.service))
 

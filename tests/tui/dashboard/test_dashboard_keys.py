@@ -42,20 +42,6 @@ async def test_the_tour_speaks_of_raft_although_paxos_was_selected():
 
 
 @pytest.mark.slow
-async def test_the_partition_window_admits_earlier_cuts():
-    app = newcomer()
-    async with app.run_test(size=(120, 36)) as pilot:
-        await press(pilot, "escape", "p")
-        assert "Earlier cuts" not in shown(app)
-        await press(pilot, "s")
-        assert "c3" not in shown(app), "The spare clients are not on the screen."
-        await press(pilot, "p")
-        assert "There is a partition already. New sides replace it." in shown(app)
-        await press(pilot, "i", "p")
-        assert "Earlier cuts are not drawn here. h heals them." in shown(app)
-
-
-@pytest.mark.slow
 async def test_the_tour_takes_one_key_a_step_and_waits_for_each_outcome():
     app = newcomer()
     async with app.run_test(size=(120, 36)) as pilot:
@@ -63,7 +49,8 @@ async def test_the_tour_takes_one_key_a_step_and_waits_for_each_outcome():
         line = app.main.controls.touring.line
         commands = []
         steps = (("x", "x to kill"), ("x", "x to restart"), ("p", "Press p"), ("enter", "Press Enter"),
-                 ("H", "Press H"), ("n", "Press n"), ("m", "Press m"), ("x", "x to kill the consumer c1"),
+                 ("H", "Press H"), ("p", "then o"), ("o", "then o"), ("enter", "then o"), ("H", "heal the link"),
+                 ("n", "Press n"), ("m", "Press m"), ("x", "x to kill the consumer c1"),
                  ("f", "Press f"), ("escape", "Esc stops"),
                  ("<", "Press <"), ("enter", "Press enter"))  # fmt: skip
         for key, asked in steps:

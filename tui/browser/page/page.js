@@ -158,6 +158,8 @@ terminal.loadAddon(fit);
 terminal.open($("#screen"));
 await useGraphicsCard().catch(console.warn);
 terminal.onData((text) => (isBusy && text === "\x1b" ? renewInterrupt() : send("typed", { text })));
+// A right click opens a node's menu. With Shift, which also selects text, it opens the browser's.
+$("#screen").addEventListener("contextmenu", (event) => event.shiftKey || event.preventDefault());
 
 // A finger needs no keyboard except in the console, and a phone's would cover half of the screen at every tap.
 function hideKeyboard() {

@@ -1,0 +1,79 @@
+"""The next key is offered where it is needed: in a node's menu, in the window for partitions, and in sentences."""
+
+from contextlib import closing
+
+import pytest
+from helpers.screen.boards import Watched
+from helpers.screen.piloting import newcomer, opened, press, shown, texts
+
+from playground.runs.topology import topology_of
+from tui.config import Config
+from tui.input.actions import add_machine
+
+
+def topology(app):
+    session = app.main.run.session
+    return topology_of(session.world, session.spec.nodes, session.spec.clients)
+
+
+@pytest.mark.slow
+async def test_the_menu_of_a_node_lists_what_is_possible_now_and_takes_those_keys():
+    app = newcomer()
+    async with app.run_test(size=(120, 36)) as pilot:
+        await press(pilot, "escape", "*")
+        assert ("x  Kill it" in shown(app), "Make it the leader" in shown(app)) == (True, False)
+        await press(pilot, "escape")
+        await pilot.click(offset=(shown(app).splitlines()[2].index("n1"), 2), button=3)
+        await press(pilot, "f2")
+        assert "e  Make it the leader of Raft" in shown(app)
+        await press(pilot, "J", "*", "enter", "*")
+        assert [text.partition(" on ")[0] for text in texts(app)] == ["raft: members n2 n3 n4 n5", "kill n1"]
+        assert ("x  Restart it" in shown(app), "Pause its process" in shown(app)) == (True, False)
+
+
+async def test_one_link_is_a_choice_among_the_partitions():
+    async with opened() as (app, pilot):
+        await press(pilot, "p", "o", "enter", "p")
+        assert texts(app) == ["cut n1 -- n2"]
+        assert "Some earlier cuts are not drawn here. h heals them." in shown(app)
+
+
+@pytest.mark.parametrize("fault", ["partition n4 n5 | rest", "cut n4 n5 -- n1 n2 n3", "isolate n4 n5"])
+async def test_the_window_begins_with_the_sides_that_exist_and_moves_only_what_is_moved(fault):
+    async with opened() as (app, pilot):
+        app.main.run.do(fault)
+        await press(pilot, "p")
+        assert [side.servers for side in app.screen.sides.parts] == [side.servers for side in topology(app).sides]
+        assert "On no side:  c1" in shown(app)
+        await press(pilot, "5", "enter")
+        assert [side.servers for side in topology(app).sides] == [("n1", "n2", "n3", "n5"), ("n4",)]
+        assert (topology(app).shared, topology(app).cuts) == (("c1",), ())
+        await press(pilot, "p", "4", "enter")
+        assert topology(app).is_whole
+
+
+async def test_healing_names_the_users_key_for_what_it_leaves():
+    async with opened(config=Config(keys={"kill": "X"})) as (app, pilot):
+        await press(pilot, "X", "H")
+        assert app.main.status.plain.endswith("n1 is down: select it and press X to restart it.")
+
+
+@pytest.mark.slow
+def test_a_node_without_a_vote_is_offered_the_key_and_without_keys_the_command():
+    with closing(Watched()) as board:
+        board.do(*add_machine(board.run.session).commands, then=1_000_000)
+        assert 'until the command "members"' in board.text("raft", (100, 20))
+        board.view.keys = {"voter": "J"}
+        assert "To let n6 vote, select it and press J." in board.text("raft", (100, 20))
+        assert "select it in Paxos and press J." in board.text("paxos", (100, 20))
+        assert "n6 has no vote. To give it one, select it and press J." in board.text("story", (120, 40))
+
+
+@pytest.mark.slow
+async def test_the_selected_tile_follows_the_tour():
+    app = newcomer()
+    async with app.run_test(size=(120, 36)) as pilot:
+        await press(pilot, "x", "x")
+        assert ("┏ ring" in shown(app), "Zoom ring" in shown(app)) == (True, True)
+        await press(pilot, "v")
+        assert "┏ Raft" in shown(app), "The user's own choice lasts until the tour speaks of another tile."

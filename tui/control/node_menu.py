@@ -1,0 +1,65 @@
+"""The menu of all that can be done to the selected node now. It teaches the keys that the footer has no room for."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import suppress
+
+from playground.session.language import Ask, parse
+from playground.session.language.requests import verb_of
+from tui.control.faults import Faults
+from tui.control.menus import Menus
+from tui.control.playback import Playback
+from tui.control.selection import Selection
+from tui.input.actions import consumers
+from tui.input.key_commands import CannotNow, Choice
+from tui.widgets.part import NodeRightClicked
+
+
+class NodeMenu:
+    """`keys` are the keys' names by action, and `perform` carries out an action as if its key were pressed."""
+
+    def __init__(
+        self, playback: Playback, selection: Selection, faults: Faults, menus: Menus, keys: Mapping[str, str],
+        perform: Callable[[str], object],
+    ) -> None:  # fmt: skip
+        self._playback, self._selection, self._faults = playback, selection, faults
+        self._menus, self._keys, self._perform = menus, keys, perform
+
+    def action_node_menu(self) -> None:
+        choices = tuple(Choice(self._keys[action], label, action) for action, label in self._possible())
+        self._menus.open(self._selection.node, choices, lambda choice: self._perform(choice.command))
+
+    def on_node_right_clicked(self, event: NodeRightClicked) -> None:
+        self._selection.look_at(event.service or self._selection.service)
+        self._selection.select(event.node)
+        if self._selection.node == event.node:  # A picture may also name what is no node of the cluster.
+            self.action_node_menu()
+
+    def _possible(self) -> Iterator[tuple[str, str]]:
+        """Each action with its label."""
+        session, name = self._playback.run.session, self._selection.node
+        node = session.world.node(name)
+        yield "kill", "Kill it" if node.up else "Restart it"
+        if node.up:
+            yield "freeze", "Resume its process" if node.paused else "Pause its process"
+        yield "links", "Cut, slow down or heal one of its links"
+        yield "partition", "Isolate it, or partition the network"
+        for action in ("elect", "voter", "shrink"):
+            with suppress(CannotNow):
+                yield action, self._label(action, self._faults.command_for(action))
+        if node.up and any(consumer.name == name for consumer in consumers(session)):
+            yield "remove_consumer", "Let it leave its consumer group"
+        yield "inspect", "Inspect its state, timers and messages"
+
+    def _label(self, action: str, line: str) -> str:
+        """For a key whose meaning depends on the system, and which would give the command `line`."""
+        run, service = self._playback.run, self._selection.able(action)
+        title = run.monitor.title(service)
+        if action == "elect":
+            return f"Make it the leader of {title}"
+        if action == "voter":
+            has_vote = self._selection.node in run.session.state(service).voters
+            return f"Take away its vote in {title}" if has_vote else f"Give it a vote in {title}"
+        is_added = isinstance(command := parse(line), Ask) and verb_of(command.request) == "add node"
+        return f"Add it to {title}" if is_added else f"Remove it from {title}"
