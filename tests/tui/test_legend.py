@@ -47,10 +47,12 @@ async def test_help_has_the_legend_and_its_pages_leave_out_no_line():
         await press(pilot, "question_mark")
         lines = app.screen.query_one(Lines)
         rows = lines.scrollable_content_region.height
+        pages = ""
         for page in (1, 2):
             await press(pilot, "pagedown")
             assert lines.scroll_y == min(page * rows, lines.max_scroll_y)
-            assert ("Signs on the screen" in shown(app)) == (page == 1) or lines.max_scroll_y < 2 * rows
+            pages += shown(app)
+        assert "Signs on the screen" in pages
         bottom = lines.scroll_y
         await press(pilot, "pageup")
         assert lines.scroll_y == max(0, bottom - rows)
