@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Any, Literal, NamedTuple
 
+from msgspec.structs import replace
+
 from algorithms.machine import counted
 from playground.checks.evidence import Evidence, Remark
 from playground.checks.holds import Verdict
@@ -43,7 +45,7 @@ class Decision(NamedTuple):
 
     def advice(self) -> list[str]:
         """The sentences that follow a headline with the `reason`: what to do about it, and the other gaps."""
-        first = [Remark(gap.kind, gap.advice).sentence for gap in self.gaps[:1] if gap.advice]
+        first = [replace(gap, fact=gap.advice, advice="").sentence for gap in self.gaps[:1] if gap.advice]
         return [*first, *(gap.sentence for gap in self.gaps[1:])]
 
     def facts(self) -> dict[str, Any]:

@@ -29,14 +29,16 @@ class Remark(Record, frozen=True):
     kind: str
     fact: str
     advice: str = ""
+    ends_with_command: bool = False
+    """Whether the advice ends with something to copy, which a full stop would spoil."""
 
     @property
     def sentence(self) -> str:
-        """Both clauses. A name such as `n1` or `on_read` keeps its spelling, and a command gets no full stop."""
+        """Both clauses. A name such as `n1` or `on_read` keeps its spelling."""
         text = f"{self.fact}; {self.advice}" if self.advice else self.fact
         if text.partition(" ")[0].isalpha():
             text = text[0].upper() + text[1:]
-        return text if ": playground " in text else f"{text}."
+        return text if self.ends_with_command else f"{text}."
 
     def facts(self) -> dict[str, str]:
         """For JSON."""
@@ -98,7 +100,7 @@ class Evidence(Record, frozen=True):
     broken_off: int = 0
     """The runs that were given up before their end, and so were not checked."""
     steps: int = 0
-    """The steps of the fast search."""
+    """The steps of the schedule search."""
     doubts: tuple[Remark, ...] = ()
     """Each forbids a pass, whatever the other runs have seen: for example, a failure that did not repeat."""
     remarks: tuple[Remark, ...] = ()

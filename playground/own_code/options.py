@@ -8,6 +8,8 @@ from typing import Literal, NamedTuple
 
 from msgspec import Struct
 
+from playground.checks.evidence import Remark
+from playground.io.deadline import OUT_OF_TIME
 from playground.io.processes import cores
 from playground.io.ranges import WHOLE
 from playground.search.own_nodes import USUAL_STEPS
@@ -116,6 +118,9 @@ class Limits(NamedTuple):
     """If it is finite, runs are broken off at the end of their phase, and the work on a failure at this time."""
     more_time: str = ""
     """The advice for work that was broken off."""
+
+    def lack_of_time(self, fact: str) -> Remark:
+        return Remark(OUT_OF_TIME, fact, self.more_time, ends_with_command=True)
 
     def after(self, spent: float) -> Limits:
         """What is left after so many seconds. The search and the sweep both give some."""

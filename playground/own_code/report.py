@@ -11,7 +11,6 @@ from playground.checks.decision import Decision, decide
 from playground.checks.evidence import Evidence, Remark
 from playground.debug.event_report import what_led
 from playground.debug.reports.cases import Case, Suite
-from playground.io.deadline import OUT_OF_TIME
 from playground.io.escaping import as_argument, visible
 from playground.io.wording import listed
 from playground.own_code import coverage
@@ -266,7 +265,7 @@ class Unprepared:
     def __init__(self, name: str, limits: Limits) -> None:
         self._name, self._seconds = name, limits.sweep_time
         fact = f"its runs without faults have not ended in {span(self._seconds)}"
-        self._evidence = Evidence(doubts=(Remark(OUT_OF_TIME, fact, limits.more_time),))
+        self._evidence = Evidence(doubts=(limits.lack_of_time(fact),))
         self.decision = decide((), self._evidence)
         self.rows = _undecided_rows(visible(name), self.decision)
 

@@ -154,8 +154,8 @@ class Examination:
         searched = self.searched.evidence if self.searched else Evidence()
         for part in (self.experiment.plan.evidence, searched, self.sweep.evidence, self._lack_of_time()):
             evidence = evidence.plus(part)
-        advice = self.limits.more_time
-        doubts = (replace(doubt, advice=advice) if doubt.kind == OUT_OF_TIME else doubt for doubt in evidence.doubts)
+        advised = self.limits.lack_of_time
+        doubts = (advised(doubt.fact) if doubt.kind == OUT_OF_TIME else doubt for doubt in evidence.doubts)
         return replace(evidence, doubts=tuple(doubts))
 
     def _lack_of_time(self) -> Evidence:
@@ -167,8 +167,7 @@ class Examination:
         if not has_steps and not self.sweep.tried:
             return Evidence(doubts=(Remark(OUT_OF_TIME, "no run has come to its end in time"),))
         part = "full simulation" if has_steps else "batch of the schedule search"
-        remark = Remark(OUT_OF_TIME, f"no {part} has come to its end in time", self.limits.more_time)
-        return Evidence(remarks=(remark,))
+        return Evidence(remarks=(self.limits.lack_of_time(f"no {part} has come to its end in time"),))
 
     @property
     def decision(self) -> Decision:

@@ -127,4 +127,4 @@ def chosen_hook() -> str:
 def passed_over(place: str, command: str) -> Remark:
     """`place` is like ` (server.py, line 5)`, and `command` is the user's file or command."""
     advice = f"to stop there, run: playground test {as_argument(command)} --pdb"
-    return Remark(BREAKPOINT, f"a breakpoint{place} was passed over", advice)
+    return Remark(BREAKPOINT, f"a breakpoint{place} was passed over", advice, ends_with_command=True)

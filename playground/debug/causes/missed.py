@@ -101,10 +101,8 @@ def _shows(read: Operation, write: Operation) -> bool:
 
 
 def _is_named(write: Operation, finding: Finding) -> bool:
-    """Whether the finding is about this write. A plug-in's check may name the value only in its sentence."""
-    if finding.missed:
-        return str(_value(write)) in finding.missed
-    return re.search(rf"(?<![\w.]){re.escape(str(_value(write)))}(?![\w]|\.\d)", finding.sentence) is not None
+    """Whether the finding may be about this write. One that names no value is about any that its read lacks."""
+    return not finding.missed or str(_value(write)) in finding.missed
 
 
 # ---------------------------------------------------------------- the way of a value

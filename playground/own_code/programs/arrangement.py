@@ -16,13 +16,12 @@ from algorithms.units import SECOND
 from playground.checks.evidence import Remark
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
-from playground.io.wording import listed
 from playground.own_code.plan import Choice, Plan
 from playground.own_code.programs.dry_run import DryRun
 from playground.own_code.programs.observations import ProgramObservations
 from playground.own_code.programs.patterns import NAME
 from playground.own_code.programs.peers import as_cluster, with_leader
-from playground.own_code.programs.setup import RECORDS, Setup, topic_of_record
+from playground.own_code.programs.setup import Setup, topic_of_record
 from playground.session.plugin.catalogue import names
 from playground.session.plugin.registry import system_of
 
@@ -84,10 +83,7 @@ def _with_input(plan: Plan, idle: DryRun) -> tuple[Plan, DryRun]:
     if named and named < {*topics}:
         topics = tuple(topic for topic in topics if topic in named)
         run = DryRun(replace(setup, input=topics))
-    reason = "the programs read what nobody writes"
-    what = f"we produce {RECORDS} records to {listed(topics)}, like {setup.record.replace('{id}', 'record-1')}"
-    choice = Choice("input", reason, what, "--input TOPIC --record TEXT", is_announced=True, suspect_in="no-fault")
-    return _if_started(plan, run).choosing(choice).with_setup(input=topics), run
+    return _if_started(plan, run).with_setup(input=topics), run
 
 
 def _is_installed(system: str) -> bool:

@@ -15,7 +15,7 @@ from playground.own_code.plan import Choice, Plan
 from playground.own_code.programs.observations import ProgramObservations
 from playground.own_code.programs.patterns import job_verbs, processed_pattern
 from playground.own_code.programs.peers import more_to_check, with_lasting_progress
-from playground.own_code.programs.setup import Setup
+from playground.own_code.programs.setup import RECORDS, Setup
 from playground.runs.run import LOOK
 from playground.session.language import write_duration
 from playground.session.plugin.registry import system_of
@@ -148,6 +148,11 @@ def _checking_jobs(plan: Plan, seen: ProgramObservations) -> Plan:
 
 def _checking_input(plan: Plan, seen: ProgramObservations) -> Plan:
     """The input must be processed, if it can be seen when it is."""
+    example = plan.setup.record.replace("{id}", "record-1")
+    what, flag = f"we produce {RECORDS} records to {listed(plan.setup.input)}, like {example}", "--input, --record"
+    plan = plan.choosing(
+        Choice("input", "the programs need input", what, flag, is_announced=True, suspect_in="no-fault")
+    )
     if not _states(plan.setup, seen, "processed"):
         flag = "--processed PATTERN"
         if (found := processed_pattern(seen.lines, plan.setup.record)) is None:

@@ -59,6 +59,22 @@ def test_a_logged_traceback_is_counted_and_shown_and_acknowledges_no_record():
     assert evidence.remarks[0].fact == "app logged a traceback: KeyError: 'x' (app.py, line 3)"
 
 
+@pytest.mark.parametrize(("heir", "failed"), [("n2", []), ("nobody", ["no leader"])])
+def test_a_dead_leader_must_be_replaced(heir, failed):
+    Path("app.py").write_text(
+        "import os, time\n"
+        f"for term, leader in enumerate(('n1', '{heir}'), 1):\n"
+        "    print('leads' if os.environ['PLAYGROUND_NODE'] == leader else 'follows', term)\n"
+        "    time.sleep(2)\n"
+        "time.sleep(1e6)\n"
+    )
+    settings = "program = 'app.py'\nleader = 'leads (.)'\npatience = '3s'"
+    cluster = f"[cluster]\nnodes = 3\nservices = ['program']\n[cluster.program]\n{settings}"
+    scenario = read_scenario(f"title = 't'\nsteps = '''at 1s kill n1\nwait 6s'''\n{cluster}", "s", "s.toml")
+    checks = Run.of(scenario).play().result().checks
+    assert [finding.which for check in checks for finding in check.violations] == failed
+
+
 def test_a_holder_that_repeats_itself_does_not_clash_with_itself():
     assert not failures(TICKS, settings="acquired = '(tick)'\nreleased = '(tock)'")
 

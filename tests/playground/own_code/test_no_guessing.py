@@ -1,0 +1,142 @@
+"""`playground test` rests on what the code does, and a pass says what it covers."""
+
+import json
+import random
+import sys
+from pathlib import Path
+
+import pytest
+
+from playground.checks.decision import decide
+from playground.checks.evidence import Evidence
+from playground.cli.main import _main
+from playground.io.errors import BadInput
+from playground.own_code.options import Options
+from playground.own_code.preparation import prepare
+from playground.own_code.search import Examination
+from playground.own_code.sources import kind_of
+from playground.systems.maelstrom import hosting
+
+CLASS = "from playground import Node\nclass Server(Node):\n    value = 0\n"
+ECHO = "    def on_echo(self, m): self.reply(m, echo=m['echo'])\n"
+READ = "    def on_read(self, m): self.reply(m, value=self.value)\n"
+STORE = f"{READ}    def on_write(self, m): m['key']; self.value = m['value']; self.reply(m)\n"
+COUNTER = f"{READ}    def on_add(self, m): self.value += m['delta']; self.reply(m)\n"
+IDS = "    def on_generate(self, m): self.value += 1; self.reply(m, id=f'{self.name}-{self.value}')\n"
+WORDS = ("single", "3a", "datomic", "kafka", "echo", "pn_counter", "raft", "25", "stdin", "cas", "'n7'", "txn_ok")
+FEW = ("--seeds", "2", "--jobs", "1")
+
+
+@pytest.fixture(autouse=True)
+def command(tmp_path, monkeypatch, capsys):
+    monkeypatch.chdir(tmp_path)
+
+    def run(source, *options, name="app.py"):
+        Path(name).write_text(source)
+        steps = ("--steps", "1500") if source.startswith(CLASS) else ()
+        return _main(["test", name, *options, *FEW, *steps]), "".join(capsys.readouterr())
+
+    yield run
+    hosting.dismiss()
+
+
+def planned(path, source):
+    path.parent.mkdir(exist_ok=True)
+    path.write_text(source)
+    options = Options(programs=(str(path),))
+    experiment = prepare(options, kind_of(options))
+    return hosting.workload_of(experiment.scenario.spec), experiment.plan
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("handlers", [ECHO + STORE, ECHO + COUNTER, ECHO + IDS], ids=["store", "counter", "ids"])
+def test_names_of_files_and_comments_change_no_plan(handlers):
+    rng, plain = random.Random(1), planned(Path("app.py"), CLASS + handlers)
+    for _ in range(3):
+        lines = [f"{line}  # {' '.join(rng.sample(WORDS, 3))}" for line in (CLASS + handlers).splitlines()]
+        folder, stem = rng.sample(WORDS[:8], 2)
+        source = "\n".join((f'"""{" ".join(rng.sample(WORDS, 6))}"""', *lines))
+        assert planned(Path(folder, stem + rng.choice((".py", ".PY"))), source) == plain
+
+
+@pytest.mark.parametrize(("handlers", "workload"), [(ECHO + IDS, "unique-ids"), (ECHO + IDS + COUNTER, "g-counter")])
+def test_the_most_demanding_workload_that_the_code_serves_is_chosen(handlers, workload):
+    assert planned(Path("echo.py"), CLASS + handlers)[0] == workload
+
+
+@pytest.mark.slow
+def test_a_failure_on_several_servers_gives_the_flag_for_one(command):
+    code, report = command(CLASS + COUNTER, name="single.py")
+    assert (code, "To change that: --nodes 1" in report) == (1, True)
+    assert command(CLASS + COUNTER, "--nodes", "1")[0] == 0
+
+
+@pytest.mark.slow
+def test_a_save_after_the_dry_run_widens_the_plan(command):
+    late = (
+        "    def on_start(self): self.set_timer('t', 40)\n    def on_timer(self, _): self.save('value', self.value)\n"
+    )
+    code, report = command(CLASS + IDS + late)
+    assert (code, "A later run shows that the code saves state" in report, "RESTARTS" in report) == (1, True, True)
+    assert command(CLASS + IDS + late, "--with", "faults=partition")[0] == 0
+
+
+@pytest.mark.slow
+def test_a_pass_names_what_was_checked_and_what_narrowed_the_test(command):
+    code, report = command(CLASS + IDS, "--json", "facts.json", "--seeds", "100")
+    assert code == 0
+    assert "passes: no crash, recovery after faults and unique ids.\n  The code must stay available, so it" in report
+    assert "never injected" not in report
+    facts = json.loads(Path("facts.json").read_text())
+    assert (facts["seeds"], facts["checked"]) == (2, ["no-crash", "liveness", "unique-ids"])
+
+
+@pytest.mark.slow
+def test_a_program_may_talk_to_itself(command):
+    source = (
+        "import socket\nport = socket.create_server(('', 8123))\nprint(socket.create_connection(('localhost', {})))"
+    )
+    code, report = command(source.format(8123))
+    assert (code, "passes: no crash and termination; no data was checked." in report) == (0, True)
+    assert command(source.format(8124).replace("create_connection", "socket().connect_ex"))[0] == 3
+
+
+@pytest.mark.slow
+def test_a_failure_is_saved_in_the_format_that_its_file_name_asks_for(command, capsys):
+    assert command("1 / 0", "--to", "found.json")[0] == 1
+    assert json.loads(Path("found.json").read_text())
+    _main(["replay", "found.json"])
+    assert "ZeroDivisionError" in "".join(capsys.readouterr())
+
+
+def test_ctrl_c_earns_no_tick(command, monkeypatch):
+    def interrupt(self):
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(Examination, "_sweep", interrupt)
+    code, report = command(CLASS + ECHO)
+    assert (code, "✓" in report, "undecided: Ctrl-C" in report) == (130, False, True)
+
+
+def test_a_folder_is_refused_with_the_files_that_no_other_imports():
+    Path("main.py").write_text("import helper")
+    Path("helper.py").touch()
+    with pytest.raises(BadInput, match=r"is a folder; name the file to test, such as main\.py$"):
+        kind_of(Options(programs=(".",)))
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="It needs a shell script.")
+def test_a_client_in_another_language_is_told_by_its_code_unless_a_flag_says_otherwise():
+    def kind(text, **flags):
+        Path("start.sh").write_text(f"#!/bin/sh\n{text}")
+        Path("start.sh").chmod(0o755)
+        return kind_of(Options(programs=("./start.sh",), **flags))
+
+    assert kind("redistribute  # No redis.") == kind("redis-cli", kind="node") == "other-program"
+    with pytest.raises(BadInput, match="playground serve redis"):
+        kind("redis-cli")
+
+
+@pytest.mark.parametrize(("broken_off", "exit_code"), [(0, 0), (5, 0), (6, 3), (10, 3)])
+def test_runs_that_were_mostly_broken_off_are_no_pass(broken_off, exit_code):
+    assert decide(["pass"], Evidence(runs=10, broken_off=broken_off)).exit_code == exit_code
