@@ -1,4 +1,4 @@
-"""A stand-in for `grpc` and `grpc.aio`, under the program's real protobuf and generated stubs.
+"""A stand-in for the modules grpc and grpc.aio, under the program's real protobuf and generated stubs.
 
 The real library does its I/O in C, beyond the runtime's reach. This one sends frames of its own over the simulated TCP
 connections, in place of HTTP/2, so it can talk only to itself. It has unary calls, and refuses the rest by name.
