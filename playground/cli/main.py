@@ -167,7 +167,8 @@ def run(
 ) -> int:
     """Run scenarios at full speed and report which checks pass.
 
-    NAME is a scenario from `playground list`, or a system such as kafka for its first scenario. Exit code 0 if all
+    NAME is a scenario from `playground list`, or a system such as kafka for its first scenario. FILE is a chaos
+    script (one command on each line) or a TOML scenario, and - reads one from standard input. Exit code 0 if all
     checks pass, 1 if one fails, 3 if one is undecided. Ctrl-C reports the run up to that moment, with exit code 130.
     """
     from playground.cli.event_options import EventOptions

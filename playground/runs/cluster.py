@@ -32,8 +32,9 @@ from playground.runs.growth import carry_out
 from playground.runs.questions import TextQuestion, names_now
 from playground.runs.script import Script, failed_steps, until_elected
 from playground.runs.script_file import read_steps, without_comments
-from playground.session.language import Ask, Command, bind, parse
+from playground.session.language import STEPS, Ask, Command, bind, parse, parse_step
 from playground.session.language.names import IT, no_such
+from playground.session.language.steps import Now
 from playground.session.language.values import Group, Reach
 from playground.session.session import Session
 from playground.session.spec import Spec
@@ -90,9 +91,8 @@ class Cluster:
 
         Raises BadInput for a mistake, and AssertionError if an `expect`, a `wait until` or another step fails.
         """
-        try:
-            parse(line)
-        except BadInput:
+        __tracebackhide__ = True
+        if self._is_script(line):
             await self._play(line)
             return None
         command: str | Command = line
@@ -107,6 +107,16 @@ class Cluster:
             await trio.lowlevel.checkpoint()
             return None
         return await self._answer(done.request_id)
+
+    def _is_script(self, text: str) -> bool:
+        """Whether the text is more than one plain command. A mistake counts if a script's advice can help with it."""
+        if len(text.strip().split("\n")) > 1:
+            return True
+        try:
+            step = parse_step(text, names=names_now(self.session, self._names))
+        except BadInput:
+            return self.session.spec.script_rules or any(text.split()[:1] == [each.verb] for each in STEPS)
+        return not isinstance(step, Now) or len(step.actions) > 1 or step.actions[0].refused
 
     async def _play(self, text: str) -> None:
         """Return when the steps have ended, and also what they began with `every`. `at` counts from this call."""

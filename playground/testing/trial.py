@@ -6,10 +6,12 @@ import random
 import traceback
 from collections.abc import Awaitable, Callable, Sequence
 from types import TracebackType
+from typing import NamedTuple
 
 import trio
-from msgspec.structs import replace
+from msgspec.structs import asdict, replace
 
+from algorithms.units import SECOND
 from nodes.host import SteppingClock, Stuck
 from nodes.host.batches import seeded_batches
 from nodes.observation import Observer, Watch
@@ -17,6 +19,7 @@ from playground.checks.verdict import CheckResult, Finding
 from playground.debug.causes.graph import Graph
 from playground.runs.chaos.profiles import profile_of
 from playground.runs.cluster import Cluster
+from playground.runs.inquiry import Inquiry
 from playground.runs.results.run_result import LIVENESS, STEPS, RunResult
 from playground.runs.run import LOOK, Run
 from playground.runs.scenario import Scenario
@@ -33,6 +36,20 @@ class ChecksFailed(AssertionError):
     """Raised when a test has come to its end, and a check of its cluster does not hold."""
 
 
+class Figures(NamedTuple):
+    """A service's column of the report, as in `ServiceFigures`, but with times in seconds like all others in a test."""
+
+    requests: int
+    served: int
+    availability: float | None
+    longest_outage: float | None
+    latency_p50: float | None
+    latency_p99: float | None
+    lost_writes: int | None
+    stale_reads: int | None
+    recovery: dict[str, int]
+
+
 class CheckedCluster(Cluster):
     """The fixture `cluster`."""
 
@@ -44,6 +61,15 @@ class CheckedCluster(Cluster):
     def in_chaos(self) -> bool:
         """Whether random faults are still being injected."""
         return not self.calmed.is_set()
+
+    def figures(self, service: str) -> Figures:
+        """What the service's clients have got so far, and its work of recovery. Raises BadInput for an unknown name."""
+        running = Run.around(self.session)
+        assert running is not None, "The fixture's cluster is part of a run."
+        values = asdict(running.figures(Inquiry(self.session).service(service))[service])
+        for time in ("longest_outage", "latency_p50", "latency_p99"):
+            values[time] = values[time] and values[time] / SECOND
+        return Figures(*(values[name] for name in Figures._fields))
 
     async def outlast_chaos(self) -> None:
         """Wait until the chaos is over, every node is up and every link is healed."""

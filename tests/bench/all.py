@@ -35,6 +35,7 @@ BENCHES = (
     "shares.py",
     "idle.py",
     "startup.py",
+    "chaos_script.py",
     "screen.py",
     "in_browser.py",
     "travel.py",

@@ -20,6 +20,7 @@ SMALL = {
     "shrinking.py": (["--only", "answered-before-the-sync"], "1 of 1 failures"),
     "branching.py": (["--only", "vote-not-saved", "--seconds", "0.01"], "caught of 1"),
     "shares.py": (["--seeds", "1", "--systems", "synod"], "Shares of a seed's time"),
+    "chaos_script.py": (["--rounds", "1"], "outage.chaos"),
     "startup.py": (["--rounds", "1"], "playground --version"),
     "screen.py": (["--frames", "3", "--only", "frames", "--map"], "at the default speed"),
     "sweep.py": (["--seeds", "10", "--rows", "overhead"], "ms a seed"),

@@ -1,0 +1,80 @@
+"""An async test gets the scripts' cluster with one marker, and uses their lines, conditions and figures."""
+
+from pathlib import Path
+
+import pytest
+import trio
+
+from algorithms.ring.commands import Found
+from playground import BadInput, Get, Put, open_cluster
+from playground.runs.scenario import load
+from playground.testing.markers import read_markers
+
+OUTAGE = Path(__file__).parents[3] / "examples" / "outage.chaos"
+
+
+@pytest.mark.parametrize("marker", [{"scenario": "side-by-side"}, {"use": "side-by-side"}, {"scenario": OUTAGE}])
+def test_the_marker_gives_the_cluster_of_scripts(marker):
+    assert read_markers(Path(__file__), "a", marker, None, None)[0].spec == load(str(OUTAGE)).spec
+
+
+@pytest.mark.slow
+@pytest.mark.cluster("side-by-side")
+async def test_the_figures_are_those_of_the_conditions_in_seconds(cluster):
+    await cluster.do(OUTAGE.read_text(encoding="utf-8"))
+    raft, ring = cluster.figures("raft"), cluster.figures("ring")
+    assert cluster.now == 5
+    assert 1.8 < raft.longest_outage == pytest.approx(cluster.ask("outage(raft)") / 1_000)
+    assert (raft.lost_writes, raft.recovery["elections"]) == (0, 1)
+    assert ring.stale_reads == cluster.ask("stale-reads(ring)") > 0
+
+
+@pytest.mark.cluster("side-by-side")
+async def test_commands_do_what_they_do_in_a_script(cluster):
+    await cluster.do("kill raft leader")
+    assert cluster.ask("up(it)") is False
+    await cluster.do("restart it\nwait 1s")
+    await cluster.do("add node")
+    assert "reassign" in cluster.session.interventions[-1].text
+    for service in ("ring", "raft"):
+        assert (await cluster.call(service, Get("x"))).value is None
+        await cluster.call(service, Put("x", 1))
+        assert (await cluster.call(service, Get("x"))).value == 1
+
+
+async def test_names_last_from_one_call_to_the_next(cluster):
+    first = await cluster.until("leader(raft)")
+    await cluster.do("let old = leader(raft)")
+    await cluster.do("kill old then restart it after 1s")
+    assert await cluster.until("leader(raft) != old", within=1) is True
+    assert first in cluster.ask("follower(raft)")
+
+
+async def test_what_does_not_come_true_says_what_is(cluster):
+    with pytest.raises(AssertionError, match=r"line 2: expect not up\(n1\) \(up\(n1\) is true\)"):
+        await cluster.do("wait 1ms\nexpect not up(n1)")
+    with pytest.raises(TimeoutError, match=r"leader\(raft\) is nobody"):
+        await cluster.until("leader(raft)", within=0.01)
+
+
+async def test_a_wrong_guess_gets_a_sentence(cluster):
+    with pytest.raises(BadInput, match="if there is no leader yet"):
+        await cluster.kill(cluster.leader("raft"))
+    with pytest.raises(BadInput, match="by itself is always true"):
+        await cluster.until("leader")
+    with pytest.raises(BadInput, match='no service "ring"'):
+        cluster.figures("ring")
+
+
+def test_another_clock_gets_a_sentence():
+    async def main():
+        async with open_cluster():
+            pytest.fail("it has opened")
+
+    with pytest.raises(BadInput, match="without autojump_clock"):
+        trio.run(main)
+
+
+def test_siblings_have_no_single_value():
+    with pytest.raises(ValueError, match=r"siblings \(1, 2\)"):
+        _ = Found((1, 2)).value
