@@ -48,7 +48,7 @@ def is_script(source: str, path: str) -> bool:
         return False
     if path.lower().endswith(SCRIPT_SUFFIX):
         return True
-    texts = [text for _, text in without_comments(source.split("\n"))]
+    texts = [text for _, text in without_comments(source.split("\n")) if not _HEADER.fullmatch(text)]
     if path.lower().endswith(".toml"):
         return bool(texts) and _is_step(texts[0])
     return not (texts and re.match(r"\s*([\[{]|[\w.-]+\s*=)", texts[0]))

@@ -1,9 +1,14 @@
 """The default cluster, opened when no scenario is named: several systems side by side on the same nodes.
 
-Each system decides whether it takes part and what its clients do (`Demo.workload`, `Demo.showing`).
+Each system decides whether it takes part and what its clients do (`Demo.workload`, `Demo.showing`). Chaos scripts
+run on a frozen copy, so that they keep their digests.
 """
 
 from __future__ import annotations
+
+import tomllib
+from pathlib import Path
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -12,7 +17,7 @@ from playground.session.language.names import no_such
 from playground.session.plugin.catalogue import BUILT_IN, SIDE_BY_SIDE, names
 from playground.session.plugin.registry import load_system, system_of
 from playground.session.plugin.showing import Showing
-from playground.session.recording import changed
+from playground.session.recording import changed, spec_of
 from playground.session.spec import ClientSpec, ServiceSpec, Spec, service_of
 from playground.session.workload import WorkloadSpec
 
@@ -22,7 +27,13 @@ SLOW, START, LAST = 3, 200_000, 1_000
 """For a system without a `Showing`: each client's requests per second, when they begin (us), and its place."""
 
 FOR_SCRIPTS, DASHBOARD = CLUSTERS = ("side-by-side", "dashboard")
-"""The clusters that `use` names: the dashboard's first three services, and all of them."""
+"""The clusters that `use` names: the dashboard's first `TILES` services, and all of them.
+
+Services share their nodes' processors, so only the second repeats a run of the dashboard exactly."""
+TILES = 3
+READS = ("workload.get=1", "workload.rate=20", "workload.skew=1")
+"""On the dashboard, the ring's clients only write. A script's also read, and favour a few keys, so that a read can meet
+a recent write."""
 
 
 def side_by_side() -> Spec:
@@ -63,11 +74,17 @@ def named_cluster(name: str, where: str) -> Spec:
     """One of `CLUSTERS`. Raises BadInput."""
     if name not in CLUSTERS:
         raise BadInput(f"{where}: {no_such('cluster', name, CLUSTERS, CLUSTERS)}")
-    spec = replace(showcase(), script_rules=True)
-    if name == DASHBOARD:
-        return spec
-    spec = replace(spec, services=spec.services[:3], workloads=spec.workloads[:2])
-    return changed(spec, ["workload.get=1", "workload.rate=20", "workload.skew=1"])
+    spec = spec_of(_tables(name), where)
+    return spec if name == DASHBOARD else changed(spec, READS)
+
+
+def _tables(name: str) -> dict[str, Any]:
+    tables = tomllib.loads(Path(__file__).with_name("script_cluster.toml").read_text(encoding="utf-8"))
+    services = tables["cluster"]["services"]
+    while name == FOR_SCRIPTS and len(services) > TILES:
+        hidden = services.pop()
+        del tables["cluster"][hidden], tables["workload"][hidden]
+    return tables
 
 
 def _showing(service: ServiceSpec) -> Showing:

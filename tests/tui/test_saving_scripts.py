@@ -28,6 +28,7 @@ async def test_each_key_becomes_a_line_and_the_script_has_the_same_digest():
     async with opened(spec=showcase()) as (app, pilot):
         await press(pilot, "x", "n", "n", "m")
         app.main.run.run_to(1_500_000)
+        app.main.paint()
         await press(pilot, "S")
         assert app.main.status.plain == "saved: playground run session-2.chaos"
         answer(app, "save mine.toml")

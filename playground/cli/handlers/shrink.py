@@ -13,9 +13,10 @@ from typing import NamedTuple
 import tomli_w
 
 from algorithms.machine import counted
+from playground.debug.travel.as_script import header_of
 from playground.debug.travel.sharing import as_scenario, named, tidied
 from playground.debug.violations import checked, expectations_of, violation
-from playground.io.errors import BadInput
+from playground.io.errors import BadInput, NothingFails
 from playground.io.escaping import as_argument, visible
 from playground.io.output_file import Output
 from playground.io.processes import cores
@@ -32,8 +33,10 @@ from playground.search.own_nodes import can_search
 from playground.search.shrinking import attempt
 from playground.search.shrinking.best import Player
 from playground.search.shrinking.edits import REQUESTS
+from playground.search.shrinking.script_lines import fewest_lines, first_failed_line
 from playground.search.shrinking.shrinker import Shrinker
 from playground.session.failure import EXCEPTION, Crash, crash_handler
+from playground.session.language import write_step
 from playground.session.own_code import node_of
 from playground.session.planted_bugs.catalogue import planted_bug, with_bug
 from playground.session.recording import Recording
@@ -118,7 +121,12 @@ def shrink_run(
     """Shrink for about `seconds` at most, and write or print the scenario. Returns 130 after Ctrl-C."""
     began = time.monotonic()
     with crash_handler(run.spec, run.seed) as handler:
-        shrinker = shrinker_of(run, check, plant, expect)
+        try:
+            shrinker = shrinker_of(run, check, plant, expect)
+        except NothingFails:
+            if (code := _shrink_script(run, began + seconds, output)) is None:
+                raise
+            return code
         handler.recording = lambda: shrinker.best
         tell(f"The check `{shrinker.violation.name}` fails with {shrinker.summary}")
         with interrupts_noted() as interrupted:
@@ -126,6 +134,24 @@ def shrink_run(
             others = f"and under {sum(tried)} of {counted(len(tried), 'other')}" if tried else "and no other was tried"
             _write(shrinker, f"It fails under its own seed, {others}.", output, plant)
             return 130 if interrupted() else 0
+
+
+def _shrink_script(run: Recording | Scenario, end: float, output: Output | None) -> int | None:
+    """Shrink a chaos script in which only a step fails. Returns the exit code, or None if the run is no such script."""
+    if isinstance(run, Recording) or run.chaos is not None or not run.spec.script_rules:
+        return None
+    header = header_of(Recording(run.spec, run.seed, (), 0))
+    if not header or (failing := first_failed_line(run)) is None:
+        return None
+    with interrupts_noted() as interrupted:
+        lines = fewest_lines(run, failing, lambda: interrupted() or time.monotonic() > end)
+        tell(f"Line {failing} still fails with {len(lines)} of the {counted(len(run.lines), 'step')}.")
+        text = header + "".join(f"{write_step(line.step)}\n" for line in lines)
+        if output is None:
+            say_file(text.rstrip())
+        else:
+            output.write(text.encode())
+        return 130 if interrupted() else 0
 
 
 def _write(shrinker: Shrinker, seeds: str, output: Output | None, plant: str | None) -> None:

@@ -25,11 +25,16 @@ ADD_NODE = "add node"
 
 def as_script(run: Recording) -> str | None:
     """A script with the same history up to the run's end; None if `use` and `set` cannot describe its cluster."""
+    return header + _steps(run) if (header := header_of(run)) else None
+
+
+def header_of(run: Recording) -> str:
+    """The lines above a script's steps; empty if `use` and `set` cannot describe the run's cluster."""
     if (found := _cluster_of(run)) is None:
-        return None
+        return ""
     name, settings = found
     lines = (f"use {name}", *(f"set {each}" for each in settings), f"seed {run.seed}")
-    return "".join(f"{line}\n" for line in lines) + "\n" + _steps(run)
+    return "".join(f"{line}\n" for line in lines) + "\n"
 
 
 def as_file(run: Recording, path: str) -> str:

@@ -5,12 +5,16 @@ import re
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
+from playground.cli.handlers.shrink import shrink_run
 from playground.io.errors import BadInput
 from playground.runs.run import played
 from playground.runs.scenario import load
 from playground.runs.what_if import edited
+from playground.session.default_cluster import showcase
 from playground.session.language import write_step
+from playground.systems.ring.showing import SHOWING
 
 OUTAGE = "wait 1s\nkill leader\nwait 2s\npartition n1 n2 | n3 n4 n5\nwait 2s\n"
 
@@ -138,3 +142,30 @@ def test_a_new_node_gets_keys_and_partitions_and_bridges_no_partition():
     run = played(script("partition n1\nadd node\nexpect not linked(n6, n1)\nheal\nwait until keys(n6) > 0 within 5s"))
     assert [claim.held for claim in run.script.claims] == [True, True]
     assert sum("reassign" in each.text and "n6" in each.text for each in run.recording.interventions) == 3
+
+
+def test_scripts_run_on_the_cluster_of_the_dashboard():
+    """If the dashboard changes on purpose, apply the difference here with `changed`, and leave the scripts' alone."""
+    whole, three = script("use dashboard\nheal").spec, script("heal").spec
+    assert whole == replace(showcase(), script_rules=True)
+    assert three.services == whole.services[:3]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("text", "digest"),
+    [
+        (OUTAGE, "977448ce726269a7"),
+        ("use dashboard\nkill leader\nadd node\nadd consumer\nwait 6s", "2d8768d52abe4d19"),
+    ],
+)
+def test_a_script_keeps_its_digest_whatever_the_dashboard_has(text, digest, monkeypatch):
+    monkeypatch.setitem(SHOWING.settings, "preloaded_keys", 7)
+    assert played(script(text)).digest[:16] == digest
+
+
+@pytest.mark.slow
+def test_shrinking_keeps_the_lines_that_an_expectation_needs_to_fail(capsys):
+    found = script("wait 400ms\nkill n1\nlet a = n2\nkill a\nwait 1ms\nexpect up(a)")
+    assert shrink_run(found, "", 600, None) == 0
+    assert steps(script(capsys.readouterr().out, "small.toml")) == [each for each in steps(found) if each != "kill n1"]
