@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Callable, Sequence
+from itertools import chain
 from typing import NamedTuple
 
 from algorithms.machine import Send
@@ -32,8 +33,8 @@ OPERATIONS = {"txn-list-append": "append", "txn-rw-register": "w"}
 STEP = SECOND // 10
 SHORTEST = SECOND
 """By then reads have followed writes, so a reply of the wrong form has shown."""
-TRIAL = 3 * SECOND
-"""The most virtual time for one of several workloads."""
+TRIAL, PATIENT_TRIAL = 3 * SECOND, 15 * SECOND
+"""The most virtual time for one of several workloads: at first, and if none has worked, for a slow election."""
 SUBTRACTS = re.compile(r"(?i)(abs\(|-=? ?)[\w.\[\]']*delta|(?<![a-z])pn_?counter")
 """Code that treats a negative delta apart. A dry run cannot tell: a counter that only grows often adds one rightly."""
 
@@ -57,18 +58,25 @@ def find_workload(texts: Sequence[str], cluster: Callable[[str], Spec]) -> str:
 
 def _by_trying(hinted: Sequence[str], main: str, cluster: Callable[[str], Spec]) -> str:
     meant = [name for name in hinted if name not in INDEPENDENT and _is_written_for(main, name)]
+    refused = set[str]()
     for name in hinted:
         if name in INDEPENDENT and meant:
             break
-        trial = _tried(cluster(name))
+        trial = _tried(cluster(name), TRIAL)
         if trial.serves_all() or (name in meant and trial.serves_some() and not trial.has_offended()):
             return name
-    return next(iter((*meant, *hinted)), "")
+        if trial.unsupported or trial.has_offended():
+            refused.add(name)
+    # None works yet. A Raft that has a function `broadcast` must not be taken for that exercise.
+    likely = [name for name in meant if name not in refused] or meant
+    late = (name for name in likely if len(likely) > 1 and _tried(cluster(name), PATIENT_TRIAL).serves_some())
+    by_fit = sorted(likely, key=lambda name: -sum(f"{request}_ok" in main for request in WORKLOADS[name]))
+    return next(chain(late, by_fit, hinted), "")
 
 
-def _tried(spec: Spec) -> DryRun:
+def _tried(spec: Spec, longest: int) -> DryRun:
     run = DryRun(spec)
-    run.play(TRIAL, lambda now: run.serves_all())
+    run.play(longest, lambda now: run.serves_all())
     return run
 
 

@@ -65,6 +65,12 @@ def test_the_most_demanding_workload_that_the_code_serves_is_chosen(handlers, wo
 
 
 @pytest.mark.slow
+def test_a_store_that_is_slow_to_start_is_not_taken_for_the_exercise_that_a_helper_is_named_after():
+    slow = "    def on_message(self, m): self.now > 4 and 'key' in m and super().on_message(m)\n"
+    assert planned(Path("app.py"), f"{CLASS}{STORE}{slow}    def broadcast(self, message): ...")[0] == "lin-kv"
+
+
+@pytest.mark.slow
 def test_a_failure_on_several_servers_gives_the_flag_for_one(command):
     code, report = command(CLASS + COUNTER, name="single.py")
     assert (code, "To change that: --nodes 1" in report) == (1, True)

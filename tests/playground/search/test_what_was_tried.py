@@ -100,7 +100,7 @@ def test_a_system_gets_only_what_it_survives_unless_a_scenario_lists_more(monkey
 def test_a_node_gets_crashes_only_if_it_saves_state_and_lists_no_faults(capsys):
     code, report = swept("plain.py", PROXY, "--seeds", "3")
     assert (code, "kill" in report["tried"]["never"], "partition" in report["tried"]["faults"]) == (0, True, True)
-    assert capsys.readouterr().out.startswith("plain.py saves no state, so it gets")
+    assert capsys.readouterr().out.startswith("The code saves no state, so it gets")
     assert swept("listing.py", f'{PROXY}{COUNTS_BOOTS}    faults = "partition"\n', "--seeds", "3")[0] == 0
     assert swept("saving.py", PROXY + COUNTS_BOOTS, "--seeds", "3", "--with", "faults=partition")[0] == 0
     code, report = swept("saving.py", PROXY + COUNTS_BOOTS, "--seeds", "20", "--until-failure")

@@ -33,7 +33,7 @@ def test_a_request_that_raft_lacks_is_named_unless_the_test_may_move(command):
     assert (code, "fails after sending HSET" in report) == (2, True)
     code, report = command("worker.py", "--service", "raft", worker=REDIS + WORKER)
     assert (code, "keep sending BRPOP" in report) == (2, True)
-    assert "need BRPOP, which raft lacks, so they get redis-server" in command("worker.py", "--seeds", "1")[1]
+    assert "get redis-server, because they need BRPOP" in command("worker.py", "--seeds", "1")[1]
 
 
 @pytest.mark.slow
@@ -163,4 +163,4 @@ def test_a_celery_package_in_src_is_found_and_its_prints_name_the_jobs(command):
     Path("src/shop/celery.py").write_text(f"{app}@app.task\ndef ship(job):\n    print('shipped', job)\n")
     sender = "from shop.celery import ship\nfor job in 'abc':\n    ship.delay(job)\n    print('sent', job)\n"
     report = command("celery -A shop worker --pool solo", "enqueue.py", "--seeds", "1", enqueue=sender)[1]
-    assert "WARNING/MainProcess] shipped a" in report.partition("It must then be done")[2]
+    assert "WARNING/MainProcess] shipped a" in report.partition("and done at")[2]
