@@ -66,7 +66,16 @@ def _is_short_for(word: str, name: str) -> bool:
 
 def nearest(word: str, known: Iterable[str]) -> str:
     """`; did you mean "..."?` with the known word most similar to `word`, or an empty text if none is similar."""
+    return did_you_mean(closest(word, known))
+
+
+def did_you_mean(meant: str) -> str:
+    return f'; did you mean "{meant}"?' if meant else ""
+
+
+def closest(word: str, known: Iterable[str]) -> str:
+    """The known word most similar to `word`; empty if none is similar."""
     close = get_close_matches(word, list(known), n=3, cutoff=0.5) if len(word) <= LONGEST else []
     if "_" in word:  # `min_isr` means `min_insync_replicas`, although `strict_min_isr` has more of its letters.
         close.sort(key=lambda name: not _is_short_for(word, name))
-    return f'; did you mean "{close[0]}"?' if close else ""
+    return close[0] if close else ""

@@ -109,7 +109,7 @@ def _explain(canvas: Canvas, members: Sequence[Member]) -> None:
     """The upper corners of a small graph say what the bars and the short badges are."""
     if any(member.timer is not None for member in members):
         canvas.text(0, 0, f"{canvas.look.glyphs.bar_full} timer", canvas.colors.dim)
-    if noun := next((member.badge.split()[0] for member in members if member.short_badge), ""):
+    if noun := next((member.badge_noun for member in members if member.short_badge), ""):
         canvas.right(0, f"{noun[0]}: {noun}")
 
 

@@ -59,12 +59,13 @@ class Member(NamedTuple):
     remark: str = ""
     tone: Tone = "plain"
     tally: Tally | None = None
+    short_badge: str = ""
+    """For a picture without room for the `badge`. The legend explains its first letter as `badge_noun`."""
+    badge_noun: str = ""
 
-    @property
-    def short_badge(self) -> str:
-        """`t2` for the badge `term 2`; empty for one that is no noun with a number."""
-        noun, _, number = self.badge.partition(" ")
-        return f"{noun[0]}{number}" if number.isdigit() else ""
+    def numbered(self, noun: str, number: int | str) -> Member:
+        """With a badge such as `term 2`, or `t2` for short."""
+        return self._replace(badge=f"{noun} {number}", short_badge=f"{noun[0]}{number}", badge_noun=noun)
 
     def color(self, canvas: Canvas) -> str:
         """The colour of the caption."""

@@ -11,6 +11,7 @@ from collections.abc import Iterator
 
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
+from playground.io.problems import Problem, problem_of
 from playground.runs.console.aiming import read
 from playground.runs.console.intents import INTENTS, KEY, Intent
 from playground.runs.console.manual import nowhere, synonym_of, usage
@@ -29,12 +30,6 @@ MOST_LISTED = 20
 NOT_SO = "Nothing was done."
 HELP = "`help` shows what you can type."
 
-PLACE = re.compile(r"^console, line \d+(, column \d+)?: ")
-LINE_HINT = re.compile(r"; did you mean: (.*)$")
-WORD_HINT = re.compile(r'"([^"]+)"[^"]*; did you mean "([^"]+)"\?$')
-UNCHECKED = re.compile(r'; did you mean.*|, as in ".*|; see what there is under help')
-"""The parser's suggestions and examples, which know nothing of this cluster."""
-OF_SYNTAX = re.compile(r"something is missing here|.* does not fit here")
 OF_DATA = r"(?:[\w-]+:\s*)?(put|get|set|cas|append|write|read|store|produce|propose|create|enqueue|topic|seek|weight)\b"
 """In these commands, any word may be a key or a value."""
 OF_TIME = r"(go|wait|sleep|run|advance|skip|tick|forward|back|rewind|speed|load)\b"
@@ -44,31 +39,32 @@ ROLES = {"master": "leader", "boss": "leader", "slave": "follower"}
 
 def advise(situation: Situation, typed: str, mistake: BadInput) -> str:
     """`mistake` is what the line has raised."""
-    told, verb = PLACE.sub("", str(mistake)), typed.partition(" ")[0]
+    told, verb = problem_of(mistake), typed.partition(" ")[0]
     if len(typed) > LONGEST or verb == "help":
-        return sentence(told)
+        return sentence(str(told))
     if verb == "load":
-        return _by_intent(situation, typed, told) or sentence(told)
+        return _by_intent(situation, typed, told) or sentence(str(told))
     if verb == "follow" and (rest := typed[len(verb) :].strip()) and not intent_of(situation, typed):
-        return sentence(told) if situation.accepts(rest) else _followed(advise(situation, rest, mistake))
-    if situation.is_the_screens(typed) and not re.search("no command|step of scenarios", told):
-        return _by_intent(situation, typed, told) or sentence(told)
+        return sentence(str(told)) if situation.accepts(rest) else _followed(advise(situation, rest, mistake))
+    if situation.is_the_screens(typed) and told.noun != "command":
+        return _by_intent(situation, typed, told) or sentence(str(told))
     if not (problem := _problem(situation, typed)):  # It was refused for a reason outside the language.
-        return sentence(told)
+        return sentence(str(told))
     if said := _one_at_a_time(situation, typed):
         return said
     return _after_mending(situation, typed, problem)
 
 
-def _after_mending(situation: Situation, typed: str, problem: str) -> str:
+def _after_mending(situation: Situation, typed: str, problem: Problem) -> str:
     """Takes one mistake after the other away, until the line is right or the next mistake has advice of its own."""
     line, verb = tidied(situation, typed), ""
     for _ in range(MOST_MENDED):
         if line != typed:
             if situation.is_the_screens(line):
                 return _meant_the_screens(situation, line)
-            if not (problem := _problem(situation, line)):
+            if (left := _problem(situation, line)) is None:
                 return _meant(situation, line)
+            problem = left
         if said := _unknown_machine(situation, problem) or _by_intent(situation, line, problem):
             return said
         if mended := _with_known_verb(situation, line):
@@ -89,13 +85,13 @@ def _followed(advice: str) -> str:
     return re.sub(r"`((?:\w+: )?(?:put|get|cas|append|delete|produce|create|set) [^`]*)`", r"`follow \1`", advice)
 
 
-def _problem(situation: Situation, line: str) -> str:
-    """Why the cluster refuses the line; empty if it does not."""
+def _problem(situation: Situation, line: str) -> Problem | None:
+    """Why the cluster refuses the line; None if it does not."""
     try:
         situation.resolved(line)
     except BadInput as mistake:
-        return PLACE.sub("", str(mistake))
-    return ""
+        return problem_of(mistake)
+    return None
 
 
 def _meant(situation: Situation, line: str) -> str:
@@ -108,7 +104,7 @@ def _meant_the_screens(situation: Situation, line: str) -> str:
     verb = line.partition(" ")[0]
     if line == verb and verb in ("status", "help", "break", "share", "quit", "exit"):
         return f"{NOT_SO} Did you mean `{verb}`?"
-    return _by_intent(situation, line, "") or f'{NOT_SO} If you mean "{verb}": {usage(situation, verb)}'
+    return _by_intent(situation, line, Problem("")) or f'{NOT_SO} If you mean "{verb}": {usage(situation, verb)}'
 
 
 def _with_known_verb(situation: Situation, line: str) -> str:
@@ -118,13 +114,13 @@ def _with_known_verb(situation: Situation, line: str) -> str:
     return meant and re.sub(rf"(?i)(?<!\S){re.escape(verb)}", meant, line, count=1)
 
 
-def as_hinted(line: str, problem: str) -> str:
+def as_hinted(line: str, problem: Problem) -> str:
     """The line as the parser's hint would have it; empty if there is none that keeps the intent."""
-    if found := LINE_HINT.search(problem):
-        return "" if re.search(r"\badd node [a-z]{2,}$", found[1]) else found[1]  # `add partition` names no machine.
-    found = WORD_HINT.search(problem)
-    if found and (typo_of(found[1], [found[2]]) or (found[1] in found[2] and "no message" in problem)):
-        return re.sub(rf"(?<![\w-]){re.escape(found[1])}(?![\w-])", lambda _: found[2], line, count=1)
+    if meant := problem.meant_line:
+        return "" if re.search(r"\badd node [a-z]{2,}$", meant) else meant  # `add partition` names no machine.
+    word, meant = problem.word, problem.meant_word
+    if meant and (typo_of(word, [meant]) or (word in meant and problem.is_unknown("message"))):
+        return re.sub(rf"(?<![\w-]){re.escape(word)}(?![\w-])", lambda _: meant, line, count=1)
     return ""
 
 
@@ -162,46 +158,45 @@ def _without_commas(line: str) -> str:
     return line if '"' in line else " ".join(line.replace(",", " ").split())
 
 
-def _unknown_machine(situation: Situation, problem: str) -> str:
+def _unknown_machine(situation: Situation, problem: Problem) -> str:
     """A name like those of the machines. No other machine can be what was meant."""
-    found = re.match(r'there is no node "([a-zA-Z]+\d+)"', problem)
-    return _no_machine(situation, found[1]) if found else ""
+    is_numbered = problem.is_unknown("node") and re.fullmatch(r"[a-zA-Z]+\d+", problem.word)
+    return _no_machine(situation, problem.word) if is_numbered else ""
 
 
 def _no_machine(situation: Situation, word: str) -> str:
     return f'There is no node "{word}". The nodes are {listed(situation.machines, MOST_LISTED)}.'
 
 
-def _explained(situation: Situation, line: str, problem: str) -> str:
+def _explained(situation: Situation, line: str, problem: Problem) -> str:
     """The reason, without what the parser only guesses."""
-    verb = _verb(line)
-    if found := re.match(r'there is no node "([^"]*)"(?!; write)', problem):
-        return _no_machine(situation, found[1])
-    if found := re.match(r'there is no service "([^"]*)"', problem):
-        return f'There is no system "{found[1]}". The systems are {listed(situation.services, MOST_LISTED)}.'
-    if found := re.match(r'there is no client "([^"]*)"', problem):
+    verb, word = _verb(line), problem.word
+    if problem.is_unknown("node"):
+        return _no_machine(situation, word)
+    if problem.is_unknown("service"):
+        return f'There is no system "{word}". The systems are {listed(situation.services, MOST_LISTED)}.'
+    if problem.is_unknown("client"):
         clients = listed([name for name in situation.machines if name not in situation.servers], MOST_LISTED)
-        return f'"on" names the client that sends the request, and {found[1]} is none. The clients: {clients}.'
-    if (found := re.match(r'(\S+) has no (command "|\w+)', problem)) and found[1] in situation.services:
-        is_command, bare = found[2].startswith("command"), re.sub(r"^[\w-]+:\s*", "", line)
+        return f'"on" names the client that sends the request, and {word} is none. The clients: {clients}.'
+    if problem.kind == "unsupported" and problem.service in situation.services:
+        is_command, bare = problem.noun == "command", re.sub(r"^[\w-]+:\s*", "", line)
         if is_command and bare == line and situation.forms_of(verb) and situation.services[1:]:
-            return nowhere(problem.split('"')[1])
-        purpose = "To ask" if is_command else f"For the {found[2]} of"
+            return nowhere(word)
+        purpose = "To ask" if is_command else f"For the {word} of"
         lines = {
-            each: f"{each}: {bare}" if is_command else re.sub(rf"\b{found[2]}(\(\w+\))?", f"{found[2]}({each})", line)
+            each: f"{each}: {bare}" if is_command else re.sub(rf"\b{word}(\(\w+\))?", f"{word}({each})", line)
             for each in situation.services
         }
         ways = (
             f"\n{purpose} {situation.title(each)}: `{new}`" for each, new in lines.items() if situation.accepts(new)
         )
-        return sentence(situation.title(found[1]) + UNCHECKED.sub("", problem.removeprefix(found[1]))) + next(ways, "")
-    if OF_SYNTAX.match(problem) and situation.forms_of(verb):
-        word = re.match(r'"(.*?)" does not fit', problem)
-        why, how = f"{word[0]} here." if word else "Something is missing.", usage(situation, verb, line)
+        return sentence(situation.title(problem.service) + problem.fact.removeprefix(problem.service)) + next(ways, "")
+    if problem.kind == "syntax" and situation.forms_of(verb):
+        why, how = f'"{word}" does not fit here.' if word else "Something is missing.", usage(situation, verb, line)
         return how if how == nowhere(verb) else f"{why} {how}"
-    if re.match("there is no command|.* is a step of scenarios", problem) or not re.match("[a-z]", verb):
+    if problem.is_unknown("command") or not re.match("[a-z]", verb):
         return f"{_no_command(verb)} {HELP}"
-    return sentence(UNCHECKED.sub("", problem))
+    return sentence(problem.fact)
 
 
 def _no_command(verb: str) -> str:
@@ -224,7 +219,7 @@ def intent_of(situation: Situation, line: str) -> Intent | None:
     return None
 
 
-def _by_intent(situation: Situation, line: str, problem: str) -> str:
+def _by_intent(situation: Situation, line: str, problem: Problem) -> str:
     if (intent := intent_of(situation, line)) is None:
         return ""
     choices = parts_of(situation, line)
@@ -234,7 +229,7 @@ def _by_intent(situation: Situation, line: str, problem: str) -> str:
         return ""
     why = f"{intent.why.format_map(choices[0])}." if intent.why else _why(situation, choices[0]["verb"], problem)
     if not intent.why and isinstance(read(situation.session, line), Ask):  # Its words are right.
-        why = sentence(problem)
+        why = sentence(str(problem))
         obstacles = [each for each in obstacles if each not in why]
     return "\n".join((why, *([*offers][:MOST_OFFERS] or map(sentence, obstacles[:1]))))
 
@@ -261,9 +256,9 @@ def _offer(
             return
 
 
-def _why(situation: Situation, verb: str, problem: str) -> str:
+def _why(situation: Situation, verb: str, problem: Problem) -> str:
     if not (forms := situation.forms_of(verb)):
-        return _no_command(verb) if re.match("there is no command|.* step of|.* means nothing", problem) else NOT_SO
+        return _no_command(verb) if problem.is_unknown("command") or problem.kind == "unreadable" else NOT_SO
     if owners := situation.owners(forms):
         return f'"{verb}" is a command of {listed([situation.title(each) for each in owners])}, and takes other words.'
     return NOT_SO

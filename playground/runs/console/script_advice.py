@@ -11,7 +11,8 @@ from contextlib import suppress
 from functools import reduce
 
 from playground.io.errors import BadInput
-from playground.runs.console.advice import LONGEST, UNCHECKED, as_hinted, intent_of, parts_of, tidied
+from playground.io.problems import Problem, problem_of
+from playground.runs.console.advice import LONGEST, as_hinted, intent_of, parts_of, tidied
 from playground.runs.console.intents import KEY
 from playground.runs.console.situation import Situation
 from playground.runs.impossible import asks_nothing
@@ -51,7 +52,8 @@ def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
             return not asks_nothing(parse_step(line, names=names), names)
         return False
 
-    line, problem = text.partition(" #")[0].strip(), UNCHECKED.sub("", str(mistake))
+    refusal = problem_of(mistake)
+    line, problem = text.partition(" #")[0].strip(), refusal.place + refusal.fact
     if len(line) > LONGEST:
         return str(mistake)
     if line.startswith(("//", ";", "--")):
@@ -59,13 +61,13 @@ def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
     if setting := re.fullmatch(r"(?:set )?(nodes|\w+\.[\w.]+)[\s=:]+(\S+)", line):
         return f'{problem}; a setting stands above the steps, as in "set {setting[1]}={setting[2]}"'
     situation = Situation(Session(spec, 1), names.services[0], (*spec.nodes, *spec.clients), names.services)
-    if meant := next(filter(works, _meanings(situation, line, str(mistake))), None):
+    if meant := next(filter(works, _meanings(situation, line, refusal)), None):
         return f"{problem}; did you mean: {meant}"
     examples = [*filter(works, _examples(line.lower()))] or [*filter(works, FIRST_LINES)]
     return f"{problem}; lines that work: " + ", ".join(f'"{each}"' for each in examples[:MOST_EXAMPLES])
 
 
-def _meanings(situation: Situation, line: str, problem: str) -> Iterator[str]:
+def _meanings(situation: Situation, line: str, problem: Problem) -> Iterator[str]:
     yield as_hinted(line, problem)
     yield (line := tidied(situation, line))
     if re.match(r"(expect|assert|check|wait) ", line):

@@ -7,6 +7,7 @@ refuses may still have only one meaning; see `respelling`. The parser is built w
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 from difflib import SequenceMatcher
 from functools import lru_cache
 from itertools import pairwise
@@ -15,12 +16,13 @@ from typing import Any, Literal
 from lark import Lark, Token, Tree
 from lark.exceptions import UnexpectedCharacters, UnexpectedInput, UnexpectedToken, VisitError
 
-from playground.io.errors import BadInput, nearest
+from playground.io.errors import BadInput, closest, did_you_mean, nearest
 from playground.io.escaping import brief
+from playground.io.problems import Problem, problem_of
 from playground.session.language.build import Builder
 from playground.session.language.conditions import Condition
 from playground.session.language.keywords import NAME, RESERVED, Reading, read
-from playground.session.language.names import IT, Names, typo_hint
+from playground.session.language.names import IT, Names, typo_of
 from playground.session.language.parser_tables import load_parser
 from playground.session.language.steps import Step
 from playground.session.language.table import STEPS, language
@@ -106,17 +108,18 @@ def parse_condition(text: str, where: str = "console", line: int = 1, names: Nam
 
 def _parse(text: str, start: str, where: str, line: int, names: Names | None):  # type: ignore[no-untyped-def]
     if len(text) > LONGEST_SENTENCE:
-        raise BadInput(f"{where}, line {line}: a line has {LONGEST_SENTENCE} characters at most, not {len(text)}")
+        fact = f"a line has {LONGEST_SENTENCE} characters at most, not {len(text)}"
+        raise BadInput(Problem(fact, place=f"{where}, line {line}: ").message)
     try:
         return _as_meant(text, start, names)
     except UnexpectedInput as error:
-        column, sentence = _explain(error, text, start, names)
+        column, problem = _explain(error, text, start, names)
     except GrammarError as error:
-        column, sentence = error.column, error.sentence
+        column, problem = error.column, problem_of(error.sentence)
     if guess := _respelt(text, start, names, "guess"):
-        problem = re.split(r"; |, as in ", sentence)[0]
-        sentence = f"{problem}; did you mean: {brief(' '.join(guess.split()), LONGEST_GUESS)}"
-    raise BadInput(f"{where}, line {line}, column {column}: {sentence}")
+        meant, first_clause = brief(" ".join(guess.split()), LONGEST_GUESS), re.split("; |, as in ", problem.fact)[0]
+        problem = replace(problem, fact=first_clause, hint=f"; did you mean: {meant}", meant_line=meant)
+    raise BadInput(replace(problem, place=f"{where}, line {line}, column {column}: ").message)
 
 
 def _built(text: str, start: str, names: Names | None) -> Any:
@@ -239,54 +242,61 @@ def lexed(text: str) -> tuple[list[Token], UnexpectedCharacters | None]:
 # ---------------------------------------------------------------- what was wrong
 
 
-def _explain(error: UnexpectedInput, text: str, start: str, names: Names | None) -> tuple[int, str]:
-    """The column (1-based) and a sentence."""
+def _explain(error: UnexpectedInput, text: str, start: str, names: Names | None) -> tuple[int, Problem]:
+    """The column (1-based), and what is wrong there."""
     match error:
         case UnexpectedToken():
             reading = read(parser(), lexed(text)[0], start)
-            column, sentence = _unexpected(error, reading, text, names)
-            return column, sentence + _quoting_hint(reading, text, start, names)
+            column, problem = _unexpected(error, reading, text, names)
+            return column, replace(problem, hint=problem.hint + _quoting_hint(reading, text, start, names))
         case UnexpectedCharacters():
             return error.column, _unreadable(text[error.column - 1 :])
         case _:
-            return max(error.column, 1), "this is not a sentence of the language"
+            return max(error.column, 1), Problem("this is not a sentence of the language")
 
 
-def _unreadable(rest: str) -> str:
+def _unreadable(rest: str) -> Problem:
     """Explain text at which no token begins."""
     quantity = re.match(r"[+-]?\d[\w.%]*", rest)
     if quantity:
-        return f'"{brief(quantity[0])}" is not an amount; write one like 3, 1.5s, 200ms, 20% or 64kB'
+        return Problem(f'"{brief(quantity[0])}" is not an amount; write one like 3, 1.5s, 200ms, 20% or 64kB')
     if rest.startswith('"'):
-        return "the closing quotation mark is missing"
-    return f"{rest[0]!r} means nothing here"
+        return Problem("the closing quotation mark is missing")
+    return Problem(f"{rest[0]!r} means nothing here", kind="unreadable")
 
 
-def _unexpected(error: UnexpectedToken, reading: Reading, text: str, names: Names | None) -> tuple[int, str]:
+def _unexpected(error: UnexpectedToken, reading: Reading, text: str, names: Names | None) -> tuple[int, Problem]:
     """Report the misplaced word: the unexpected token, or a misspelt keyword before it that was read as a name."""
     token, ended = error.token, error.token.type == "$END"
     before = reading.tokens[reading.fitting - 1] if reading.fitting else None
     expected = set(error.accepts or error.expected)
     words = [literals()[each] for each in sorted(expected) if each in literals()]
     if before is None and ended:
-        return 1, "the command is empty; one begins with a verb like kill or cut"
+        return 1, Problem("the command is empty; one begins with a verb like kill or cut")
     if before is not None and before.type == "NAME" and expected == {"COLON"}:
         return before.column or 1, _no_verb(before)
     if sentence := _lacks_unit(token, expected) or _wrong_flag(token, before, expected, text):
-        return token.column or len(text.rstrip()) + 1, sentence
+        return token.column or len(text.rstrip()) + 1, problem_of(sentence)
     # The name before a missing command is an argument, however much it resembles a verb.
     suspects = (token,) if ended and "KILL" in expected else (token, before)
     blamed = next((each for each in suspects if _misspelt(each, words)), None)
     if blamed is not None:
-        return blamed.column or 1, f'"{brief(blamed)}" does not fit here{nearest(blamed, words)}'
+        meant = closest(blamed, words)
+        return blamed.column or 1, replace(_misfit(blamed, "", did_you_mean(meant)), meant_word=meant)
     if (early := token if token == "on" else _client_too_early(reading, names)) is not None:
-        return early.column or 1, '"on CLIENT" comes last in a request, as in "put x 1 on c1"'
+        return early.column or 1, Problem('"on CLIENT" comes last in a request', ', as in "put x 1 on c1"')
     is_stranger = before is not None and before.type == "NAME" and names and before not in (*names.nodes, IT)
     if ended and before is not None and is_stranger and "STRING" not in expected:  # Or else a value is missing.
-        return before.column or 1, f'"{brief(before)}" does not fit here; expected {_listed(expected)}{_example(text)}'
+        return before.column or 1, _misfit(before, f"; expected {_listed(expected)}", _example(text))
     if ended:
-        return len(text.rstrip()) + 1, f"something is missing here: {_listed(expected)}{_example(text)}"
-    return token.column or 1, f'"{brief(token)}" does not fit here; expected {_listed(expected)}{_example(text)}'
+        return len(text.rstrip()) + 1, Problem(
+            f"something is missing here: {_listed(expected)}", _example(text), "syntax"
+        )
+    return token.column or 1, _misfit(token, f"; expected {_listed(expected)}", _example(text))
+
+
+def _misfit(token: Token, more: str, hint: str) -> Problem:
+    return Problem(f'"{brief(token)}" does not fit here{more}', hint, "syntax", word=brief(token))
 
 
 UNITS = {
@@ -363,14 +373,16 @@ def _misspelt(token: Token | None, words: list[str]) -> bool:
     )
 
 
-def _no_verb(token: Token) -> str:
+def _no_verb(token: Token) -> Problem:
     """Explain a name at the start of a command: only a service can stand there, and the colon is missing."""
     words = sorted({each.verb for each in (*language().commands, *STEPS)})
     if simple := next((each for each in language().commands if each.form.startswith(f"SERVICE: {token} ")), None):
-        return f'"{token}" follows the name of its service, as in "{simple.example}"'
+        return Problem(f'"{token}" follows the name of its service', f', as in "{simple.example}"')
     if token in words:
-        return f'"{token}" is a step of scenarios, not a command'
-    return f'there is no command "{brief(token)}"{typo_hint(token, words) or "; see what there is under help"}'
+        return Problem(f'"{token}" is a step of scenarios, not a command', "", "unknown", "command", str(token))
+    meant = typo_of(token, words)
+    hint = did_you_mean(meant) or "; see what there is under help"
+    return Problem(f'there is no command "{brief(token)}"', hint, "unknown", "command", brief(token), meant_word=meant)
 
 
 def _listed(expected: set[str]) -> str:

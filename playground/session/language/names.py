@@ -9,8 +9,9 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from algorithms.machine import Record
-from playground.io.errors import LONGEST, nearest
+from playground.io.errors import LONGEST, closest, did_you_mean
 from playground.io.escaping import brief
+from playground.io.problems import Problem
 
 if TYPE_CHECKING:
     from playground.session.language.values import Ask, InRole, PlaceSelector
@@ -50,13 +51,9 @@ class Names(Record, frozen=True):
 
 def no_such(what: str, word: str, words: Iterable[str], known: Iterable[str]) -> str:
     """An error message that suggests the nearest of `words`, or else lists all `known` names."""
-    hint = nearest(word, words) or f"; there are {', '.join(known)}"
-    return f'there is no {what} "{brief(word)}"{hint}'
-
-
-def typo_hint(word: str, known: Iterable[str]) -> str:
-    """`; did you mean "..."?` with `typo_of` the word, or an empty text."""
-    return f'; did you mean "{meant}"?' if (meant := typo_of(word, known)) else ""
+    fact, meant = f'there is no {what} "{brief(word)}"', closest(word, words)
+    fact += "" if meant else f"; there are {', '.join(known)}"
+    return Problem(fact, did_you_mean(meant), "unknown", what, brief(word), meant_word=meant).message
 
 
 def typo_of(word: str, known: Iterable[str]) -> str:

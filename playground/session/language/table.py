@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from playground.io.problems import Problem
 from playground.session.language import wire
 from playground.session.language.faults import DESCRIPTIONS
 from playground.session.language.names import no_such
@@ -327,7 +328,8 @@ def no_such_node(word: str, nodes: tuple[str, ...], listed: tuple[str, ...]) -> 
     """An error message that suggests a node or a selector, or else names those that are `listed`."""
     selectors = {each.verb: each for each in language().selectors}
     if word in selectors:
-        return f'there is no node "{word}"; write {selectors[word].form}, as in "{selectors[word].example}"'
+        fact = f'there is no node "{word}"; write {selectors[word].form}'
+        return Problem(fact, f', as in "{selectors[word].example}"').message
     return no_such("node", word, (*nodes, *selectors), listed)
 
 

@@ -9,6 +9,7 @@ from functools import partial
 from itertools import chain
 from typing import TYPE_CHECKING
 
+from playground.io.problems import Problem
 from playground.session.language.names import IT, Names
 from playground.session.language.values import Ask, InRole
 from playground.session.plugin.catalogue import names
@@ -51,7 +52,8 @@ def refusal(services: tuple[ServiceSpec, ...], saying: Saying) -> str:
             found = (system_of(each.kind).inspection for each in services if each.name == service)
             roles = next(((*each.roles, *each.stand_ins) for each in found), (role,))
             there = f"; its roles are {', '.join(roles)}" if roles else ": its servers are all alike"
-            return "" if role in roles else f"{service} has no {role}{there}"
+            problem = Problem(f"{service} has no {role}{there}", "", "unsupported", "role", role, service)
+            return "" if role in roles else problem.message
         case _:
             if any(saying.place in system_of(each.kind).inspection.selectors for each in services):
                 return ""

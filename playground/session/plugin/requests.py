@@ -11,6 +11,7 @@ from algorithms import kv
 from algorithms.machine import Record
 from nodes.world import World
 from playground.checks.histories.history import KvReading, Reading
+from playground.io.problems import unsupported
 from playground.io.tables import Table
 from playground.session.language.requests import verb_of
 from playground.session.language.values import Ask
@@ -61,7 +62,7 @@ class Requests:
         """A sentence if no service of this kind can ever do what is asked; otherwise empty."""
         verb = verb_of(ask.request)
         known = dict.fromkeys((*self.verbs, *(each.verb for each in self.forms.commands), *self.commands))
-        return "" if verb in known else f'{service} has no command "{verb}"; it has {", ".join(known)}'
+        return "" if verb in known else unsupported(service, verb, f"; it has {', '.join(known)}")
 
     def resolve(self, ask: Ask, service: ServiceSpec, world: World) -> Ask:
         """The same request with whatever was left out. Raises BadInput if it makes no sense now."""

@@ -16,7 +16,8 @@ import msgspec
 
 from algorithms.machine import Record, type_name
 from cluster_playground.flat_systems import AcceptsFlatKeywords
-from playground.io.errors import BadInput, how_to_install, nearest
+from playground.io.errors import BadInput, closest, how_to_install
+from playground.io.problems import unsupported
 from playground.io.release import Release
 from playground.session.language.requests import verb_of
 from playground.session.language.sockets import SOCKET_COMMANDS
@@ -110,7 +111,7 @@ class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKey
             return self._misfit(ask.request)
         verb = ask.request.verb if isinstance(ask.request, PluginRequest) else ""
         if self.adapter and get_close_matches(verb, WIRE_COMMANDS, cutoff=0.8):
-            return f'{service} has no command "{verb}"{nearest(verb, WIRE_COMMANDS)}'
+            return unsupported(service, verb, meant=closest(verb, WIRE_COMMANDS))
         refusal = self.requests.refusal(ask, service)
         word, _, kind = verb_of(ask.request).partition(" ")
         if refusal and kind == "PATH" and word in self.requests.verbs:

@@ -15,6 +15,7 @@ from nodes.node import Factory
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder, Key
 from playground.checks.invariants import INVARIANTS
+from playground.io.problems import unsupported
 from playground.session.language.requests import verb_of
 from playground.session.language.values import Ask, Reach
 from playground.session.plugin.system import (
@@ -64,7 +65,7 @@ class SynodRequests(Requests):
     def refusal(self, ask: Ask, service: str) -> str:
         verb = verb_of(ask.request)
         if verb not in VERBS:
-            return f'{service} has no command "{verb}", because it decides a single value; it has {", ".join(VERBS)}'
+            return unsupported(service, verb, f", because it decides a single value; it has {', '.join(VERBS)}")
         if ask.reach != Reach():
             return f"{service} has no --n, --r and --w: its quorums are settings"
         return ""

@@ -147,7 +147,7 @@ def _member(canvas: Canvas, cluster: ShownCluster, name: str, servers: int) -> M
     else:
         member = Member(name, own.role or own.portrait.phase)
     member = member._replace(remark=own.remark, tone="waiting") if own.remark else member
-    return member._replace(badge="" if own.term is None else f"term {own.term}")
+    return member if own.term is None else member.numbered("term", own.term)
 
 
 def _candidate(canvas: Canvas, name: str, votes: tuple[str, ...] | int | None, servers: int) -> Member:

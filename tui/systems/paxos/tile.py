@@ -179,7 +179,7 @@ def _member(
         member = voting(Member(name, timer=timer.fraction), f"promised {asker.name}", _tally(asker))
     else:
         member = Member(name, timer=timer.fraction)
-    return member._replace(badge=f"ballot {promised.round}" if promised != NO_BALLOT else "")
+    return member.numbered("ballot", promised.round) if promised != NO_BALLOT else member
 
 
 def _words(flight: Flight) -> str:

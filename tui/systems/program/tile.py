@@ -57,7 +57,7 @@ def _member(canvas: Canvas, name: str, role: str, claims: dict[str, str]) -> Mem
         canvas.look.glyphs.roles[Role.LEADER],
         "a program that has said it leads; no running one has named a later term",
     )
-    return Member(name, "leader", crown, meaning, loud=True, badge=f"term {term}")
+    return Member(name, "leader", crown, meaning, loud=True).numbered("term", term)
 
 
 def _words(flight: Flight) -> str:

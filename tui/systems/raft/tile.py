@@ -182,7 +182,7 @@ def _member(
     else:
         tally = _tally(state)
         member = candidate(canvas, name, tally.words("votes" if state.role == "candidate" else "pre-votes"), tally)
-    return member._replace(badge=f"term {state.current_term}")
+    return member.numbered("term", state.current_term)
 
 
 def _leader(scene: Scene, member: Member, state: State) -> Member:
