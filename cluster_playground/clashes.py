@@ -9,6 +9,7 @@ from contextlib import contextmanager
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder
 from importlib.util import find_spec
+from types import ModuleType
 
 PACKAGES = ("playground", "nodes", "algorithms", "tui")
 HEADLESS = PACKAGES[:3]
@@ -87,25 +88,33 @@ def namesakes_in(folder: str) -> list[str]:
     return [name for name in PACKAGES[1:] if _foreign_file(PathFinder.find_spec(name, [folder]))]
 
 
-@contextmanager
-def neighbours_first(folder: str) -> Iterator[None]:
-    """Inside the block, `import nodes` finds the user's `nodes.py` in `folder`, if there is one.
+def _plain_folders_in(folder: str) -> list[str]:
+    """Like `namesakes_in`, for the user's folders that have no `__init__.py`."""
+    specs = (PathFinder.find_spec(name, [folder]) for name in PACKAGES[1:])
+    return [spec.name for spec in specs if spec and not spec.has_location]
 
-    Our submodules that are loaded stay importable by their full names, such as `algorithms.maelstrom`.
+
+def hidden_by(folder: str) -> list[str]:
+    """Our modules that must leave `sys.modules` so that a script in `folder` can import its own of those names.
+
+    The others stay importable by their full names, such as `algorithms.maelstrom`.
     """
-    names = namesakes_in(folder)
-    if not names:
-        yield
-        return
-    before = set(sys.modules)
-    ours = {name: sys.modules.pop(name) for name in names if name in sys.modules}
-    try:
-        with _preferring(names, folder):
-            yield
-    finally:
-        for name in [each for each in sys.modules if each.partition(".")[0] in names and each not in before]:
-            del sys.modules[name]
-        sys.modules.update(ours)
+    packages = [*namesakes_in(folder), *_plain_folders_in(folder)]
+    if not packages:
+        return []
+    loaded = [name.split(".") for name in list(sys.modules) if "." in name and name.partition(".")[0] in packages]
+    twins = (parts for parts in loaded if PathFinder.find_spec(parts[1], [os.path.join(folder, parts[0])]))
+    return [*packages, *map(".".join, twins)]
+
+
+def joint_packages(folder: str) -> dict[str, ModuleType]:
+    """For each plain folder with the name of a package of ours: a package with the user's modules, and then ours."""
+    found, hidden = {}, hidden_by(folder)
+    for name in _plain_folders_in(folder):
+        ours, found[name] = import_module(name), ModuleType(name)
+        vars(found[name]).update({key: value for key, value in vars(ours).items() if f"{name}.{key}" not in hidden})
+        found[name].__path__ = [os.path.join(folder, name), *ours.__path__]
+    return found
 
 
 class _PlainFolders:

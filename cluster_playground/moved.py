@@ -37,6 +37,9 @@ MOVED = {
     "playground.session.cluster": "playground.runs.cluster",
     "tui.frame.topology": "playground.runs.topology",
     "tui.dashboard.sides:behind_the_wall": "playground.runs.growth",
+    # Names of 0.5.0 that classes share with programs and with rules.
+    "playground.systems.maelstrom.guests.python_class:EndlessTurn": "playground.io.run_limits",
+    "playground.systems.maelstrom.guests.python_class:TURN": "playground.systems.maelstrom.guests.supervision",
     # Paths and names of 0.1.0 (commit 0be8155).
     "playground.causes": "playground.debug.causes",
     "playground.causes.command": "playground.cli.handlers.causes playground.debug.violations",

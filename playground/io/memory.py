@@ -1,8 +1,9 @@
-"""How much memory this process uses, for the commands that set themselves a limit."""
+"""How much memory a process uses, for the commands that set a limit."""
 
 from __future__ import annotations
 
 import sys
+from contextlib import suppress
 
 
 def peak_memory() -> int:
@@ -14,3 +15,10 @@ def peak_memory() -> int:
     import resource
 
     return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * (1 if sys.platform == "darwin" else 1_024)
+
+
+def memory_of(pid: int) -> int:
+    """The bytes that another process has now; 0 if it has ended, or the system has no /proc."""
+    with suppress(OSError, IndexError), open(f"/proc/{pid}/status", "rb") as status:
+        return int(status.read().partition(b"RssAnon:")[2].split()[0]) * 1_024
+    return 0

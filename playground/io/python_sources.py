@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 import os
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache
 from pathlib import Path
 from typing import NamedTuple
@@ -13,6 +13,23 @@ from playground.io.errors import BadInput
 from playground.io.input_file import MB, read_bytes
 
 MOST_FILES = 300
+PACKAGES = ("playground", "nodes", "algorithms", "tui", "cluster_playground")
+OURS = tuple(os.path.join(Path(__file__).parents[2], name, "") for name in PACKAGES)
+STANDARD_LIBRARY = os.path.join(os.path.dirname(ast.__file__), "")
+
+
+def is_own(file: str) -> bool:
+    """Whether the file is the user's, and not part of Python, of an installed library or of the playground."""
+    return not (is_ours(file) or is_installed(file) or file.startswith(STANDARD_LIBRARY))
+
+
+def is_installed(file: str) -> bool:
+    return "site-packages" in file or "dist-packages" in file
+
+
+def is_ours(file: str) -> bool:
+    """Whether the file is the playground's, or is generated code such as `<string>`."""
+    return file.startswith(("<", *OURS))
 
 
 class Import(NamedTuple):
@@ -30,11 +47,17 @@ class Source(NamedTuple):
     content: bytes
     libraries: tuple[str, ...]
 
+    @property
+    def packages(self) -> set[str]:
+        """The top-level names of all that it imports."""
+        return {each.module.partition(".")[0] for each in _imports(self.content) if not each.dots}
 
-def own_sources(scripts: Iterable[Path]) -> list[Source]:
+
+def own_sources(scripts: Iterable[Path], contents: Mapping[Path, bytes] | None = None) -> list[Source]:
     """The scripts, and the modules beside them that they import directly or not.
 
-    A file that cannot be read or parsed is left out, since running the program reports it.
+    A file that cannot be read or parsed is left out, since running the program reports it. `contents` are those of
+    files that have been read already.
     """
     found: dict[Path, Source] = {}
     waiting = [(script, script.parent) for script in scripts]
@@ -43,7 +66,7 @@ def own_sources(scripts: Iterable[Path]) -> list[Source]:
         if path in found:
             continue
         try:
-            content = read_bytes(str(path), 10 * MB)
+            content = contents[path] if contents and path in contents else read_bytes(str(path), 10 * MB)
             imports = _imports(content)
         except (BadInput, SyntaxError, ValueError, RecursionError):
             continue
@@ -72,6 +95,8 @@ def _imports(content: bytes) -> tuple[Import, ...]:
 def _own_files(imported: Import, importer: Path, root: Path) -> Iterator[Path]:
     """The packages on the way are imported too, and a name after `from` may be a module."""
     base = Path(os.path.normpath(importer.joinpath(*[".."] * imported.dots))) if imported.dots else root
+    if os.path.join(os.path.abspath(base), imported.module.partition(".")[0], "") in OURS:
+        return  # The script lies in a clone of the playground.
     for part in filter(None, imported.module.split(".")):
         base /= part
         yield from _files_of(base)

@@ -9,6 +9,7 @@ from __future__ import annotations
 import ctypes
 import os
 import platform
+import re
 import struct
 import sys
 import sysconfig
@@ -35,6 +36,18 @@ FORBIDDEN = (
 )  # fmt: skip
 """Audit events, by their beginning."""
 LIBRARIES = (*map(sysconfig.get_path, ("stdlib", "platstdlib", "purelib", "platlib")), *algorithms.__path__)
+
+# For all audit hooks: the events that start a process or change a file, and the arguments with which others do.
+PROCESS_EVENTS = (
+    "os.exec", "os.fork", "os.forkpty", "os.posix_spawn", "os.spawn", "os.startfile", "os.system", "subprocess.Popen",
+    "_winapi.CreateProcess",
+)  # fmt: skip
+FILE_EVENTS = {
+    "os.mkdir", "os.remove", "os.rename", "os.rmdir", "os.link", "os.symlink", "os.truncate", "os.chmod", "os.chown",
+    "os.utime",
+}  # fmt: skip
+HARMLESS_DATABASE = re.compile(r"^(file:)?:memory:|^$|^file:.*[?&]mode=(memory|ro)\b")
+CHANGING = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
 
 ARCHITECTURES = {"x86_64": (0, 0xC000003E), "aarch64": (1, 0xC00000B7)}
 """The column in `CALLS`, and AUDIT_ARCH of <linux/audit.h>."""
@@ -83,7 +96,7 @@ def confine(folder: str, seconds: int = SECONDS) -> bool:
         if event == "open":
             path, _, flags = arguments
             is_known = isinstance(path, str) and any(map(Path(path).resolve().is_relative_to, readable))
-            if not is_known or flags & (os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC):
+            if not is_known or flags & CHANGING:
                 raise PermissionError(f"a submission may not open {path}; use save and load")
         elif event.startswith(FORBIDDEN) and event != "os.listdir":  # Imports list folders.
             raise PermissionError(f"a submission may not use {event}")

@@ -20,6 +20,8 @@ import gc
 import json
 import os
 import pickle
+import select
+import signal
 import socket
 import subprocess
 import sys
@@ -27,17 +29,21 @@ import weakref
 from collections.abc import Sequence
 from contextlib import suppress
 from tempfile import TemporaryFile
+from time import monotonic
 from typing import IO, Any
 
 from playground.io.fresh import affinity
 from playground.io.fresh.inside import Order
 from playground.io.fresh.line import Line
+from playground.io.memory import memory_of
 from playground.io.release import PACKAGES
 
-__all__ = ["Child", "Ended", "Line", "Stuck", "start"]
+__all__ = ["Child", "Ended", "Line", "Stuck", "TooLarge", "start"]
 
 PATIENCE = 5.0
 """Seconds of processor time that a child may take for one answer."""
+LOOK = 0.05
+"""Real seconds between two looks at the memory of a child that is at work."""
 MOST_PARENTS = 8
 FEW_CHILDREN = 24
 """Above this number it pays to look for children whose owners are garbage."""
@@ -73,15 +79,24 @@ class Stuck(Ended):
     """Raised when a child has used up its time for an answer.
 
     `stack` has the frames of the thread that was running, as file, line and function, with the innermost last.
+    `stacks` has those of all threads.
     """
 
     def __init__(self, output: str) -> None:
         super().__init__(output)
         threads = output.split("\n\n")
         running = next((each for each in threads if "Current thread 0x" in each), threads[-1])
-        frames = (each.strip().removeprefix('File "') for each in running.splitlines() if each.startswith('  File "'))
-        places = (each.rpartition('", line ') for each in frames)
-        self.stack = [(file, _number(rest), rest.partition(" in ")[2]) for file, _, rest in places][::-1]
+        self.stack, self.stacks = _frames(running), [_frames(thread) for thread in threads]
+
+
+class TooLarge(Stuck):
+    """Raised when a child has exceeded its memory. Any of its threads may have been running."""
+
+
+def _frames(dump: str) -> list[tuple[str, int, str]]:
+    frames = (each.strip().removeprefix('File "') for each in dump.splitlines() if each.startswith('  File "'))
+    places = (each.rpartition('", line ') for each in frames)
+    return [(file, _number(rest), rest.partition(" in ")[2]) for file, _, rest in places][::-1]
 
 
 def _number(text: str) -> int:
@@ -95,6 +110,10 @@ class Child:
     def __init__(self, line: Line, errors: IO[bytes], process: subprocess.Popen[bytes] | None = None) -> None:
         self._line, self._errors, self._processors = line, errors, affinity.allowed()
         self._close = weakref.finalize(self, _hang_up, line, errors, process)
+        self.pid = 0
+        self.most_memory = 0
+        """Bytes; 0 for any amount. Only Linux enforces it."""
+        self._next_look, self._is_too_large = monotonic() + LOOK, False
         _children.add(self)
 
     def ask(self, question: object) -> Any:
@@ -108,19 +127,44 @@ class Child:
             raise Ended("")
         try:
             line.send_bytes(question, affinity.stay() if self._processors else affinity.ANYWHERE)
+            if self.most_memory:
+                self._watch_memory()
             return line.receive_bytes()
         except (EOFError, OSError):
             self._errors.seek(0)
             output = self._errors.read().decode(errors="replace")
             self.kill()
             is_stuck = "most recent call first" in output and "Fatal Python error" not in output
-            raise (Stuck if is_stuck else Ended)(output) from None
+            raise (TooLarge if self._is_too_large else Stuck if is_stuck else Ended)(output) from None
         except BaseException:  # After Ctrl-C, the next question would get this one's answer.
+            self._interrupt()
             self.kill()
             raise
         finally:
             if self._processors:
                 affinity.release(self._processors)
+
+    def _watch_memory(self) -> None:
+        """Wait for the answer. A limit on the address space would count the untouched stack of every thread."""
+        if sys.platform != "linux":
+            return
+        answer = select.poll()
+        answer.register(self._line.reading, select.POLLIN)
+        while True:
+            if (now := monotonic()) >= self._next_look:
+                self._next_look = now + LOOK
+                if memory_of(self.pid) > self.most_memory:
+                    self._is_too_large = True
+                    self._interrupt()
+                    return
+            if answer.poll(LOOK * 1_000):
+                return
+
+    def _interrupt(self) -> None:
+        """Make it print its stacks and end. A child that computes would not notice that its pipe is closed."""
+        if sys.platform != "win32" and self.pid:
+            with suppress(ProcessLookupError):
+                os.kill(self.pid, signal.SIGPROF)
 
     def kill(self) -> None:
         """End it. None of its code runs any more, not even `finally` blocks."""
@@ -141,12 +185,12 @@ def _hang_up(line: Line, errors: IO[bytes], process: subprocess.Popen[bytes] | N
 class _WarmParent:
     """A process that has run `prepare` and imported `preload`."""
 
-    def __init__(self, prepare: str, preload: Sequence[str]) -> None:
+    def __init__(self, prepare: str, preload: Sequence[str], folders: Sequence[str]) -> None:
         self.variables = dict(os.environ)
         self.errors = TemporaryFile()  # noqa: SIM115
         self._control, theirs = socket.socketpair()
         with theirs:
-            arguments = [theirs.fileno(), prepare, preload]
+            arguments = [theirs.fileno(), prepare, preload, folders]
             self._process = _python(
                 "serve", arguments, subprocess.DEVNULL, self.errors.fileno(), self.errors, [theirs.fileno()]
             )
@@ -167,6 +211,9 @@ class _WarmParent:
 
     def close(self, wait: bool = True) -> None:
         """Its children live on."""
+        if wait:
+            with suppress(OSError):
+                self._control.send(b"-")
         self._control.close()
         self.errors.close()
         if not wait:
@@ -202,28 +249,33 @@ _many = FEW_CHILDREN
 
 
 def start(
-    main: str, argument: object = None, prepare: str = "", preload: Sequence[str] = (), patience: float = PATIENCE
+    main: str,
+    argument: object = None,
+    prepare: str = "",
+    preload: Sequence[str] = (),
+    patience: float = PATIENCE,
+    folders: Sequence[str] = (),
 ) -> Child:
     """Start a child in the current folder and environment. Raises Ended.
 
     `main` and `prepare` name functions, as in "package.module:function". `prepare()` runs before the modules in
     `preload` are imported, and perhaps only once for many children. It must neither forbid `os.fork` nor start a
-    thread.
+    thread. The libraries in `folders` come before those of this Python.
     """
     _drop_garbage()
     if not CAN_FORK:
-        child = _spawn(prepare)
-        child.ask((Order(main, patience, os.getcwd(), {}), argument))
+        child = _spawn(prepare, folders)
+        child.pid = child.ask((Order(main, patience, os.getcwd(), {}), argument))
         return child
-    key = (prepare, *preload, *sys.path)
-    parent = _parents[key] = _parents.pop(key) if key in _parents else _WarmParent(prepare, preload)
+    key = (prepare, *preload, *folders, *sys.path)
+    parent = _parents[key] = _parents.pop(key) if key in _parents else _WarmParent(prepare, preload, folders)
     if len(_parents) > MOST_PARENTS:
         _parents.pop(next(iter(_parents))).close()
     before, now = parent.variables, dict(os.environ)
     changes = {name: now.get(name) for name in before | now if before.get(name) != now.get(name)}
     child = parent.fork()
     try:
-        child.ask((Order(main, patience, os.getcwd(), changes), argument))
+        child.pid = child.ask((Order(main, patience, os.getcwd(), changes), argument))
     except Ended as error:
         parent.errors.seek(0)
         output = parent.errors.read().decode(errors="replace") + error.output
@@ -232,10 +284,12 @@ def start(
     return child
 
 
-def _spawn(prepare: str) -> Child:
+def _spawn(prepare: str, folders: Sequence[str]) -> Child:
     (questions, writing), (reading, answers), errors = os.pipe(), os.pipe(), TemporaryFile()  # noqa: SIM115
     try:
-        return Child(Line(reading, writing), errors, _python("live_alone", [prepare], questions, answers, errors))
+        return Child(
+            Line(reading, writing), errors, _python("live_alone", [prepare, folders], questions, answers, errors)
+        )
     finally:
         os.close(questions)
         os.close(answers)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import shutil
+import sys
 from contextlib import suppress
 from functools import cache
 from importlib.metadata import entry_points
@@ -21,7 +22,8 @@ class Command(NamedTuple):
 
 
 @cache
-def _installed(name: str) -> Command | None:
+def _installed(name: str, path: tuple[str, ...]) -> Command | None:
+    """`path` is only for the cache: a project's libraries may have been added since the last call."""
     entry = next(iter(entry_points(group="console_scripts", name=name)), None)
     return None if entry is None else Command(entry.module, entry.attr or "")
 
@@ -33,7 +35,7 @@ def command_called(name: str) -> Command | None:
     """
     if os.path.isfile(name.partition("::")[0]) or os.path.basename(name) != name:
         return None
-    if (found := _installed(name)) is not None or (path := shutil.which(name)) is None:
+    if (found := _installed(name, tuple(sys.path))) is not None or (path := shutil.which(name)) is None:
         return found
     with suppress(OSError), open(path, "rb") as file:
         if (line := file.readline(1_000)).startswith(b"#!") and b"python" in line:

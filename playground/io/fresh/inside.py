@@ -6,6 +6,7 @@ import faulthandler
 import gc
 import os
 import signal
+import site
 import socket
 import sys
 import traceback
@@ -25,6 +26,7 @@ ITIMER_REAL, ITIMER_PROF = (getattr(signal, name, 0) for name in ("ITIMER_REAL",
 # `prepare` may replace these for the code that runs in the children.
 _exit, _close, _dup2, _chdir, _environ = os._exit, os.close, os.dup2, os.chdir, os.environ
 _fork, _waitpid, _setitimer = getattr(os, "fork", None), os.waitpid, getattr(signal, "setitimer", None)
+_getpid = os.getpid
 _set_handler, _enable, _register = signal.signal, faulthandler.enable, getattr(faulthandler, "register", None)
 
 
@@ -74,14 +76,18 @@ class ChildLine(Line):
         return content
 
 
-def serve(control: int, prepare: str, preload: list[str]) -> None:
-    """Be a warm parent: fork a child for each set of pipes that arrives on the socket `control`, until it is closed."""
+def serve(control: int, prepare: str, preload: list[str], folders: list[str]) -> None:
+    """Be a warm parent: fork a child for each set of pipes that arrives on the socket `control`.
+
+    A message without pipes ends this process alone. If the socket is closed, the caller is gone, and so all end.
+    """
     if sys.platform == "win32" or _fork is None:
         raise NotImplementedError("There are warm parents only where there is fork.")
     requests = socket.socket(fileno=control)
     receive, confirm, room = requests.recvmsg, requests.send, socket.CMSG_SPACE(3 * 4)
-    _warm_up(prepare, preload)
-    while passed := receive(1, room)[1]:
+    kill_group = os.killpg
+    _warm_up(prepare, preload, folders)
+    while passed := (message := receive(1, room))[1]:
         reading, writing, errors = memoryview(passed[0][2]).cast("i")
         confirm(b"+")
         if _fork() == 0:
@@ -94,21 +100,28 @@ def serve(control: int, prepare: str, preload: list[str]) -> None:
             _close(each)
         _collect_children()
     _collect_children()
+    if not message[0]:
+        kill_group(0, signal.SIGKILL)
     _exit(0)
 
 
-def live_alone(prepare: str) -> None:
+def live_alone(prepare: str, folders: list[str]) -> None:
     """Be a child without a warm parent. The pipes are the standard input and output."""
     line = ChildLine(os.dup(0), os.dup(1))
     _dup2(os.open(os.devnull, os.O_RDONLY), 0)
     _dup2(2, 1)
-    _warm_up(prepare, [])
+    _warm_up(prepare, [], folders)
     _live(line)
 
 
-def _warm_up(prepare: str, preload: list[str]) -> None:
-    if prepare:
-        _function(prepare)()
+def _warm_up(prepare: str, preload: list[str], folders: list[str]) -> None:
+    preparation = _function(prepare) if prepare else None  # Its own imports must find our libraries.
+    for folder in folders:
+        site.addsitedir(folder)
+    first = next((place for place, folder in enumerate(sys.path) if folder.endswith("-packages")), len(sys.path))
+    sys.path[first:first] = folders
+    if preparation is not None:
+        preparation()
     for name in preload:
         with suppress(Exception):  # The child meets the error again, and can say whose import it was.
             import_module(name)
@@ -140,7 +153,7 @@ def _live(line: ChildLine) -> NoReturn:
                 _environ[name] = value
         line.patience = order.patience
         main = _function(order.main)
-        line.send(None)
+        line.send(_getpid())
         gc.collect()
         count_anew()
         main(argument, line)

@@ -191,7 +191,7 @@ class Answers:
             _excused(check, overload(world, service)) for check in (self._availability(), self._targets())
         )
         requests = of_requests(self._settings.workload, self._ledger.history.operations)
-        answered = Evidence(seen=(*requests, of_peers(lives(world, service))))
+        answered = Evidence(seen=(*requests, of_peers(lives(world, service), self._ledger.history.operations)))
         found = (
             _with_duplicates(answers, repeated_requests(world, service)),
             replace(availability, seen=answered),

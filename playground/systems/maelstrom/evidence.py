@@ -20,10 +20,11 @@ def of_servers(lives: Sequence[Lives]) -> Evidence:
     return replace(of_rules(lives[0].setup.settings, lives[0].shared.referee), remarks=remarks, saves=saves)
 
 
-def of_peers(lives: Sequence[Lives]) -> Seen:
-    """Servers that share data must talk, unless they leave that to a shared service."""
+def of_peers(lives: Sequence[Lives], operations: Sequence[Operation] = ()) -> Seen:
+    """Servers that share data must talk, unless they use a shared service, or turn clients away to the data's owner."""
     settings, to_services = lives[0].setup.settings, sum(server.sent_to_services for server in lives)
     is_needed = bool(settings.node) and len(lives) > 1 and settings.workload not in INDEPENDENT
+    is_needed = is_needed and not any(operation.outcome == "failed" for operation in operations)
     arrived, sent = sum(server.heard_from_peers for server in lives), sum(server.sent_to_peers for server in lives)
     return heard(arrived + to_services, sent + to_services, is_needed)
 

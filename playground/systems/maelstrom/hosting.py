@@ -24,7 +24,6 @@ from playground.session.own_code import OPTIONS, NodeOptions, node_options
 from playground.session.spec import Spec
 from playground.systems.maelstrom.dry_run import find_workload
 from playground.systems.maelstrom.guests.guest import ADMITTED, INHERITED, Guest
-from playground.systems.maelstrom.guests.neighbours import forget_neighbours
 from playground.systems.maelstrom.guests.program import Command, Program
 from playground.systems.maelstrom.guests.python_class import ClassGuest, Code
 from playground.systems.maelstrom.guests.python_program import PythonProgram, invocation_of
@@ -229,8 +228,6 @@ def forget() -> None:
 
 
 def dismiss() -> None:
-    for node in ADMITTED:
-        forget_neighbours(Path(node))
     ADMITTED.clear()
     importlib.invalidate_caches()
     forget()

@@ -18,6 +18,7 @@ from nodes.world import World
 from playground.checks.histories.history import Compound, HistoryRecorder, Key
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
+from playground.io.python_sources import own_sources
 from playground.session import editions
 from playground.session.events.chapter import Chapter
 from playground.session.events.happening import Sort
@@ -43,7 +44,6 @@ from playground.systems.maelstrom.checks import GUARANTEES, Answers, Conduct
 from playground.systems.maelstrom.client import ENDED, Call, ClientLives, FinalRead, WindDown
 from playground.systems.maelstrom.guests.attributes import copy_of
 from playground.systems.maelstrom.guests.guest import ADMITTED, INHERITED
-from playground.systems.maelstrom.guests.neighbours import neighbours
 from playground.systems.maelstrom.guests.transcript import known, packed
 from playground.systems.maelstrom.members import ADD, REMOVE, change, must_be_possible
 from playground.systems.maelstrom.report import Ledger, excuse, lives, section, servers
@@ -122,7 +122,7 @@ class MaelstromCode(UserCode):
         """The files among the words of the command, and what they import from their folders."""
         node = getattr(service.settings, "node", "")
         named = [Path(each) for each in dict.fromkeys((node, *node.split())) if os.path.isfile(each)]
-        return [*named, *(file for each in named for file in neighbours(each))]
+        return list(dict.fromkeys((*named, *(source.path for source in own_sources(named)))))
 
     def connect(self, world: World, service: ServiceSpec, spec: Spec) -> None:
         """Let all share what they have in common. A workload's factory has its client's as its first argument."""

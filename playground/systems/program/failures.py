@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import os
 import re
-import sysconfig
+import sys
+import traceback
 from collections.abc import Iterable
-from functools import cache
+
+from playground.io.python_sources import is_installed, is_ours, is_own
 
 Frame = tuple[str, int]
 """A file and a line."""
@@ -42,29 +44,15 @@ def place(frames: Iterable[Frame]) -> str:
 
     A library's thread has no such frame, so for that it is the innermost one of the library.
     """
-    outside = [each for each in frames if not _is_ours(each[0])]
+    outside = [each for each in frames if not is_ours(each[0])]
     if own := [each for each in outside if is_own(each[0])]:
         return f" ({os.path.basename(own[-1][0])}, line {own[-1][1]})"
-    if installed := [each for each in outside if _is_installed(each[0])] or outside:
+    if installed := [each for each in outside if is_installed(each[0])] or outside:
         file, line = installed[-1]
         return f" ({os.path.basename(os.path.dirname(file))}/{os.path.basename(file)}, line {line})"
     return ""
 
 
-def is_own(file: str) -> bool:
-    """Whether the file is the program's, and not part of Python, of an installed library or of the playground."""
-    return not (_is_ours(file) or _is_installed(file) or file.startswith(_standard_library()))
-
-
-def _is_installed(file: str) -> bool:
-    return "site-packages" in file or "dist-packages" in file
-
-
-def _is_ours(file: str) -> bool:
-    package = __file__.removesuffix(os.path.join("systems", "program", "failures.py"))
-    return file.startswith(("<", package, os.path.join(os.path.dirname(package[:-1]), "cluster_playground", "")))
-
-
-@cache
-def _standard_library() -> str:
-    return os.path.join(sysconfig.get_path("stdlib"), "")
+def here() -> str:
+    """The place in the program from which this was called."""
+    return place([(frame.f_code.co_filename, line) for frame, line in traceback.walk_stack(sys._getframe())][::-1])

@@ -31,6 +31,7 @@ from algorithms.machine import (
     WallClock,
 )
 from nodes.random_streams import RandomStream
+from playground.io.run_limits import OVER_LIMIT
 from playground.session.debugging import passed_over
 from playground.systems.program import calls
 from playground.systems.program.activity import Activity
@@ -248,7 +249,7 @@ class ProgramMachine(WallClock):
                 self._effects.append(Note(f"a {what} has died: {failure}"))
 
     def _end(self, failure: str) -> None:
-        """A supervisor makes up for a crash, but not for a failed `assert`, which is a check of the program's own.
+        """A supervisor makes up for a crash, but not for an exceeded limit, or for an `assert`, which is a check.
 
         Many programs answer SIGTERM with an exit code such as 143, which is no crash.
         """
@@ -260,7 +261,7 @@ class ProgramMachine(WallClock):
         self._role = "failed" if failure else "ended"
         self._network.close_all()
         self._effects.append(Note(f"the program has failed: {failure}" if failure else "the program has ended"))
-        if not self._launch.restart or exception == AssertionError.__name__:
+        if not self._launch.restart or exception in (AssertionError.__name__, *OVER_LIMIT):
             self.failure = failure
         elif failure and not is_stopped:
             self._set(START, self._now + self._launch.restart)

@@ -6,16 +6,21 @@ program was asked, and asks a new process all of them again when it is first nee
 
 from __future__ import annotations
 
+import os
 from typing import Any
 
 from nodes.world import Unsimulable
 from playground.io import fresh
 from playground.io.deadline import check_time
+from playground.io.environments import borrowed_folders
 from playground.io.errors import BadInput
+from playground.io.python_sources import is_own
+from playground.io.run_limits import EndlessTurn, TooMuchMemory, memory_limit
 from playground.session.debugging import DEBUGGING, Debugging
 from playground.systems.program.calls import (
     EPOCH,
     Debug,
+    Exit,
     Files,
     Launch,
     Prompt,
@@ -28,11 +33,17 @@ from playground.systems.program.calls import (
     encode,
     script_of,
 )
-from playground.systems.program.failures import ALTERNATIVE, place
+from playground.systems.program.failures import ALTERNATIVE, place, sentence
 
 START = "playground.systems.program.runtime.start"
-FRAMES = 8
-"""How much of its stack is shown of a program that never waits."""
+SCHEDULER = os.path.join("runtime", "scheduler.py")
+"""The file in which all threads wait but the one that runs."""
+HASTE = 0.05
+"""A program that has once looped for ever gets only this share of its time for the same loop. Otherwise each node
+of each run that shrinks the failure would spin for seconds."""
+
+_loops: dict[object, dict[object, str]] = {}
+"""By program, and by the calls that lead to an endless loop of it: the failure."""
 
 
 class Refused(BadInput, Unsimulable):
@@ -53,13 +64,16 @@ class Process:
         self._questions: list[bytes] = []
         self._child: fresh.Child | None = None
         self._is_debugged = False
+        self._program = launch.arguments, launch.compute_limit
+        self._is_hasty = self._program in _loops
 
     def __getstate__(self) -> dict[str, Any]:
         return {**vars(self), "_child": None}
 
     def ask(self, question: Question) -> Result:
-        """Let the program run until all its threads wait. Raises Refused."""
+        """Let the program run until all its threads wait. One that exceeds a limit fails. Raises Refused."""
         check_time()
+        asked = len(self._questions)
         try:
             self._child = child = self._child or self.start(self._launch)
             self._questions.append(encoded := encode(question))
@@ -67,7 +81,12 @@ class Process:
                 return self._ask_stoppably(child, question, visit)
             result: Result = decode_result(child.ask_bytes(encoded))
         except fresh.Stuck as stuck:
-            raise self.refusal(self._why_stuck(stuck)) from None
+            self._child = None
+            if failure := self._failure(stuck):
+                return None, [Exit(failure)]
+            del self._questions[asked:]
+            self._is_hasty = False
+            return self.ask(question)
         except fresh.Ended as ended:
             how = f"({ended})" if ended.output.strip() else "(it may have opened a real socket)"
             raise self.refusal(Refuse(f"has ended in code that Python does not control {how}", ALTERNATIVE)) from None
@@ -113,18 +132,33 @@ class Process:
     def start(self, launch: Launch) -> fresh.Child:
         """A new real process that has been asked all questions so far."""
         argument, patience = (launch, self._seed, self._files), launch.compute_limit / 1e6
-        child = fresh.start(f"{START}:main", argument, f"{START}:{self.prepare}", launch.libraries, patience)
+        patience *= HASTE if self._is_hasty else 1
+        main, prepare = f"{START}:main", f"{START}:{self.prepare}"
+        child = fresh.start(main, argument, prepare, launch.libraries, patience, borrowed_folders())
+        child.most_memory = memory_limit()
         for each in self._questions:
             child.ask_bytes(each)
         return child
 
-    def _why_stuck(self, stuck: fresh.Stuck) -> Refuse:
-        where = place((file, line) for file, line, _ in stuck.stack)
+    def _failure(self, stuck: fresh.Stuck) -> str:
+        """What has ended the program; empty if it may only have needed its full time. Raises Refused."""
+        stack = next((stack for stack in stuck.stacks if stack and not stack[-1][0].endswith(SCHEDULER)), stuck.stack)
+        where = place((file, line) for file, line, _ in stack)
+        if isinstance(stuck, fresh.TooLarge):
+            return f"{sentence(TooMuchMemory(memory_limit()))}{where}"
         if "Current thread" not in stuck.output and "Stack (most" in stuck.output:  # See `guards._trap_system_calls`.
             reason = f"opens a real socket or starts a process in C{where}, which cannot be simulated"
-            return Refuse(reason, ALTERNATIVE)
-        frames = [each for each in stuck.stack if place([each[:2]])][-FRAMES:]
-        stack = "".join(f"\n  {file}, line {line}, in {function}" for file, line, function in frames)
-        limit = self._launch.compute_limit / 1e6
-        reason = f"has run for {limit:g} s without waiting{where}, so virtual time cannot pass"
-        return Refuse(reason, f'if it needs longer, raise "compute_limit"{stack}')
+            raise self.refusal(Refuse(reason, ALTERNATIVE))
+        own = (frame for frame in stack if is_own(frame[0]) and os.path.exists(frame[0]))
+        calls = tuple((file, os.path.getmtime(file), function) for file, _, function in own)
+        if self._is_hasty:
+            return _loops[self._program].get(calls, "")
+        reason = f"has run for {self._launch.compute_limit / 1e6:g} s without waiting{where}"
+        has_threads = len(stuck.stacks) > 1
+        if has_threads and self._launch.is_piped:  # In real time, another thread may end the loop.
+            raise self.refusal(Refuse(f"{reason}, so virtual time cannot pass"))
+        remedy = "add --real-time" if self._launch.is_piped else 'raise the setting "compute_limit"'
+        advice = "a loop that waits for another thread must sleep" if has_threads else f"if it needs longer, {remedy}"
+        failure = sentence(EndlessTurn(f"it {reason}; {advice}"))
+        _loops.setdefault(self._program, {})[calls] = failure
+        return failure

@@ -16,10 +16,12 @@ from msgspec.structs import replace
 
 from algorithms.machine import Microseconds, Record
 from playground.io.browser import IN_BROWSER
+from playground.io.environments import split_interpreter, use_environment
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief
 from playground.io.fresh.commands import command_called
 from playground.io.input_file import MB, read_bytes
+from playground.io.python_sources import own_sources
 from playground.io.ranges import TIME, Range
 from playground.io.tables import Table
 from playground.session import editions
@@ -171,8 +173,10 @@ def portable_line(line: str, is_path: bool = False) -> str:
 
 def _checked(words: list[str], folder: Path) -> list[str]:
     """The words of a command line, with the path of its script. Raises BadInput or SyntaxError."""
-    if len(words) > 1 and re.fullmatch(r"python[\d.]*", words[0]):
-        words = words[1:]
+    interpreter, words = split_interpreter(words)
+    if os.path.dirname(interpreter):
+        interpreter = _script(interpreter, folder)
+    use_environment(folder / (words[:2][-1] if words[0] == "-m" else words[0].partition("::")[0]), interpreter)
     if words[0] == "-m":
         if len(words) < 2 or not MODULE.fullmatch(words[1]):
             raise BadInput('the name of a module must follow -m, as in "-m uvicorn app:app"')
@@ -228,7 +232,8 @@ def scripts(service: ServiceSpec) -> Iterator[Path]:
 
 
 def files(service: ServiceSpec) -> Iterator[Path]:
-    """The service's scripts, and the modules and packages beside them."""
+    """The service's own sources, and the modules beside them, which a framework may import by name."""
     for script in scripts(service):
         packages = (path for each in script.parent.glob("*/__init__.py") for path in each.parent.rglob("*.py"))
-        yield from filter(Path.is_file, sorted((script, *script.parent.glob("*.py"), *packages)))
+        imported = (source.path for source in own_sources([script]))
+        yield from filter(Path.is_file, sorted({script, *imported, *script.parent.glob("*.py"), *packages}))

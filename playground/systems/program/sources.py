@@ -5,12 +5,14 @@ from __future__ import annotations
 import hashlib
 import re
 import shlex
+import sys
 from collections.abc import Iterable
 from importlib import metadata
 from typing import TYPE_CHECKING, TypeVar
 
 from msgspec.structs import replace
 
+from playground.io.environments import borrowed_folders
 from playground.io.python_sources import own_sources
 from playground.systems.program.settings import ClientSettings, ServerSettings, portable_line, programs, scripts
 
@@ -43,9 +45,8 @@ def _versions(names: Iterable[str]) -> dict[str, str]:
         name = re.sub(r"[-_.]+", "-", waiting.pop()).lower()
         if name in found or name == "cluster-playground":
             continue
-        try:
-            installed = metadata.distribution(name)
-        except metadata.PackageNotFoundError:
+        installed = next(iter(metadata.distributions(name=name, path=[*borrowed_folders(), *sys.path])), None)
+        if installed is None:
             continue
         found[name] = installed.version
         waiting += [re.split(r"[^\w.-]", each)[0] for each in installed.requires or () if "extra" not in each]

@@ -13,6 +13,8 @@ MOST_OF_A_TURN = 1_000
 """How many are kept of one turn."""
 LONGEST_LOG_LINE = 300
 """Characters."""
+LOG_TAIL = 1_000_000
+"""The characters at the end of a turn's log in which those lines are sought."""
 
 
 class Input(NamedTuple):
@@ -60,7 +62,8 @@ class Output(NamedTuple):
 
 def log_lines(text: str) -> tuple[str, ...]:
     """The last lines of what a guest has logged."""
-    return tuple(line[:LONGEST_LOG_LINE] for line in text.splitlines() if line.strip())[-MOST_OF_A_TURN:]
+    lines = text[-LOG_TAIL:].splitlines()
+    return tuple(line[:LONGEST_LOG_LINE] for line in lines if line.strip())[-MOST_OF_A_TURN:]
 
 
 class Guest:
@@ -72,7 +75,7 @@ class Guest:
     """For a program in lockstep: whether it has been given real time because a timer might wake it."""
 
     def react(self, given: Input) -> Output:
-        """Take one turn. Nothing that the code does makes this raise."""
+        """Take one turn. It raises only if the code does what cannot be simulated."""
         raise NotImplementedError
 
     def recall(self, given: Input) -> None:

@@ -18,10 +18,14 @@ import sys
 import time
 import weakref
 from contextlib import suppress
+from pathlib import Path
 
+from playground.io.environments import environment_of
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.input_file import MB, written
+from playground.io.memory import memory_of
+from playground.io.run_limits import TooMuchMemory, memory_limit
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output, log_lines
 from playground.systems.maelstrom.guests.threads import Thread, may_have_timer, threads_of
 
@@ -44,6 +48,8 @@ LAP = 0.5
 """Virtual seconds over which the pace is measured."""
 MOST_BYTES = 16 * MB
 """The most bytes of one turn's output, and of input that the program has not read."""
+MORE_MEMORY = 2
+"""The factor for the usual limit. A runtime such as Java's collects its garbage late."""
 LOG_BYTES = 16_384
 
 
@@ -66,7 +72,8 @@ def _arguments(command: str) -> list[str]:
         raise BadInput('--node needs a command, like "python3 my_node.py", or the file of a Python class')
     first = words[0]
     if first.endswith(".py") and os.path.isfile(first):
-        return [sys.executable, *words]
+        project = environment_of(Path(first))
+        return [project.python if project else sys.executable, *words]
     found = shutil.which(first) or shutil.which(os.path.abspath(first))
     if found is None:
         why = "it is not executable" if os.path.exists(first) else "there is no such program or file"
@@ -93,6 +100,7 @@ class Program(Guest):
         self._has_spoken = self._is_paused = False
         self._lap = (0.0, 0.0)
         """Local and real time of the last measurement of the pace, seconds. The first lap has the start-up in it."""
+        self._memory, self._measured_at = 0, 0.0
         self._origin = 0.0
         """The real time at which the node's clock would have shown 0, seconds."""
         self._last_turn = (0.0, 0.0)
@@ -190,11 +198,18 @@ class Program(Guest):
             return f"wrote more than {written(MOST_BYTES)} at once"
         if len(self._unsent) > MOST_BYTES:
             return "has stopped reading its input"
+        if self._is_too_large():
+            return f"was ended because {TooMuchMemory(MORE_MEMORY * memory_limit())}"
         code = self._process.poll()
         if code is None:
             return ""
         self._exchange()
         return f"exited with code {code}" if code >= 0 else f"was ended by signal {-code} ({signal.strsignal(-code)})"
+
+    def _is_too_large(self) -> bool:
+        if (now := time.monotonic()) > self._measured_at + SLACK:
+            self._memory, self._measured_at = memory_of(self._process.pid), now
+        return self._memory > MORE_MEMORY * memory_limit()
 
     def _await_first_line(self) -> str:
         """Starting takes no virtual time. The line need not be `init_ok`, since a node may ask a service first."""

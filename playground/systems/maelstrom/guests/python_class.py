@@ -11,15 +11,12 @@ import os
 import random
 import re
 import reprlib
-import sys
-import threading
 import traceback
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import AbstractContextManager, contextmanager, suppress
+from collections.abc import Callable, Iterable
+from contextlib import AbstractContextManager, nullcontext, suppress
 from difflib import get_close_matches
 from enum import Enum
 from functools import cached_property, lru_cache
-from io import StringIO
 from pathlib import Path
 from types import ModuleType
 from typing import Any, TypeVar
@@ -28,23 +25,23 @@ import msgspec
 
 from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import STATUS, WORKLOADS, Body, encode
-from cluster_playground.clashes import neighbours_first
 from playground.checks.evidence import Remark
+from playground.io.environments import use_environment
 from playground.io.errors import BadInput
-from playground.io.input_file import read_text
-from playground.io.time_limit import TimeLimit
+from playground.io.python_sources import Source, is_own, own_sources
+from playground.io.run_limits import OverLimit
 from playground.session.debugging import DEBUGGING
 from playground.systems.maelstrom.guests.attributes import Copier, attributes_of
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output, log_lines
 from playground.systems.maelstrom.guests.machine import MachineNode
-from playground.systems.maelstrom.guests.neighbours import neighbours
+from playground.systems.maelstrom.guests.own_modules import Folder, OwnModules
+from playground.systems.maelstrom.guests.real_io import RealIO, Untestable
+from playground.systems.maelstrom.guests.supervision import SUPERVISOR, TURN_LIMIT, supervised
 from playground.systems.maelstrom.guests.surroundings import Misuse, Surroundings
 
 T = TypeVar("T")
 
 MODULE = "own_node"
-TURN = 3.0
-"""Processor seconds of one turn."""
 ROLES = ("leader", "follower", "candidate", "pre_candidate")
 TERMS = ("term", "current_term")
 
@@ -52,11 +49,12 @@ TERMS = ("term", "current_term")
 class Code:
     """The text of a file at one moment. Creating it runs nothing. Raises BadInput if it is not Python."""
 
+    modules: OwnModules
+    """The file and the user's modules that it has imported, as they were executed last."""
+
     def __init__(self, path: str, source: str) -> None:
         self.path, self.source = path, source
         self.folder = os.path.dirname(os.path.abspath(path))
-        self.modules: list[ModuleType] = []
-        """The file and the files beside it that it has imported, as they were executed last."""
         try:
             # Even under `python -O` the asserts stay, or the rules that consist of them would always hold.
             self._compiled = compile(source, path, "exec", dont_inherit=True, optimize=0)
@@ -66,22 +64,27 @@ class Code:
             raise BadInput(f"{path} is not Python: {error}") from None
 
     @cached_property
+    def files(self) -> list[Source]:
+        """The file, and the readable files beside it that it imports."""
+        return own_sources([Path(self.path)], {Path(self.path): self.source.encode()})
+
+    @cached_property
     def sources(self) -> tuple[str, ...]:
-        """The text of the file, and of the readable files beside it that it imports."""
-        found = [self.source]
-        for each in neighbours(Path(self.path)):
-            with suppress(BadInput):
-                found.append(read_text(each))
-        return tuple(found)
+        """The texts of `files`."""
+        return self.source, *(file.content.decode("utf-8-sig", "replace") for file in self.files[1:])
+
+    @cached_property
+    def imports(self) -> Folder:
+        return Folder(self.folder, self.files, self._is_own)
 
     @cached_property
     def imports_random(self) -> bool:
         """Whether `random` must be seeded for each turn, which takes longer than most turns."""
-        return any(re.search(r"\bimport\b.*random|from random", each) for each in self.sources)
+        return any("random" in file.packages for file in self.files)
 
     @cached_property
     def surroundings(self) -> Surroundings:
-        return Surroundings(self.sources, self._is_own)
+        return Surroundings(self.files, self._is_own)
 
     @cached_property
     def has_breakpoint(self) -> bool:
@@ -95,9 +98,9 @@ class Code:
 
     def execute(self) -> ModuleType:
         """Raises what the file raises."""
-        module = sys.modules[MODULE] = ModuleType(MODULE)
-        module.__file__, self.modules = self.path, [module]
-        with self._own_imports():
+        module = ModuleType(MODULE)
+        module.__file__, self.modules = self.path, OwnModules(self.imports, module)
+        with self.modules:
             exec(self._compiled, vars(module))
         return module
 
@@ -112,6 +115,7 @@ class Code:
 
     def checked(self) -> type:
         """The class. Raises BadInput if it cannot be loaded."""
+        use_environment(Path(self.path))
         return self.guarded(self.load)
 
     def guarded(self, loading: Callable[[], T]) -> T:
@@ -121,25 +125,17 @@ class Code:
                 return loading()
         except (BadInput, KeyboardInterrupt):
             raise
+        except RealIO as error:
+            raise self.refusal(error) from None
         except BaseException as error:
             raise BadInput(self.complaint(error).partition("\n")[0].replace("raised", "loading raised", 1)) from None
 
-    @contextmanager
-    def _own_imports(self) -> Iterator[None]:
-        """Let the file import the files beside it, and forget those afterwards."""
-        before = set(sys.modules)
-        sys.path.append(self.folder)
-        try:
-            with neighbours_first(self.folder):
-                yield
-        finally:
-            sys.path.remove(self.folder)
-            for name in sys.modules.keys() - before:
-                if self._is_own(getattr(sys.modules[name], "__file__", None) or ""):
-                    self.modules.append(sys.modules.pop(name))
-
     def _is_own(self, file: str) -> bool:
-        return file == self.path or os.path.dirname(file) == self.folder
+        return file == self.path or os.path.dirname(file) == self.folder or (file.endswith(".py") and is_own(file))
+
+    def refusal(self, error: RealIO) -> Untestable:
+        action = self.complaint(error).partition("\n")[0]
+        return Untestable(f"{self.path} {action}, which a test does not allow; {error.args[1]}")
 
     def complaint(self, error: BaseException) -> str:
         """The exception and its place in one line, then the last calls within the learner's own files."""
@@ -155,40 +151,10 @@ class Code:
 
 
 def _raised(error: BaseException) -> str:
-    if isinstance(error, Misuse):
-        return str(error)
+    if isinstance(error, Misuse | RealIO):
+        return str(error.args[0])
     what = "failed an assertion" if isinstance(error, AssertionError) else f"raised {type(error).__name__}"
     return f"{what}{': ' if str(error) else ''}{' '.join(str(error).split())[:300]}"
-
-
-class EndlessTurn(BaseException):
-    """Raised in a learner's code that does not return. `except Exception` does not catch it."""
-
-
-def _interrupt() -> None:
-    raise EndlessTurn(f"no return after {TURN:g} s of processor time")
-
-
-TURN_LIMIT = TimeLimit(_interrupt)
-_supervision = threading.local()
-
-
-@contextmanager
-def supervised() -> Iterator[StringIO]:
-    """Collect what the block prints. In the main thread, end the outermost such block if it takes too long."""
-    streams, printed = (sys.stdout, sys.stderr), StringIO()
-    is_outermost = not getattr(_supervision, "is_on", False)
-    if is_outermost:
-        _supervision.is_on = True
-        TURN_LIMIT.start(TURN)
-    sys.stdout = sys.stderr = printed
-    try:
-        yield printed
-    finally:
-        if is_outermost:
-            TURN_LIMIT.stop()
-            _supervision.is_on = False
-        sys.stdout, sys.stderr = streams
 
 
 class ClassGuest(Guest):
@@ -199,10 +165,16 @@ class ClassGuest(Guest):
         self._node: Node | MachineNode | None = None
         self._status: list[Any] = [None, None, None]
         self._copier = Copier()
+        self._modules: AbstractContextManager[None] = nullcontext()
 
     def react(self, given: Input) -> Output:
         with supervised() as printed:
-            output = self.turn(given)
+            try:
+                output = self.turn(given)
+                if not output.end:
+                    SUPERVISOR.look()  # Memory may also leak in turns that are too short for the timer.
+            except OverLimit as error:
+                output = Output(end=_raised(error), exception=type(error).__name__)
         text = printed.getvalue()
         return output._replace(log=log_lines(text.encode(errors="replace").decode())) if text else output
 
@@ -222,29 +194,38 @@ class ClassGuest(Guest):
         try:
             if isinstance(code, Code) and code.surroundings.are_needed:
                 with code.surroundings.at(given.now, remarks):
-                    lines = self._call(given, remarks)
+                    output = self._call(given, remarks)
             else:
-                lines = self._call(given, remarks)
-            if not remarks and not given.wants_attributes:
-                return Output(lines)
-            changes = tuple(self._copier.changes(self.subject(), given.named)) if given.wants_attributes else ()
-            return Output(lines, remarks=tuple(remarks), attributes=changes)
+                output = self._call(given, remarks)
+            return output._replace(remarks=tuple(remarks)) if remarks else output
         except KeyboardInterrupt:
             raise
         except BaseException as error:
+            if isinstance(error, RealIO) and isinstance(code, Code):
+                raise code.refusal(error) from None
             end = code.complaint(error) if isinstance(code, Code) else _raised(error)
             is_assertion = isinstance(error, AssertionError)
             return Output(end=end, remarks=tuple(remarks), is_assertion=is_assertion, exception=type(error).__name__)
 
-    def _call(self, given: Input, remarks: list[Remark]) -> tuple[str, ...]:
-        code, message = self._code, msgspec.json.decode(given.line)
+    def _call(self, given: Input, remarks: list[Remark]) -> Output:
+        message = msgspec.json.decode(given.line)
         if self._node is None:
-            self._node = _node_of(code.load(), code.modules) if isinstance(code, Code) else _node_of(code)
-            remarks += code.surroundings.remarks if isinstance(code, Code) else ()
-        lines = self._node(message["src"], message["body"], given.now)
-        if isinstance(self._node, Node) and (method := Node._missing_handler(self._node)):
-            remarks.append(_no_handler(type(self._node), method, message["body"]))
-        return (*lines, *self._report())
+            self._node = self._boot(remarks)
+        with self._modules:
+            lines = self._node(message["src"], message["body"], given.now)
+            if isinstance(self._node, Node) and (method := Node._missing_handler(self._node)):
+                remarks.append(_no_handler(type(self._node), method, message["body"]))
+            written = (*lines, *self._report())
+            if not given.wants_attributes:
+                return Output(written)
+            return Output(written, attributes=tuple(self._copier.changes(self.subject(), given.named)))
+
+    def _boot(self, remarks: list[Remark]) -> Node | MachineNode:
+        if not isinstance(code := self._code, Code):
+            return _node_of(code)
+        node, self._modules = _node_of(code.load(), code.modules.by_name.values()), code.modules
+        remarks += code.surroundings.remarks
+        return node
 
     def copies(self) -> dict[str, str]:
         """The copies of all attributes as they are now. Use it only if no turn `wants_attributes`."""
@@ -310,10 +291,10 @@ def _no_handler(kind: type, method: str, body: Body) -> Remark:
     return Remark(f"no-handler {method}", f"nothing handles {what}: there is no method {method}", _advice(kind, method))
 
 
-def _node_of(kind: type, modules: Sequence[ModuleType] = ()) -> Node | MachineNode:
+def _node_of(kind: type, modules: Iterable[ModuleType] = ()) -> Node | MachineNode:
     """A class may have both methods. Then it is a machine if its `handle` takes an event and `now`."""
     takes_turns = hasattr(kind, "handle") and "now" in inspect.signature(kind.handle).parameters
     if not issubclass(kind, Node) and (takes_turns or not hasattr(kind, "on_message")):
-        return MachineNode(kind, modules)
+        return MachineNode(kind, tuple(modules))
     node: Node = object.__new__(kind if issubclass(kind, Node) else type(kind.__name__, (kind, Node), {}))
     return node

@@ -24,6 +24,7 @@ from algorithms.machine import Append, Journal, Saved
 from algorithms.maelstrom.protocol import DISK, MALFORMED, OPERATOR, encode
 from algorithms.units import SECOND
 from playground.checks.evidence import Remark
+from playground.io.environments import split_interpreter, use_environment
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
 from playground.io.fresh.libraries import HARMLESS
@@ -40,13 +41,11 @@ from playground.systems.program.failures import exception_of
 from playground.systems.program.process import Process, Refused
 from playground.systems.program.tracebacks import Tracebacks
 
-INTERPRETER = re.compile(r"python(3(\.\d+)?)?(\.exe)?")
-HARMLESS_OPTIONS = re.compile(r"-[uBq]+")
-"""The options of an interpreter that change nothing here."""
 COMPUTE_LIMIT = 5 * SECOND
 """Processor time of one turn."""
 LATER_IMPORTS = ("concurrent.futures.thread", "json")
 CANNOT_LOAD = ("ModuleNotFoundError", "ImportError", "SyntaxError", "IndentationError", "TabError")
+UNDER_OURS = f"under the playground's Python {platform.python_version()}"
 FILES = "files of the program"
 """The journal on the server's disk that holds the changes of the program's files."""
 
@@ -71,10 +70,8 @@ def invocation_of(command: str) -> Invocation | None:
         words = [command] if os.path.isfile(command) else [os.path.expanduser(word) for word in shlex.split(command)]
     except ValueError:
         return None
-    if words and INTERPRETER.fullmatch(os.path.basename(words[0])):
-        interpreter = words.pop(0)
-        while words and HARMLESS_OPTIONS.fullmatch(words[0]):
-            del words[0]
+    interpreter, words = split_interpreter(words)
+    if interpreter:
         is_script = bool(words) and (os.path.isfile(words[0]) or (words[0] == "-m" and len(words) > 1))
         return Invocation(tuple(words), interpreter) if is_script else None
     if not words or not os.path.isfile(words[0]):
@@ -104,6 +101,11 @@ class PythonProgram:
     @cached_property
     def launch(self) -> Launch:
         """A life may last only a few turns, so its libraries are imported ahead and its files are compiled."""
+        try:
+            use_environment(Path(self.script), self._invocation.interpreter)
+        except BadInput:
+            if not self._invocation.has_another_python:  # Otherwise that one can run it, in real time.
+                raise
         imported = {name for file in self._files for name in file.libraries}
         ahead = (name for name in imported if name.partition(".")[0] in (*HARMLESS, *sys.stdlib_module_names))
         with warnings.catch_warnings(action="ignore"):
@@ -143,14 +145,16 @@ class PythonProgram:
         except Refused as refused:
             self.fall_back(refused.reason)
             return
-        if output.exception not in CANNOT_LOAD:
-            return
-        reason = f"{output.end} under the playground's Python {platform.python_version()}"
-        if not self._invocation.has_another_python:
+        if output.exception in CANNOT_LOAD and not self.falls_back_after(output):
             script = calls.script_of(self._invocation.arguments)
             other = as_argument(shlex.join(("/path/to/python", *self._invocation.arguments)))
-            raise BadInput(f"{script} {reason}; if it needs another one, give the command {other}")
-        self.fall_back(reason)
+            raise BadInput(f"{script} {output.end} {UNDER_OURS}; if it needs another one, give the command {other}")
+
+    def falls_back_after(self, output: Output) -> bool:
+        """Fall back if the turn could not load a module, which the Python that the command names may have."""
+        if output.exception in CANNOT_LOAD and self._invocation.has_another_python:
+            self.fall_back(f"{output.end} {UNDER_OURS}")
+        return bool(self.refusal)
 
     def greeting(self) -> Output:
         """Its first turn with output, or else its last one within a second."""
@@ -257,6 +261,7 @@ class SimulatedProgram(Guest):
                 turn.remarks += (passed_over(place, self._command),)
             case calls.Store(change):
                 self._journal.add(change)
+                turn.take_change(change)
             case calls.Sync():
                 turn.lines.append(_as_line(self._journal.write(sync=True)))
             case calls.Exit(failure):
@@ -298,6 +303,14 @@ class _Turn(msgspec.Struct):
     remarks: tuple[Remark, ...] = ()
     traceback: str = ""
     """The first that this life has logged, unless it is that of an exception which is reported anyway."""
+
+    def take_change(self, change: calls.Change) -> None:
+        """Standard output is taken, so people log to a file, and then look for it."""
+        names = change.names if type(change) is calls.Renamed else ()
+        if created := next((name for name, file in names if file > 0), ""):
+            fact = f"{created} was written to the simulated disk, so it is not in your folder"
+            advice = "add --real-time to get real files, or log to standard error"
+            self.remarks += (Remark("simulated-file", fact, advice),)
 
     def take_exception(self, raised: calls.Raised) -> None:
         """A handler that gives up when its call to a peer times out has done nothing wrong."""
@@ -348,9 +361,10 @@ class _WithFallback(Guest):
             except Refused as refused:
                 self._program.fall_back(refused.reason)
             else:
-                if given.line:
-                    self._inputs.append(given)
-                return output
+                if not self._program.falls_back_after(output):
+                    if given.line:
+                        self._inputs.append(given)
+                    return output
         return self._leave_virtual_time(given)
 
     def _leave_virtual_time(self, given: Input) -> Output:

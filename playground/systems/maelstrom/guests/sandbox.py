@@ -31,7 +31,8 @@ from playground.io.input_file import MB, read_text
 from playground.io.notices import warn
 from playground.io.sandbox import SECONDS, confine
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output
-from playground.systems.maelstrom.guests.python_class import TURN, TURN_LIMIT, ClassGuest, Code
+from playground.systems.maelstrom.guests.python_class import ClassGuest, Code
+from playground.systems.maelstrom.guests.supervision import TURN, TURN_LIMIT
 
 T = TypeVar("T")
 Life = Callable[[IO[bytes], IO[bytes]], None]
@@ -252,7 +253,7 @@ def _live(code: Code, kind: Callable[[Code], Guest], seconds: int, inputs: IO[by
 def _main(how: str, path: str, kind: str, seconds: str) -> None:
     """A confined process can import none of our modules, and should not look for the code's neighbours in each life."""
     code = Code(path, read_text(path))
-    _ = code.imports_random
+    _ = code.imports_random, code.surroundings, code.imports
     if code.has_breakpoint:
         import_module("playground.systems.maelstrom.guests.breakpoints")
     (_serve if how == "fork" else _live_alone)(partial(_live, code, resolve_name(kind), int(seconds)))

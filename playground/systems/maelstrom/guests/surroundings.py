@@ -1,4 +1,4 @@
-"""What a class gets from Python's library during its turn, in place of the real clock, threads and log handlers.
+"""What a class gets from Python's library during its turn, in place of the real clock, threads and logs.
 
 Only the modules that its files import are changed, so most turns pay nothing. The changes last for one turn, and other
 threads never notice them.
@@ -6,7 +6,10 @@ threads never notice them.
 
 from __future__ import annotations
 
+import builtins
+import io
 import logging
+import os
 import re
 import sys
 import threading
@@ -15,10 +18,15 @@ import traceback
 import warnings
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
+from functools import lru_cache
 from typing import Any
 
 from playground.checks.evidence import Remark
 from playground.io.escaping import brief
+from playground.io.python_sources import Source
+from playground.io.python_syntax import bare_code
+from playground.systems.maelstrom.guests.own_modules import is_in_a_turn
+from playground.systems.maelstrom.guests.real_io import USE_SAVE, RealIO, install_guard, is_by_user, is_guarded
 
 EPOCH = 1_700_000_000
 """What `time.time()` returns when a run begins."""
@@ -32,8 +40,10 @@ class Misuse(BaseException):
 class Turn:
     """A turn at local time `now` (us). `is_own` tells the user's files from others."""
 
-    def __init__(self, now: int, is_own: Callable[[str], bool]) -> None:
+    def __init__(self, now: int, is_own: Callable[[str], bool], files: dict[str, bool]) -> None:
         self.now, self.is_own = now, is_own
+        self._files = files
+        """By path, for all turns of the class: whether it writes that file, or else reads it."""
         self.remarks: list[Remark] = []
 
     def caller(self) -> str:
@@ -43,6 +53,11 @@ class Turn:
             frame = frame.f_back
         file = frame.f_code.co_filename
         return f"{file}, line {frame.f_lineno}" if self.is_own(file) else ""
+
+    def note_file(self, path: Any, is_written: bool) -> None:
+        """Raises RealIO if the class both writes and reads the file, which is then no mere log."""
+        if self._files.setdefault(os.path.abspath(os.fsdecode(path)), is_written) != is_written:
+            raise RealIO(f"keeps data in the real file {os.fsdecode(path)}", USE_SAVE)
 
     def note_traceback(self, error: BaseException | None) -> None:
         if error is not None:
@@ -99,6 +114,34 @@ def _show_exception(turn: Turn, real: Any, *arguments: Any, **keywords: Any) -> 
     return real(*arguments, **keywords)
 
 
+def _open(turn: Turn, real: Any, file: Any, mode: str = "r", *arguments: Any, **keywords: Any) -> Any:
+    if not (isinstance(file, int) or file == os.devnull or {*mode} & {"+", "x"}) and is_by_user():
+        turn.note_file(file, is_written="r" not in mode)
+        if "r" not in mode:
+            fact = f"a test changes no real file, so what the class wrote to {os.path.basename(file)} was discarded"
+            turn.remarks.append(Remark("discarded-file", fact, "use print for a log, and self.save for data"))
+            file = os.devnull
+    return real(file, mode, *arguments, **keywords)
+
+
+def _stat(turn: Turn, real: Any, path: Any, **keywords: Any) -> Any:
+    if not isinstance(path, int):
+        turn.note_file(path, is_written=False)
+    return real(path, **keywords)
+
+
+def _sync(turn: Turn, real: Any, descriptor: object) -> None:
+    raise RealIO("keeps data in a real file", USE_SAVE)
+
+
+FILES = [
+    *(Patch(owner, "open", _open) for owner in (builtins, io)),
+    *(Patch(os, name, _sync) for name in ("fsync", "fdatasync") if hasattr(os, name)),
+    Patch(os, "stat", _stat),
+    Patch(os, "mkdir", lambda *_, **__: None),  # For the folder of a log.
+]
+"""These let a guarded class keep a log file. Without them, `real_io` would refuse it."""
+OPENS_FILES = re.compile(r"\b(open|write_text|write_bytes|mkdir|makedirs)\(|FileHandler")
 CLOCKS = [f"{name}{unit}" for name in ("time", "monotonic", "perf_counter") for unit in ("", "_ns")]
 TRACEBACKS = [Patch(traceback, name, _show_exception) for name in ("print_exception", "format_exception")]
 PATCHES = {
@@ -116,25 +159,32 @@ PATCHES = {
 """By the modules whose import calls for them."""
 
 
-class Surroundings:
-    """The stand-ins that a class needs, by the `sources` of its files."""
+_bare_code = lru_cache(maxsize=64)(bare_code)
 
-    def __init__(self, sources: Sequence[str], is_own: Callable[[str], bool]) -> None:
-        text, self._is_own = "\n".join(sources), is_own
-        needed = (patches for names, patches in PATCHES.items() if re.search(rf"(import .*|from +)\b({names})\b", text))
-        self._patches = [patch for patches in needed for patch in patches]
+
+class Surroundings:
+    """The stand-ins that a class needs, by the code in its `files`."""
+
+    def __init__(self, files: Sequence[Source], is_own: Callable[[str], bool]) -> None:
+        text, self._is_own = "\n".join(_bare_code(file.content) for file in files), is_own
+        imported = {name for file in files for name in file.packages}
+        self._patches = [patch for names in PATCHES if imported & {*names.split("|")} for patch in PATCHES[names]]
+        self._files: dict[str, bool] = {}
+        if is_guarded():
+            install_guard(is_in_a_turn)
+            self._patches += FILES if OPENS_FILES.search(text) else ()
         self._has_coroutines = bool(re.search(r"\basync +def\b", text))
         self.are_needed = bool(self._patches) or self._has_coroutines
         self.remarks: list[Remark] = []
         """What the text alone shows."""
-        if found := re.search(r"^[^#\n]*\b(datetime\.(now|utcnow|today))\(", text, re.MULTILINE):
+        if found := re.search(r"\b(datetime\.(now|utcnow|today))\(", text):
             fact = f"{found[1]}() reads the real clock, so a run may not repeat"
             self.remarks.append(Remark("real-clock", fact, "use self.now"))
 
     @contextmanager
     def at(self, now: int, remarks: list[Remark]) -> Iterator[None]:
         """A turn at this local time (us), which adds to `remarks`. Raises `Misuse`."""
-        turn = _current.turn = Turn(now, self._is_own)
+        turn = _current.turn = Turn(now, self._is_own, self._files)
         for patch in self._patches:
             setattr(patch.owner, patch.name, patch.patched)
         try:

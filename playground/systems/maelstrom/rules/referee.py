@@ -20,7 +20,7 @@ from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import Body
 from playground.io.errors import nearest
 from playground.systems.maelstrom.guests.attributes import Unreadable, copy_of, value_of
-from playground.systems.maelstrom.guests.python_class import supervised
+from playground.systems.maelstrom.guests.supervision import supervised
 from playground.systems.maelstrom.rules.declared import Declared, Violation, declared_in
 from playground.systems.maelstrom.rules.rulebook import Home, Rule, rulebook
 from playground.systems.maelstrom.settings import MaelstromSettings
@@ -176,7 +176,7 @@ class Referee:
     def _call(self, rule: Rule) -> Outcome:
         """A rule that takes `self` is called for each server. One that holds sometimes needs only one of them."""
         check, outcomes = rule.statement.check, list[Outcome]()
-        with supervised():
+        with supervised(), rule.home.code.modules:
             for node in self._copies if "self" in rule.parameters else ("",):
                 outcomes.append(self._call_once(rule, node))
         decisive = rule.statement.when == "sometimes"

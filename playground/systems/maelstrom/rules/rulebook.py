@@ -82,7 +82,7 @@ class Rulebook:
 
     def _read(self, code: Code, names: Mapping[str, Any], server: type | None = None) -> None:
         """`names` are those of the class or of the lab's file. Rules may also stand beside a class."""
-        modules = {module.__name__: module for module in code.modules}
+        modules = code.modules.by_name
         values = [*(value for module in modules.values() for value in vars(module).values()), *names.values()]
         classes = {kind.__name__: kind for kind in values if isinstance(kind, type) and kind.__module__ in modules}
         for function in (getattr(value, "__func__", value) for value in values):

@@ -18,9 +18,11 @@ import msgspec
 from algorithms.machine import Record
 from algorithms.units import SECOND
 from playground.io.deadline import TimeIsUp, deadline
+from playground.io.run_limits import OVER_LIMIT, EndlessTurn, OverLimit
 from playground.search.told import Told
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output
-from playground.systems.maelstrom.guests.python_class import TURN, Code, EndlessTurn
+from playground.systems.maelstrom.guests.python_class import Code
+from playground.systems.maelstrom.guests.supervision import TURN
 from playground.systems.maelstrom.rules.declared import declared_in, requests_of
 from playground.systems.maelstrom.search.cluster import Abandoned, Broken, Cluster, Onlooker, Step, Stuck
 from playground.systems.maelstrom.search.coverage import Tally
@@ -158,7 +160,7 @@ class Batch:
             return
         failing = Failing(setting, chosen(cluster.steps), broken)
         self._failures.append(failing)
-        if broken.finding.exception == EndlessTurn.__name__:  # Each attempt at a server that hangs would take seconds.
+        if broken.finding.exception in OVER_LIMIT:  # Each attempt to shrink it would take seconds.
             self._is_over = True
         else:
             self._shrink(failing)
@@ -224,6 +226,8 @@ class Batch:
             cluster.broken_off = str(reason)
         except EndlessTurn:
             cluster.broken_off = f"a few steps or their check took more than {TURN:g} s of processor time"
+        except OverLimit as error:
+            cluster.broken_off = f"a run exceeded a limit: {error}"
         if guests.was_tainted():  # Servers may have shared a global variable. From now on they do not.
             return self._play(setting, drive, onlooker)
         return cluster, broken

@@ -3,22 +3,22 @@
 from __future__ import annotations
 
 import re
-import sys
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, nullcontext
 from enum import Enum
-from types import BuiltinFunctionType, FunctionType, ModuleType
+from types import BuiltinFunctionType, CellType, FunctionType, ModuleType
 
 from playground.session import editions
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output
-from playground.systems.maelstrom.guests.python_class import MODULE, TURN, TURN_LIMIT, ClassGuest, Code, supervised
+from playground.systems.maelstrom.guests.python_class import ClassGuest, Code
 from playground.systems.maelstrom.guests.python_program import PythonProgram, invocation_of
+from playground.systems.maelstrom.guests.supervision import SUPERVISOR, supervised
 from playground.systems.maelstrom.guests.transcript import Transcript
 
 PLAIN = (str, bytes, int, float, type(None), Enum, range, re.Pattern)
 DEFINITIONS = (type, FunctionType, BuiltinFunctionType, ModuleType, property, staticmethod, classmethod)
 SUPERVISED_TOGETHER = 32
-"""So many turns of one server share the processor time of one, because starting the limit takes as long as a turn."""
+"""So many turns of one server share the limits of one turn."""
 
 
 class Guests:
@@ -105,16 +105,15 @@ class SharedCode(Code):
 
     def __init__(self, path: str, source: str) -> None:
         super().__init__(path, source)
-        self._loaded: tuple[type, ModuleType] | None = None
+        self._loaded: type | None = None
         self._globals = ""
         self._is_shared = True
 
     def load(self) -> type:
         if self._loaded is None or not self._is_shared:
-            self._loaded = super().load(), sys.modules[MODULE]
+            self._loaded = super().load()
             self._globals = self._describe() if self._is_shared else ""
-        kind, sys.modules[MODULE] = self._loaded
-        return kind
+        return self._loaded
 
     def was_tainted(self) -> bool:
         if not self._is_shared or self._loaded is None:
@@ -130,16 +129,23 @@ class SharedCode(Code):
         return repr(values) if _is_plain(values) else ""
 
     def _variables(self) -> Iterator[object]:
-        for module in self.modules:
+        for module in self.modules.by_name.values():
             kinds = (
                 member for member in vars(module).values() if isinstance(member, type) and not issubclass(member, Enum)
             )
             for owner in (module, *(kind for kind in kinds if kind.__module__ == module.__name__)):
                 for name, value in vars(owner).items():
-                    if isinstance(value, FunctionType):
-                        yield value.__defaults__
+                    function = value.__func__ if isinstance(value, staticmethod | classmethod) else value
+                    if isinstance(function, FunctionType):
+                        yield self._state_of(function)
                     elif not (name.startswith(("__", "_abc_")) or _is_definition(value)):
                         yield name, value
+
+    def _state_of(self, function: FunctionType) -> object:
+        if not self._is_own(function.__code__.co_filename):
+            return function.__defaults__
+        enclosed = [cell.cell_contents for cell in function.__closure__ or () if cell != CellType()]
+        return function.__defaults__, function.__kwdefaults__, vars(function), enclosed
 
 
 def _is_definition(value: object) -> bool:
@@ -165,5 +171,5 @@ class BareGuest(ClassGuest):
     def react(self, given: Input) -> Output:
         self._turns += 1
         if self._turns % SUPERVISED_TOGETHER == 0:
-            TURN_LIMIT.start(TURN)
+            SUPERVISOR.renew()
         return self.turn(given)

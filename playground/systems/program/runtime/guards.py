@@ -21,6 +21,7 @@ from multiprocessing.process import BaseProcess
 from typing import Any, NoReturn
 
 from playground.io import sandbox
+from playground.io.sandbox import CHANGING, FILE_EVENTS, HARMLESS_DATABASE, PROCESS_EVENTS
 from playground.systems.program.calls import Imported, Launch
 from playground.systems.program.runtime import sqlite
 from playground.systems.program.runtime.ending import NotSimulated, refuse
@@ -67,21 +68,14 @@ WITH_OWN_IO = {
 """By module: the library in it whose sockets, event loop or files are beyond Python's reach."""
 
 EVENTS = {
-    **dict.fromkeys(("os.exec", "os.fork", "os.forkpty", "os.posix_spawn", "os.spawn", "os.startfile"), PROCESS),
-    **dict.fromkeys(("os.system", "subprocess.Popen", "_winapi.CreateProcess"), PROCESS),
+    **dict.fromkeys(PROCESS_EVENTS, PROCESS),
     **dict.fromkeys(("socket.__new__", "socket.connect", "socket.bind", "socket.sendto"), "uses a real socket"),
     **dict.fromkeys(("socket.getaddrinfo", "socket.gethostbyname", "socket.gethostbyaddr"), "asks a real name server"),
     **dict.fromkeys(("os.kill", "os.killpg"), "sends a real signal"),
     "syslog.syslog": "writes to the real system log",
 }
 """By audit event (PEP 578): what it means. These are reached only by code that has got past the stand-ins."""
-FILE_EVENTS = {
-    "os.mkdir", "os.remove", "os.rename", "os.rmdir", "os.link", "os.symlink", "os.truncate", "os.chmod", "os.chown",
-    "os.utime",
-}  # fmt: skip
-HARMLESS_DATABASE = re.compile(r"^(file:)?:memory:|^$|^file:.*[?&]mode=(memory|ro)\b")
 OWN_FILE_SYSTEM = re.compile(r"^file:.*[?&]vfs=(?!memdb)")
-CHANGING = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
 
 
 class Gate:

@@ -12,8 +12,9 @@ from functools import partial
 from importlib import import_module
 from typing import Any
 
+from playground.io.python_sources import is_own
 from playground.systems.program.calls import Launch, Offer, Reply, Request, Value
-from playground.systems.program.failures import first_of, is_own
+from playground.systems.program.failures import first_of
 from playground.systems.program.runtime.ending import described, refuse_if_needed
 from playground.systems.program.runtime.loops import RUNNING
 from playground.systems.program.runtime.scheduler import SCHEDULER, never

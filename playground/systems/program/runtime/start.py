@@ -17,7 +17,7 @@ from operator import attrgetter
 from os import getcwd as real_getcwd
 from types import ModuleType
 
-from cluster_playground.clashes import namesakes_in
+from cluster_playground.clashes import hidden_by, joint_packages
 from playground.io.fresh.line import Line
 from playground.systems.program.calls import Files, Launch, script_of
 from playground.systems.program.failures import first_of
@@ -91,9 +91,11 @@ def main(argument: tuple[Launch, str, Files], line: Line) -> None:
     guards.begin(launch)
     compiled.begin(launch)
     pipes.begin(launch)
+    uncaught.begin()
     output.begin()
     failure = _guarded(lambda: _run_and_stay(launch, requests)) or _guarded(threads.join_all)
     atexit._run_exitfuncs()
+    uncaught.finish()
     files.flush_all()
     end(failure)
 
@@ -129,8 +131,10 @@ def _run(launch: Launch, requests: Requests) -> None:
     sys.path.insert(0, folder)
     if os.path.isdir(sources := os.path.abspath(os.path.join(launch.folder, "src"))):
         sys.path.append(sources)  # A project with this layout need not be installed.
-    for name in namesakes_in(folder):  # The runtime has imported all that it needs of ours.
+    joint = joint_packages(folder)
+    for name in hidden_by(folder):  # The runtime has imported all that it needs of ours.
         sys.modules.pop(name, None)
+    sys.modules.update(joint)
     sys.modules["__main__"] = module = ModuleType("__main__")
     if function:
         module.__name__ = os.path.splitext(os.path.basename(target))[0]

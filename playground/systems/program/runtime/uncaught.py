@@ -12,11 +12,14 @@ import threading
 import traceback
 from collections.abc import Iterable
 from concurrent.futures import Future
+from json import JSONDecodeError
 from typing import Any
 from weakref import ref
 
+from playground.io.python_sources import is_installed, is_own
 from playground.systems.program.calls import Casualty, Raised
-from playground.systems.program.failures import first_of, is_own
+from playground.systems.program.failures import first_of
+from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.ending import described, end, frames_of, refuse_if_needed
 from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.stand_ins import replace
@@ -30,6 +33,7 @@ SLIPS = (NameError, AttributeError, TypeError, ImportError, ZeroDivisionError, A
 """No program expects these from a task that it will ask later."""
 ABSENCES = (OSError, EOFError, queue.Empty, CallFailed)
 """What a program gets when a peer does not answer. A TimeoutError is an OSError."""
+BAD_VALUES = (ValueError, LookupError, ArithmeticError, *SLIPS)
 GRACE = 2_000_000
 """Microseconds in which a program may still ask a task or a future that it keeps for any other exception."""
 RUNTIME = ("playground.", "cluster_playground")
@@ -99,8 +103,20 @@ def _tell_if_unread(holder: Any) -> None:
         is_unread = error and READ not in vars(holder) and vars(holder).get(FIRST_FRAME) == id(error.__traceback__)
     else:
         is_unread = holder._log_traceback
-    if is_unread and type(error).__module__ == "builtins" and not isinstance(error, ABSENCES):
+    if is_unread and _is_mistake(error, is_task=not isinstance(holder, Future)):
         _tell("task", error)
+
+
+def _is_mistake(error: BaseException, is_task: bool) -> bool:
+    """Libraries report a peer's failure with exceptions of their own, and so do the calls that programs give a pool."""
+    module = type(error).__module__
+    if module == "builtins" or EDITION.is_first:
+        return module == "builtins" and not isinstance(error, ABSENCES)
+    is_empty_reply = isinstance(error, JSONDecodeError) and not error.doc
+    if is_empty_reply or any(isinstance(reason, ABSENCES) for reason in (error, error.__cause__, error.__context__)):
+        return False
+    is_of_a_library = is_installed(getattr(sys.modules.get(module), "__file__", None) or "")
+    return isinstance(error, BAD_VALUES) or (is_task and not is_of_a_library)
 
 
 def _look() -> None:
@@ -119,6 +135,29 @@ def _look() -> None:
             if deadline <= SCHEDULER.now and (holder := reference()) is not None:
                 _tell_if_unread(holder)
         _failed[:] = [entry for entry in _failed if entry[1] > SCHEDULER.now]
+
+
+def begin() -> None:
+    """Ask for a turn at the end of each grace period. The dead task may have been all that woke the program."""
+    usual = SCHEDULER.next_turn
+
+    def next_turn(due: int | None) -> int | None:
+        due = usual(due) if usual else due
+        for _, deadline in _failed:
+            due = deadline if due is None else min(due, deadline)
+        return due
+
+    if not EDITION.is_first:
+        SCHEDULER.next_turn = next_turn
+
+
+def finish() -> None:
+    """A program that has ended will not ask any more."""
+    if not EDITION.is_first:
+        _look()
+        for reference, _ in _failed:
+            if (holder := reference()) is not None:
+                _tell_if_unread(holder)
 
 
 # ---------------------------------------------------------------- tracebacks

@@ -9,9 +9,9 @@ from collections.abc import Iterator
 from types import FrameType
 from typing import Any
 
+from playground.io.python_sources import is_own
 from playground.systems.program.calls import Timeout, Waiting, Where
-from playground.systems.program.failures import is_own
-from playground.systems.program.runtime.ending import here
+from playground.systems.program.failures import here
 from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.uncaught import OWN_TASKS
 

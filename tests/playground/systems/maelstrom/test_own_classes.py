@@ -18,7 +18,7 @@ from playground.runs.run import played
 from playground.runs.scenario import load
 from playground.session.digest import Digest
 from playground.session.session import Session
-from playground.systems.maelstrom.guests import python_class
+from playground.systems.maelstrom.guests import supervision
 from playground.systems.maelstrom.settings import Workload
 
 ALONE = "on_message = Node.on_message"
@@ -90,7 +90,7 @@ def test_a_mistake_is_a_failed_check_that_names_it(body: str, check: str, words:
 
 def test_an_endless_loop_is_ended(monkeypatch: pytest.MonkeyPatch) -> None:
     endless = scenario("echo", subclass("Node", "def on_start(self):\n    while True: pass"))
-    monkeypatch.setattr(python_class, "TURN", 0.1)
+    monkeypatch.setattr(supervision, "TURN", 0.1)
     assert "EndlessTurn" in failures(run(endless))["no-crash"]
 
 

@@ -1,0 +1,112 @@
+"""Each server of a class is alone with its modules, and a test keeps it from real files and sockets."""
+
+from __future__ import annotations
+
+import importlib
+import socket
+import sys
+from pathlib import Path
+
+import pytest
+from helpers.own_nodes import failures, scenario, subclass, verdict
+
+import nodes.world
+from playground.io.errors import BadInput
+from playground.systems.maelstrom.guests.real_io import without_real_io
+from playground.systems.maelstrom.search.guests import SharedCode
+
+COUNTER = "last = 0\ndef fresh():\n    global last\n    last += 1\n    return last\n"
+
+
+@pytest.fixture(autouse=True)
+def in_an_empty_folder(tmp_path, monkeypatch) -> None:
+    monkeypatch.chdir(tmp_path)
+
+
+def write(path: str, text: str) -> None:
+    Path(path).parent.mkdir(parents=True, exist_ok=True)
+    Path(path).write_text(text)
+
+
+def echo(handler: str, imports: str = "import logging, os, pathlib, socket, sqlite3, subprocess, sys"):
+    """The result of two servers. The handler is in line 4."""
+    body = f"count = 0\ndef on_echo(self, m): self.count += 1; {handler}; super().on_echo(m)"
+    return verdict(scenario("echo", subclass("Echo", body) + imports, "nodes=2"))
+
+
+@pytest.mark.parametrize("is_late", [False, True])
+@pytest.mark.parametrize("has_init", [False, True])
+@pytest.mark.parametrize("module", ["idlib.deep.numbering", "nodes.world", "algorithms.kv", "rich"])
+def test_each_server_has_its_own_copy_of_a_module(module: str, has_init: bool, is_late: bool) -> None:
+    write(f"{module.replace('.', '/')}.py", COUNTER)
+    if has_init and "." in module:
+        write(f"{module.partition('.')[0]}/__init__.py", "")
+    importing, check = f"import {module}", f"assert {module}.fresh() == self.count"
+    assert failures(echo(f"{importing}; {check}") if is_late else echo(check, importing)) == {}
+    assert not hasattr(sys.modules.get(module), "fresh")
+    assert nodes.world.World
+
+
+def test_a_module_that_the_caller_has_imported_from_elsewhere_is_not_shared(monkeypatch) -> None:
+    write("src/own_numbering.py", COUNTER)
+    monkeypatch.syspath_prepend(Path("src").absolute())
+    callers = importlib.import_module("own_numbering")
+    assert failures(echo("assert fresh() == self.count", "from own_numbering import fresh")) == {}
+    assert sys.modules.pop("own_numbering") is callers
+    assert callers.last == 0
+
+
+@pytest.mark.parametrize(
+    "definition",
+    [
+        "def make(seen): return lambda: seen.append(1)\nfresh = make([])",
+        "def fresh(): fresh.last = 1",
+        "def fresh(*, seen=[]): seen.append(1)",
+    ],
+)
+def test_the_search_notices_state_that_hides_in_a_function(definition: str) -> None:
+    code = SharedCode("mine.py", subclass("Echo", "pass") + definition)
+    code.load()
+    assert not code.was_tainted()
+    code.modules.main.fresh()
+    assert code.was_tainted()
+
+
+@pytest.mark.parametrize(
+    ("handler", "advice"),
+    [
+        ("pathlib.Path('kept').write_text('x'); os.path.getsize('kept')", "self.save"),
+        ("os.path.exists('wal'); open('wal', 'a')", "self.save"),
+        ("open('kept', 'r+')", "self.save"),
+        ("os.open('kept', os.O_WRONLY | os.O_TRUNC)", "self.save"),
+        ("os.remove('kept')", "self.save"),
+        ("sqlite3.connect('data.db')", "self.save"),
+        ("subprocess.run([sys.executable, '-V'])", "its handlers"),
+        ("socket.create_connection(ADDRESS)", "self.send"),
+    ],
+)
+def test_real_io_is_refused_with_its_line_and_what_to_use(handler: str, advice: str) -> None:
+    write("kept", "as before")
+    with socket.create_server(("127.0.0.1", 0)) as listener, without_real_io():
+        with pytest.raises(BadInput, match=rf"\(mine.py, line 4\).*{advice}"):
+            echo(handler.replace("ADDRESS", str(listener.getsockname())))
+        listener.setblocking(False)
+        with pytest.raises(BlockingIOError):
+            listener.accept()
+    assert {path.name: path.read_text() for path in Path().iterdir()} == {"kept": "as before"}
+
+
+@pytest.mark.parametrize("logs", ["pathlib.Path('logs/a').write_text('x')", "logging.FileHandler('logs/a').close()"])
+def test_a_log_file_is_discarded_in_a_test_and_real_in_a_run(logs: str) -> None:
+    handler = f"os.makedirs('logs', exist_ok=True); {logs}"
+    with without_real_io():
+        result = echo(handler)
+    assert (failures(result), [remark.kind for remark in result.effort.remarks]) == ({}, ["discarded-file"])
+    assert not any(Path().iterdir())
+    echo(handler)
+    assert Path("logs/a").exists()
+
+
+def test_servers_need_not_talk_if_they_turn_clients_away() -> None:
+    body = "def on_message(self, m): super().on_message(m) if self.name == 'n0' else self.fail(m, 11)"
+    assert verdict(scenario("txn-list-append", subclass("Transactions", body))).gaps == ()
