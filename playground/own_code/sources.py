@@ -10,6 +10,7 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Literal, NamedTuple
 
+from playground.io.environments import split_interpreter
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief, visible
 from playground.io.python_sources import MOST_FILES, own_sources
@@ -83,7 +84,8 @@ def _files_in_another_language(line: str) -> list[str] | None:
         first, *arguments = [line] if os.path.isfile(line) else shlex.split(line)
     except ValueError:
         return None
-    if first.lower().endswith(".py") or os.path.basename(first).startswith("python"):
+    interpreter, _ = split_interpreter([first, *arguments])
+    if interpreter or first.lower().endswith(".py") or os.path.basename(first).startswith("python"):
         return None
     if first in INTERPRETERS:
         return [word for word in arguments if os.path.isfile(word)]

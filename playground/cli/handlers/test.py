@@ -32,6 +32,7 @@ from playground.own_code.search import Examination
 from playground.own_code.sources import IN_WORDS, Kind, kind_of
 from playground.search.causes import refuse_empty
 from playground.search.sweeps.progress import SweepProgress, span
+from playground.systems.maelstrom.guests.real_io import without_real_io
 
 STYLES = {"heading": "bold", "failure": "bold red", "fault": "yellow", "faint": "dim", "success": "bold green", "": ""}
 
@@ -41,6 +42,7 @@ FOR_ALL = ("programs", "kind", "seeds", "seed", "time", "jobs", "nodes", *OF_THE
 """The options that are in none of these tuples are for plain programs."""
 
 
+@without_real_io()
 def test_code(options: Options, given: dict[str, list[str]]) -> int:
     """Returns the exit code. `given` has the words of each option that the user has typed. Raises BadInput."""
     if options.pdb and os.path.isfile(options.pdb.split()[0]):  # As in `test --pdb raft.py`.

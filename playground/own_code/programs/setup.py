@@ -14,6 +14,7 @@ import tomli_w
 from msgspec.structs import replace
 
 from algorithms.units import MS, SECOND
+from playground.io.environments import split_interpreter
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible
 from playground.io.fresh.libraries import has_unknown_imports, libraries_of
@@ -376,11 +377,9 @@ def _system(word: str) -> str:
 
 def _words(line: str) -> list[str]:
     try:
-        words = shlex.split(line)
+        _, words = split_interpreter(shlex.split(line))
     except ValueError as error:
         raise BadInput(f'"{brief(line)}" is no command line: {str(error).lower()}') from None
-    if len(words) > 1 and re.fullmatch(r"python[\d.]*", words[0]):
-        del words[0]
     if not words or words == ["-m"]:
         raise BadInput('name a Python script, perhaps with its arguments, as in "consumer.py --group g"')
     return words

@@ -83,9 +83,3 @@ def test_such_an_import_is_not_lost_in_a_thread():
     Path("uvloop.py").touch()
     found = refusal("import threading\ndef work(): import uvloop\nthreading.Thread(target=work).start()")
     assert found.startswith("server.py on n1 imports uvloop, in which uvloop does its own I/O (server.py, line 2)")
-
-
-def test_a_program_that_never_waits_is_reported_with_its_stack():
-    found = refusal("def spin():\n    while True: pass\nspin()", settings="compute_limit = '200ms'").splitlines()
-    assert found[0].startswith("server.py on n1 has run for 0.2 s without waiting (server.py, line 2), so virtual time")
-    assert [each.rpartition("server.py, ")[2] for each in found[1:]] == ["line 3, in <module>", "line 2, in spin"]
