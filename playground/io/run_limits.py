@@ -41,5 +41,9 @@ class TooMuchOutput(OverLimit):
         return f"it printed more than {size(OUTPUT)} at once"
 
 
+class TooManyMessages(OverLimit):
+    """The messages between programs multiply."""
+
+
 OVER_LIMIT = tuple(kind.__name__ for kind in OverLimit.__subclasses__())
 """As the field `exception` of a finding names them."""

@@ -26,7 +26,7 @@ ITIMER_REAL, ITIMER_PROF = (getattr(signal, name, 0) for name in ("ITIMER_REAL",
 # `prepare` may replace these for the code that runs in the children.
 _exit, _close, _dup2, _chdir, _environ = os._exit, os.close, os.dup2, os.chdir, os.environ
 _fork, _waitpid, _setitimer = getattr(os, "fork", None), os.waitpid, getattr(signal, "setitimer", None)
-_getpid = os.getpid
+_getpid, _write = os.getpid, os.write
 _set_handler, _enable, _register = signal.signal, faulthandler.enable, getattr(faulthandler, "register", None)
 
 
@@ -74,6 +74,13 @@ class ChildLine(Line):
         elif seconds:  # Windows has no timer of processor time.
             faulthandler.dump_traceback_later(3 * seconds, exit=True, file=2)
         return content
+
+
+def give_up(reason: str) -> NoReturn:
+    """End this child as its timer would. The output of `Stuck` then has the reason."""
+    _write(2, f"{reason}\n".encode())
+    faulthandler.dump_traceback(2)
+    _exit(1)
 
 
 def serve(control: int, prepare: str, preload: list[str], folders: list[str]) -> None:

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import os
 import re
-import sys
-import traceback
 from collections.abc import Iterable
 
 from playground.io.python_sources import is_installed, is_ours, is_own
@@ -51,8 +49,3 @@ def place(frames: Iterable[Frame]) -> str:
         file, line = installed[-1]
         return f" ({os.path.basename(os.path.dirname(file))}/{os.path.basename(file)}, line {line})"
     return ""
-
-
-def here() -> str:
-    """The place in the program from which this was called."""
-    return place([(frame.f_code.co_filename, line) for frame, line in traceback.walk_stack(sys._getframe())][::-1])

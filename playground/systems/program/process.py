@@ -15,7 +15,7 @@ from playground.io.deadline import check_time
 from playground.io.environments import borrowed_folders
 from playground.io.errors import BadInput
 from playground.io.python_sources import is_own
-from playground.io.run_limits import EndlessTurn, TooMuchMemory, memory_limit
+from playground.io.run_limits import EndlessTurn, TooMuchMemory, TooMuchOutput, memory_limit
 from playground.session.debugging import DEBUGGING, Debugging
 from playground.systems.program.calls import (
     EPOCH,
@@ -34,16 +34,17 @@ from playground.systems.program.calls import (
     script_of,
 )
 from playground.systems.program.failures import ALTERNATIVE, place, sentence
+from playground.systems.program.flood import Flood
 
 START = "playground.systems.program.runtime.start"
 SCHEDULER = os.path.join("runtime", "scheduler.py")
 """The file in which all threads wait but the one that runs."""
 HASTE = 0.05
-"""A program that has once looped for ever gets only this share of its time for the same loop. Otherwise each node
+"""A program that has exceeded a limit gets only this share of its time in the same function. Otherwise each node
 of each run that shrinks the failure would spin for seconds."""
 
 _loops: dict[object, dict[object, str]] = {}
-"""By program, and by the calls that lead to an endless loop of it: the failure."""
+"""By program, and by the calls that were under way when it exceeded a limit: the failure."""
 
 
 class Refused(BadInput, Unsimulable):
@@ -64,6 +65,7 @@ class Process:
         self._questions: list[bytes] = []
         self._child: fresh.Child | None = None
         self._is_debugged = False
+        self._flood = Flood()
         self._program = launch.arguments, launch.compute_limit
         self._is_hasty = self._program in _loops
 
@@ -90,6 +92,8 @@ class Process:
         except fresh.Ended as ended:
             how = f"({ended})" if ended.output.strip() else "(it may have opened a real socket)"
             raise self.refusal(Refuse(f"has ended in code that Python does not control {how}", ALTERNATIVE)) from None
+        if self._launch.edition > 1 and (failure := self._flood.failure_after(question[0], question[2], result[1])):
+            return None, [Exit(failure)]
         return result
 
     def _ask_stoppably(self, child: fresh.Child, question: Question, visit: Debugging | None) -> Result:
@@ -142,10 +146,9 @@ class Process:
 
     def _failure(self, stuck: fresh.Stuck) -> str:
         """What has ended the program; empty if it may only have needed its full time. Raises Refused."""
-        stack = next((stack for stack in stuck.stacks if stack and not stack[-1][0].endswith(SCHEDULER)), stuck.stack)
+        stacks = (stuck.stack, *stuck.stacks)
+        stack = next((stack for stack in stacks if stack and not stack[-1][0].endswith(SCHEDULER)), stuck.stack)
         where = place((file, line) for file, line, _ in stack)
-        if isinstance(stuck, fresh.TooLarge):
-            return f"{sentence(TooMuchMemory(memory_limit()))}{where}"
         if "Current thread" not in stuck.output and "Stack (most" in stuck.output:  # See `guards._trap_system_calls`.
             reason = f"opens a real socket or starts a process in C{where}, which cannot be simulated"
             raise self.refusal(Refuse(reason, ALTERNATIVE))
@@ -153,12 +156,20 @@ class Process:
         calls = tuple((file, os.path.getmtime(file), function) for file, _, function in own)
         if self._is_hasty:
             return _loops[self._program].get(calls, "")
+        failure = self._exceeded_limit(stuck, where)
+        _loops.setdefault(self._program, {})[calls] = failure
+        return failure
+
+    def _exceeded_limit(self, stuck: fresh.Stuck, where: str) -> str:
+        """Raises Refused."""
+        if isinstance(stuck, fresh.TooLarge):
+            return f"{sentence(TooMuchMemory(memory_limit()))}{where}"
+        if TooMuchOutput.__name__ in stuck.output:
+            return f"{sentence(TooMuchOutput())}{where}"
         reason = f"has run for {self._launch.compute_limit / 1e6:g} s without waiting{where}"
         has_threads = len(stuck.stacks) > 1
         if has_threads and self._launch.is_piped:  # In real time, another thread may end the loop.
             raise self.refusal(Refuse(f"{reason}, so virtual time cannot pass"))
         remedy = "add --real-time" if self._launch.is_piped else 'raise the setting "compute_limit"'
         advice = "a loop that waits for another thread must sleep" if has_threads else f"if it needs longer, {remedy}"
-        failure = sentence(EndlessTurn(f"it {reason}; {advice}"))
-        _loops.setdefault(self._program, {})[calls] = failure
-        return failure
+        return sentence(EndlessTurn(f"it {reason}; {advice}"))

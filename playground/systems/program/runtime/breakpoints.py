@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING
 
 from playground.io.python_sources import is_own
 from playground.systems.program.calls import Debug, PassedOver, Piped, Print, Prompt, Typed
-from playground.systems.program.failures import here
 from playground.systems.program.runtime.descriptors import TABLE
+from playground.systems.program.runtime.ending import here
 from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.stand_ins import after_import
 

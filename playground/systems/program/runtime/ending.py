@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import sys
 import traceback
 from typing import NoReturn
 
 from playground.systems.program.calls import Exit, Refuse
-from playground.systems.program.failures import ALTERNATIVE, Frame, first_of, here, place, sentence
+from playground.systems.program.failures import ALTERNATIVE, Frame, first_of, place, sentence
 from playground.systems.program.runtime import output
 from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.grpc import stubs
@@ -32,6 +33,11 @@ def refuse(action: str, where: str = "", remedy: str = "", needs_another_process
     output.finish()
     reason = f"{action}{where or here()}, which cannot be simulated"
     SCHEDULER.finish(Refuse(reason, remedy or ALTERNATIVE, needs_another_process))
+
+
+def here() -> str:
+    """The place in the program from which this was called."""
+    return place([(frame.f_code.co_filename, line) for frame, line in traceback.walk_stack(sys._getframe())][::-1])
 
 
 def frames_of(error: BaseException) -> list[Frame]:

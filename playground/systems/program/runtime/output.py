@@ -10,9 +10,9 @@ from types import ModuleType
 from typing import Any
 
 from algorithms.units import SECOND
+from playground.io.fresh.inside import give_up
 from playground.io.run_limits import OUTPUT, TooMuchOutput
-from playground.systems.program.calls import STDERR, STDOUT, Exit, Print
-from playground.systems.program.failures import here, sentence
+from playground.systems.program.calls import STDERR, STDOUT, Print
 from playground.systems.program.runtime.descriptors import READABLE, TABLE, WRITABLE, Description, find
 from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.scheduler import SCHEDULER
@@ -20,8 +20,6 @@ from playground.systems.program.runtime.stand_ins import after_import
 
 LONGEST_LINE = 2_000
 """Characters. The rest of a line is dropped."""
-FIRST_CALLS = 20
-"""What is kept of the turn in which a program prints too much."""
 COLOUR = re.compile(r"\x1b\[[\d;]*m")
 
 
@@ -41,31 +39,20 @@ class Null(Description):
         return len(data)
 
 
-class Quota:
-    """Ends a program that writes too much to one stream in a virtual second."""
-
-    def __init__(self) -> None:
-        self._second = self._written = 0
-
-    def take(self, data: bytes) -> None:
-        if SCHEDULER.now // SECOND != self._second:
-            self._second, self._written = SCHEDULER.now // SECOND, 0
-        self._written += len(data)
-        if self._written > OUTPUT and not EDITION.is_first:
-            del SCHEDULER.calls[FIRST_CALLS:]
-            SCHEDULER.finish(Exit(f"{sentence(TooMuchOutput())}{here()}"))
-
-
 class Output(Description):
     """Standard output or standard error."""
 
     def __init__(self, rule: str) -> None:
         super().__init__()
         self.events, self._rule, self._rest = WRITABLE, rule, b""
-        self._quota = Quota()
+        self._second = self._written = 0
 
     def write(self, data: bytes) -> int:
-        self._quota.take(data)
+        if SCHEDULER.now // SECOND != self._second:
+            self._second, self._written = SCHEDULER.now // SECOND, 0
+        self._written += len(data)
+        if self._written > OUTPUT and not EDITION.is_first:
+            give_up(TooMuchOutput.__name__)
         *lines, rest = (self._rest + data).split(b"\n")
         self._rest = rest[: 4 * LONGEST_LINE]
         for line in lines:

@@ -10,8 +10,7 @@ from functools import partial
 from typing import Any
 
 from playground.systems.program.calls import Terminated
-from playground.systems.program.failures import here
-from playground.systems.program.runtime.ending import end, refuse
+from playground.systems.program.runtime.ending import end, here, refuse
 from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.stand_ins import remove, replace
 

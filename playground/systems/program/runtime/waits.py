@@ -11,7 +11,7 @@ from typing import Any
 
 from playground.io.python_sources import is_own
 from playground.systems.program.calls import Timeout, Waiting, Where
-from playground.systems.program.failures import here
+from playground.systems.program.runtime.ending import here
 from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.uncaught import OWN_TASKS
 

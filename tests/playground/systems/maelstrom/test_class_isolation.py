@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import importlib
 import socket
+import subprocess
 import sys
 from pathlib import Path
 
@@ -110,3 +111,27 @@ def test_a_log_file_is_discarded_in_a_test_and_real_in_a_run(logs: str) -> None:
 def test_servers_need_not_talk_if_they_turn_clients_away() -> None:
     body = "def on_message(self, m): super().on_message(m) if self.name == 'n0' else self.fail(m, 11)"
     assert verdict(scenario("txn-list-append", subclass("Transactions", body))).gaps == ()
+
+
+def test_endless_output_ends_the_server_at_its_line() -> None:
+    found = failures(echo("any(print('x' * 999) for _ in range(200_000))"))["no-crash"]
+    assert "TooMuchOutput: it printed more than 16 MB at once (mine.py, line 4)" in found
+
+
+LEAK = """
+from helpers.own_nodes import failures, scenario, subclass, verdict
+from playground.io import run_limits
+run_limits.MEMORY = 64 * 2**20
+handler = "kept = []\\ndef on_echo(self, m): self.kept.append(b'x' * {}); super().on_echo(m)"
+for size in (10**6, 1):
+    test = scenario("echo", subclass("Echo", handler.format(size)), "rate=500,time=4s")
+    print(failures(verdict(test)).get("no-crash"))
+"""
+
+
+@pytest.mark.slow
+def test_a_leak_over_many_turns_ends_the_server_and_harms_no_later_run(monkeypatch) -> None:
+    monkeypatch.setenv("PYTHONPATH", str(Path(__file__).parents[3]))
+    lines = subprocess.run([sys.executable, "-c", LEAK], capture_output=True, text=True, check=True).stdout.splitlines()
+    assert "TooMuchMemory: it uses more than 64 MiB" in lines[0]
+    assert lines[-1] == "None"
