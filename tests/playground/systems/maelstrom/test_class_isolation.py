@@ -119,7 +119,7 @@ def test_endless_output_ends_the_server_at_its_line() -> None:
 
 
 LEAK = """
-from helpers.own_nodes import failures, scenario, subclass, verdict
+from own_nodes import failures, scenario, subclass, verdict
 from playground.io import run_limits
 run_limits.MEMORY = 64 * 2**20
 handler = "kept = []\\ndef on_echo(self, m): self.kept.append(b'x' * {}); super().on_echo(m)"
@@ -131,7 +131,7 @@ for size in (10**6, 1):
 
 @pytest.mark.slow
 def test_a_leak_over_many_turns_ends_the_server_and_harms_no_later_run(monkeypatch) -> None:
-    monkeypatch.setenv("PYTHONPATH", str(Path(__file__).parents[3]))
+    monkeypatch.setenv("PYTHONPATH", str(Path(__file__).parents[3] / "helpers"))
     lines = subprocess.run([sys.executable, "-c", LEAK], capture_output=True, text=True, check=True).stdout.splitlines()
     assert "TooMuchMemory: it uses more than 64 MiB" in lines[0]
     assert lines[-1] == "None"
