@@ -61,6 +61,8 @@ class Status(Record, frozen=True):
     is_uncertain: bool = False
     """Whether the headline names a lossy or slow link. The servers' state then says little about the service."""
     offer: Offer | None = None
+    is_countdown: bool = False
+    """Whether the sentence counts seconds down. The automatic pace then runs in real time."""
 
 
 class LineKind(Enum):

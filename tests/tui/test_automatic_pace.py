@@ -144,6 +144,16 @@ def test_no_reaction_keeps_the_viewer_waiting(dashboard, seed, before, command, 
 
 
 @pytest.mark.slow
+def test_one_kill_shows_an_election_a_fail_over_and_a_rebalance_within_half_a_minute(dashboard):
+    run = dashboard()
+    run.do("kill leader(raft)")
+    seen = until_calm(run, 30)
+    assert all(words in texts(run) for words in ("wins term 2", "The controller picks", "The store has 4 nodes now"))
+    assert shown_for(seen, lambda each: each.statuses["ring"].is_countdown) >= 3
+    assert shown_for(seen, lambda each: bool(each.statuses["ring"].progress)) >= 3
+
+
+@pytest.mark.slow
 def test_keys_are_seen_to_move_and_a_group_to_rebalance(dashboard):
     run = dashboard()
     run.do("ring: add node n6")
@@ -170,7 +180,8 @@ def test_each_beat_of_a_join_lasts_long_enough_to_be_read():
 def test_time_slows_down_only_for_what_is_on_the_screen(dashboard):
     run = dashboard(watched=("ring",))
     run.do("kill leader(raft)")
-    assert not any("Raft" in each.words or "broker" in each.words for each in until_calm(run, 5))
+    assert not any("Raft" in each.words or "broker" in each.words for each in frames(run, 5))
+    assert "is declared dead" in texts(run)
 
 
 @pytest.mark.parametrize(("watched", "is_drawn"), [(THREE, False), (("broker",), True)])

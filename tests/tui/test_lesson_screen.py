@@ -95,6 +95,22 @@ def test_no_checks_are_said_to_pass_beside_a_page_on_which_one_fails() -> None:
         assert "checks pass" not in board.whole((120, 36))
 
 
+async def test_buckets_are_drawn_while_a_lesson_teaches_modulo_and_the_ring_once_it_runs() -> None:
+    async with reading(Sitting(Course(None, "en"), "modulo-and-ring")) as reader:
+        view, player = reader.screen.view.viewpoint, reader.screen.lesson.player
+        assert view.modulo == (3,)
+        await reader.press("3")
+        while player.number < 1:
+            await reader.press("n")
+        with closing(Watched()) as board:
+            board.view.modulo = view.modulo
+            moved = re.findall(r"(\d+)\*", board.text("ring", (70, 20)))
+            assert sorted(map(int, moved)) == [*range(3, 12)]
+        while player.number < 2:
+            await reader.press("n")
+        assert view.modulo == ()
+
+
 async def test_a_page_is_copied_as_its_text_and_no_drawn_pane_as_its_name() -> None:
     async with reading(Sitting(Course(None, "en"), "modulo-and-ring")) as reader:
         screen = reader.screen

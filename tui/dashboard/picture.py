@@ -120,6 +120,8 @@ class Viewpoint(Struct):
     spotlight: Spotlight = Spotlight()
     subjects: Sequence[tuple[int, str]] = ()
     """From which instant on the tour has spoken of which service; empty for all of them."""
+    modulo: tuple[int, ...] = ()
+    """The numbers of nodes for which a lesson sketches hash mod n, in place of the selected service's tile."""
 
     @property
     def shows_several(self) -> bool:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from playground.status.values import Health, RequestCounts, Status
 from playground.status.words import lasting
 from tui.dashboard.about import wrapped
+from tui.dashboard.modulo import draw_modulo
 from tui.dashboard.picture import Picture, badge, draw_box, draw_hint, gateways_of, is_planned
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
@@ -23,6 +24,9 @@ MEANINGS = {
 def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
     """Draw the tile of one service on the whole canvas."""
     status, view = picture.status(service), picture.view
+    if view.modulo and service == view.service:
+        draw_modulo(canvas, view.modulo)
+        return
     sign, color = badge(canvas, status)
     is_selected = service == view.service and view.shows_several
     is_well = status.health is Health.OK or status.is_starting or is_planned(status)

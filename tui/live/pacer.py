@@ -95,6 +95,8 @@ class Attention:
             self._waited = 0.0
         if not status.episode or self._waited > GIVING_UP:
             return None
+        if status.is_countdown:
+            return Tempo(1.0, f"following {self._title}'s {status.episode}")
         if status.progress is not None and self._moved < 1.5 * MOVE:
             # The time so far, and how much has moved in it, tell how long the whole move takes.
             whole = (now - self._moving_since) / 1e6 / max(status.progress, 0.05)

@@ -95,6 +95,7 @@ class LessonView:
         if not run.standing:  # What happens now matters more than pictures of the past.
             self._board.past = None
             view.zoom = layout.TILE if view.zoom == layout.DIAGRAM else view.zoom
+        view.modulo = player.page.focus.modulo if player.stage in (Stage.READING, Stage.ASKING) else ()
         show_board(everything or has_turned)
         if everything or has_turned:
             self._show_page(is_new)

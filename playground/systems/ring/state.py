@@ -185,9 +185,10 @@ class RingState(ServiceState):
         return self._shortage or status
 
     def _with_eviction(self, status: Status) -> Status:
-        """A countdown is an episode without a `due`, because the pace would rush to that in a second."""
+        """What the operator does replaces the sentence. The picture still counts the hints."""
         if isinstance(self.eviction, Countdown):
-            return Status(status.health, status.headline, self.eviction.sentence, "countdown")
+            sentence, left = self.eviction.sentence, self.eviction.left
+            return Status(status.health, status.headline, sentence, "countdown", is_countdown=left > 0)
         if self.eviction is not None and not status.episode and not self.ring.coming:
             if self._has_offline_keys:
                 return replace(status, sentence=f"Some keys are offline. No node is removed: {self.eviction.why}.")

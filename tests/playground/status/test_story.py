@@ -64,6 +64,7 @@ def test_a_killed_leader_and_its_return_are_told_phase_by_phase():
         rf".* cannot reach {old}, and keeps unconfirmed writes as hints.",
         rf"n\d gets no answer from {old}, and suspects it.",
         f"{old} has stayed silent, and is declared dead.",
+        f"Unless {old} returns, it is removed in 3 s.",
     )
     assert told["broker"][0].startswith(f"{old} is down, but still listed as in sync, which holds up ")
     assert told["broker"][-1].startswith("The controller picks ")
@@ -91,8 +92,8 @@ def test_a_join_says_how_many_copies_move_and_what_the_machine_is_to_the_others(
     told = after(*watched(showcase()), "ring: add node n6")
     assert told[""] == ["Added the node n6."]
     assert told["ring"] == [
-        "n6 joins the ring, so 161 of 720 copies of keys must move.",
-        "The store has 6 nodes now; 161 copies were made (370 if placed by hash mod 6 instead of a ring).",
+        "n6 joins the ring, so 122 of 720 copies of keys must move.",
+        "The store has 6 nodes now; 122 copies were made (370 if placed by hash mod 6 instead of a ring).",
         "An old copy stays until every owner has confirmed the key.",
     ]
     assert told["broker"] == ["n6 is a broker now. It gets existing partitions only on request."]
