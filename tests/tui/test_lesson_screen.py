@@ -102,13 +102,17 @@ async def test_buckets_are_drawn_while_a_lesson_teaches_modulo_and_the_ring_once
         await reader.press("3")
         while player.number < 1:
             await reader.press("n")
-        with closing(Watched()) as board:
-            board.view.modulo = view.modulo
-            moved = re.findall(r"(\d+)\*", board.text("ring", (70, 20)))
-            assert sorted(map(int, moved)) == [*range(3, 12)]
+        assert view.modulo == (3, 4)
         while player.number < 2:
             await reader.press("n")
         assert view.modulo == ()
+
+
+def test_the_sketch_of_modulo_marks_the_hashes_that_get_another_remainder() -> None:
+    with closing(Watched()) as board:
+        board.view.modulo = (3, 4)
+        moved = re.findall(r"(\d+)\*", board.text("ring", (70, 20)))
+        assert sorted(map(int, moved)) == [*range(3, 12)]
 
 
 async def test_a_page_is_copied_as_its_text_and_no_drawn_pane_as_its_name() -> None:

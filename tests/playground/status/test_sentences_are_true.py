@@ -118,7 +118,7 @@ def clients_on_three_sides():
 
 
 def test_no_side_speaks_for_the_ring():
-    hunt = split("ring")
+    hunt = split("ring", remove_dead_after=0)
     status = hunt.monitor.status("ring")
     assert (hunt.wrong, status.headline) == ([], "network is split")
     assert status.sentence.startswith("Hints kept on each side: ")

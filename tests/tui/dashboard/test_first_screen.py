@@ -100,11 +100,11 @@ def test_records_flow_and_pile_up_in_a_rebalance_and_then_drain():
         assert (max(piles) >= 12, piles[-1] <= 3) == (True, True), piles
 
 
-def test_the_small_ring_explains_its_places_and_its_walk():
+def test_the_small_ring_explains_its_tokens_and_its_walk():
     with alone("ring") as board:
         text = text_of(board, "ring", TILE)
         assert all(
-            words in text for words in ("2 places", "3 copies each", "◉k1", "1st", "3rd", "k1 walks clockwise to")
+            words in text for words in ("2 tokens", "3 copies each", "◉k1", "1st", "3rd", "k1 walks clockwise to")
         )
 
 

@@ -44,15 +44,15 @@ def row(text, start):
 def test_a_join_shows_the_copies_that_have_really_arrived_and_what_modulo_would_move(board):
     assert "240 keys" in board.text("ring", (100, 30))
     board.do(*add_machine(board.run.session).commands, then=400 * MS)
-    assert 0 < held(board, "n6") < 161
-    assert f"{held(board, 'n6')} of 161" in board.text("ring")
+    assert 0 < held(board, "n6") < 122
+    assert f"{held(board, 'n6')} of 122" in board.text("ring")
     board.do(then=3_000 * MS)
     after = board.text("ring")
-    assert re.search("n6 [━╸─]+ 161 ", after)
+    assert re.search("n6 [━╸─]+ 122 ", after)
     position = board.run.session.world.machine("n1", "ring").state.storage.position
     homes = [[{(position(f"k{key}") + step) % n for step in range(3)} for n in (5, 6)] for key in range(1, 241)]
     assert f"({sum(len(new - old) for old, new in homes)} if placed by hash mod 6" in board.text("story", (160, 20))
-    assert "161 of 720 copies moved" in board.text("ring", (27, 14)), "A figure is never cut short."
+    assert "17% moved; mod n: 51%" in board.text("ring", (27, 14)), "A figure is never cut short."
 
 
 @pytest.mark.slow
@@ -60,8 +60,8 @@ def test_keys_that_are_written_after_a_join_do_not_count_as_moved(board):
     board.do(*add_machine(board.run.session).commands, then=3_000 * MS)
     board.do(*(f"ring: put later{number} 1" for number in range(20)), then=200 * MS)
     text = board.text("ring", (60, 24))
-    assert held(board, "n6") > 161
-    assert "161 of the first 240 keys" in " ".join(" ".join(line[31:-1] for line in text.splitlines()).split())
+    assert held(board, "n6") > 122
+    assert "122 of 720 copies moved" in " ".join(" ".join(line[31:-1] for line in text.splitlines()).split())
 
 
 def test_an_old_picture_that_is_painted_after_a_join_does_not_hide_the_new_node_from_the_next(board):
@@ -476,9 +476,10 @@ def test_a_stored_value_that_is_cut_short_says_so(board):
 def test_a_write_that_its_coordinator_brings_back_is_no_longer_counted_as_lost():
     with closing(Watched()) as board:
         board.do(then=1_000 * MS)
-        board.do("kill n1", "ring: put x 5", then=20 * MS)
-        board.do("kill n2 n5", "disk n2 n5 wipe", then=30 * MS)
+        first, *others = board.run.session.state("ring").states["n1"].homes("x")
+        board.do(f"kill {first}", "ring: put x 5", then=20 * MS)
+        board.do(f"kill {' '.join(others)}", f"disk {' '.join(others)} wipe", then=30 * MS)
         harm = board.run.monitor.services["ring"].harm
         lost = harm.lost
-        board.do("restart n1", then=1_000 * MS)
+        board.do(f"restart {first}", then=1_000 * MS)
         assert (harm.regained > 0, harm.lost) == (True, lost - harm.regained)
