@@ -65,13 +65,15 @@ def _kind_of_class(folder: str, sources: tuple[str, ...]) -> NodeKind:
         return "class"
     ours = list(_our_classes(trees, folder))
     own = {node.name: node for tree in reversed(trees) for node in ast.walk(tree) if isinstance(node, ast.ClassDef)}
+    aliases = {node.asname: node.name for tree in trees for node in ast.walk(tree) if isinstance(node, ast.alias)}
     for definition in (node for node in ast.walk(main) if isinstance(node, ast.ClassDef)):
         lineage, foreign = _lineage(definition, own)
         methods = {node.name: node for part in lineage for node in part.body if isinstance(node, ast.FunctionDef)}
-        if foreign and any(issubclass(kind, Node) for kind in ours):
+        bases = [kind for kind in ours if any(kind.__name__ == aliases.get(name, name) for name in foreign)]
+        if any(issubclass(kind, Node) for kind in bases):
             return "class"
         takes_turns = "handle" in methods and len(methods["handle"].args.args) >= 3  # self, event, now
-        if (ours and takes_turns) or any(hasattr(kind, "handle") and kind.__name__ in foreign for kind in ours):
+        if (ours and takes_turns) or any(hasattr(kind, "handle") for kind in bases):
             return "machine"
         if "on_message" in methods and not foreign and (_borrows(lineage, trees) or all(map(_only_defines, trees))):
             return "class"

@@ -23,6 +23,7 @@ PLAIN = {
     "a library's base": f"class Worker(socket.socket):\n{ECHO}work()\n",
     "its own algorithms": "from algorithms.sorting import Node\nclass Leaf(Node): ...\nwork()\n",
     "its own raft": f"from algorithms.raft import RaftMachine\nclass Mine(RaftMachine):\n{TURN}work()\n",
+    "a node beside it": "import base\nclass Late(Exception): ...\nwork()\n",
     "a docstring": '"""\nfrom playground import Node\n"""\nwork()  # stdin, dest, in_reply_to\n',
 }
 
