@@ -67,8 +67,8 @@ def steps_of(hunt):
     return " ".join(step.text for step in hunt.follower.steps)
 
 
-def split(kind):
-    hunt = Hunt(kind)
+def split(kind, **settings):
+    hunt = Hunt(kind, **settings)
     hunt.do(THREE_SIDES, then=2_500 * MS)
     return hunt
 

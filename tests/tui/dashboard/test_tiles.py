@@ -61,7 +61,7 @@ def test_keys_that_are_written_after_a_join_do_not_count_as_moved(board):
     board.do(*(f"ring: put later{number} 1" for number in range(20)), then=200 * MS)
     text = board.text("ring", (60, 24))
     assert held(board, "n6") > 122
-    assert "122 of 720 copies moved" in " ".join(" ".join(line[31:-1] for line in text.splitlines()).split())
+    assert "17% of the copies moved" in " ".join(" ".join(line[31:-1] for line in text.splitlines()).split())
 
 
 def test_an_old_picture_that_is_painted_after_a_join_does_not_hide_the_new_node_from_the_next(board):
