@@ -26,7 +26,7 @@ AT_LEAST = 400_000
 SERVICES = 3
 """The tour speaks of the first so many: the ring, Raft and the broker."""
 
-AT_MOST = 6_000_000
+AT_MOST = 12_000_000
 """After so long the tour goes on, even if other faults keep the services busy."""
 
 
@@ -77,6 +77,8 @@ class Situation(NamedTuple):
     """The machines that the choice of a partition has behind the wall."""
     beyond: Collection[str] = ()
     """The machines of `across` that are behind a second wall."""
+    was_evicted: bool = False
+    """Whether the ring had removed one of `nodes` when the step's key was pressed."""
 
     @property
     def servers(self) -> list[str]:
@@ -94,6 +96,16 @@ class Situation(NamedTuple):
         session = self.run.session
         running = [consumer.name for consumer in consumers(session) if session.world.node(consumer.name).up]
         return running[0] if running[1:] else ""
+
+    @property
+    def ring(self) -> str:
+        """The name of the service that takes in new nodes."""
+        return next(name for name, display in self.run.log.displays.items() if "grow" in display.actions)
+
+    @property
+    def evicted(self) -> list[str]:
+        """The items of `nodes` that the ring has removed because they were dead."""
+        return [name for name in self.nodes if name in getattr(self.run.session.state(self.ring), "evicted", ())]
 
     @property
     def has_leftovers(self) -> bool:
@@ -142,6 +154,8 @@ def _after_kill(now: Situation) -> Words:
     names, leader, session = listed(now.nodes), now.state.leader, now.run.session
     if not now.is_sound(but=now.nodes):
         return Words(WATCH)
+    if leader and (words := _after_election(now)):
+        return words
     if now.old_leader in now.nodes:
         if leader:
             term = now.state.as_leader(leader).term
@@ -157,9 +171,24 @@ def _after_kill(now: Situation) -> Words:
     return Words(f"You have killed no server. The requests of {names} have stopped.")
 
 
+def _after_election(now: Situation) -> Words | None:
+    """The broker and the ring take longer than Raft to give a node up. None while Raft is still the news."""
+    names = listed(now.servers)
+    if now.evicted:
+        return Words(f"Watch the ring rebalance: the others take over the keys of {listed(now.evicted)}.", GROWING)
+    if now.run.monitor.status(now.ring).episode == "countdown":
+        text = f"The ring keeps hints for {names}, but removes a node that stays dead. Watch the countdown."
+        return Words(text, GROWING, ("thing", "hints"))
+    if now.old_leader in now.nodes and now.run.now - now.state.timeline.seat.since >= AT_LEAST:
+        return Words(f"Watch the broker fail over: any partitions that {names} led get new leaders.", CONSUMED)
+    return None
+
+
 def _before_restart(now: Situation) -> Words:
     if not now.servers:
         return Words(f"{now.nodes[0]} is still down. Press {{key}} to restart it.")
+    if now.nodes[0] in now.evicted:
+        return Words(f"{now.nodes[0]} is still down, and out of the ring. Press {{key}} to restart it.", GROWING)
     text = f"{now.nodes[0]} is still down. Press {{key}} to restart it, and watch the ring's hints."
     return Words(text, GROWING, ("thing", "hints"))
 
@@ -169,6 +198,8 @@ def _after_restart(now: Situation) -> Words:
         return Words(WATCH)
     if not now.servers:
         return Words(f"Watch {listed(now.nodes)} go back to work.")
+    if now.was_evicted:
+        return Words(f"Watch {listed(now.servers)} join the ring again, and get a share of the keys back.", GROWING)
     return Words(f"Watch the ring hand any hints over to {listed(now.servers)}.", GROWING, ("thing", "hints"))
 
 
@@ -227,8 +258,7 @@ def _after_link(now: Situation) -> Words:
     match now.topology.cuts:
         case [Cut([one], [other], False)] if not now.topology.is_split:
             leader = now.state.leader
-            is_kept = leader in (one, other) and leader == now.old_leader
-            fact = f" {leader} still reaches a majority, so it goes on leading." if is_kept else ""
+            fact = f" {leader} leads all the same, because it reaches a majority." if leader in (one, other) else ""
             return Words(f"{one} and {other} cannot talk to each other.{fact}", ELECTING)
         case _:
             return Words(WATCH)
@@ -301,7 +331,7 @@ COMMANDS = {
     "calm": "heal", "add node": "grow", "add consumer": "add_consumer",
 }  # fmt: skip
 FAULTS = ("kill", "restart", "cut", "cut_link", "heal")
-REBALANCES = ("grow", "add_consumer", "kill_consumer")
+REBALANCES = ("restart", "grow", "add_consumer", "kill_consumer")
 CHANGES = (*FAULTS, "grow", "add_consumer")
 
 
@@ -330,6 +360,7 @@ class Tour:
         self._ignored = -1
         """The latest step at which the user has done something else than it asks for."""
         self._nodes: tuple[str, ...] = ()
+        self._was_evicted = False
         self._explained: dict[str, tuple[int, bool]] = {}
         """By term: the step that has explained it, and whether it did so while it asked for its key."""
         self.across: Collection[str] = ()
@@ -372,6 +403,7 @@ class Tour:
             self._nodes = tuple(dict.fromkeys((*self._nodes, *known))) if is_repeated else known or self._nodes
             if not is_repeated:
                 self._place, self._since = ahead[0], run.now if at is None else at
+                self._was_evicted = bool(self._situation(run).evicted)
             self.follow(run)
         elif action in CHANGES and self._since is not None:
             self._place, self._since = self._place + 1, None
@@ -411,7 +443,9 @@ class Tour:
     def _situation(self, run: LiveRun) -> Situation:
         timeline = run.session.timelines[self._service]
         before = (each.node for each in reversed(timeline.leaderships) if each.since < (self._since or 0))
-        return Situation(run, timeline.state(), self._nodes, next(before, ""), self.across, self.beyond)
+        return Situation(
+            run, timeline.state(), self._nodes, next(before, ""), self.across, self.beyond, self._was_evicted
+        )
 
     def text(self, run: LiveRun, selected: str) -> str:
         """What to read now; empty when the tour is over."""
@@ -424,7 +458,7 @@ class Tour:
         _, part, thing = self._words(run, "")
         services = {
             ELECTING: self._service,
-            GROWING: next((name for name, display in run.log.displays.items() if "grow" in display.actions), ""),
+            GROWING: self._situation(run).ring,
             CONSUMED: next((consumer.service for consumer in consumers(run.session)), ""),
         }
         return Spotlight(services.get(part, ""), thing)

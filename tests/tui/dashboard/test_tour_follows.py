@@ -167,3 +167,18 @@ def test_the_result_of_a_rebalance_is_in_sight_before_the_tour_goes_on(board):
     assert "161 of 720 copies moved" in last_seen("ring")
     board.user("add consumer")
     assert re.search(r"3 consumers, lag [0-5] ", last_seen("broker"))
+
+
+@pytest.mark.slow
+def test_one_kill_leads_through_an_election_a_fail_over_and_a_rebalance(board):
+    texts = [board.user("kill n3")]
+    while not board.tour.action:
+        texts.append(board.wait(100 * MS))
+        assert ("ring rebalance" in texts[-1] or "out of the ring" in texts[-1]) == bool(
+            board.session.state("ring").evicted
+        )
+    assert re.search("timers.*has won.*fail over.*countdown.*ring rebalance.*out of the ring", " ".join(texts))
+    assert "n3 join the ring again" in board.user("restart n3")
+    while not board.tour.action:
+        board.wait(100 * MS)
+    assert "n3" in [member.name for member in board.session.state("ring").ring.members]
