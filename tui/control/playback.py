@@ -65,7 +65,7 @@ class Playback:
         self.frames += 1
         if self.run.standing:
             self.go_or_stand()
-        else:
+        elif not self.run.is_keeping:  # Meanwhile the world stands, and the picture with it.
             self._voice.paint(everything=self.frames >= self.painted_whole_at + SLOW_PANES)
 
     def go_or_stand(self) -> None:

@@ -52,7 +52,7 @@ def draw_machines(canvas: Canvas, picture: Picture) -> None:
         x = _group(inner, x, slot, group, picture)
     end = _remarks(canvas, picture)
     if key := picture.view.keys.get("node_menu"):
-        draw_hint(canvas, canvas.height - 1, f"{key}: what you can do to {picture.view.node}", after=end)
+        draw_hint(canvas, canvas.height - 1, f"right click or {key}: actions for {picture.view.node}", after=end)
 
 
 def _set_apart(canvas: Canvas, group: Group, picture: Picture) -> Canvas:

@@ -281,7 +281,7 @@ def draw_hint(canvas: Canvas, y: int, *hints: str, after: int = 12) -> None:
         x = canvas.part(0, y, canvas.width - 2, 1).right(0, f" {'  '.join(shown)} ")
         for hint in shown:
             if ": " in hint:
-                canvas.target(x, y, len(hint) + 2, "key", hint.partition(": ")[0])
+                canvas.target(x, y, len(hint) + 2, "key", hint.partition(": ")[0].split()[-1])
             x += len(hint) + 2
 
 

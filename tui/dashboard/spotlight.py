@@ -28,7 +28,10 @@ def draw_spotlight(canvas: Canvas, view: Viewpoint, service: str) -> None:
         return
     has_shades = canvas.colors.tint > 0 and not canvas.look.monochrome
     if has_shades and view.is_aside(service):
-        canvas.page.styles = [[_dimmed(style, canvas.ground) for style in row] for row in canvas.page.styles]
+        # By identity: to hash the style of every cell would take a tenth of a frame's time.
+        styles = {id(style): style for row in canvas.page.styles for style in row}
+        dimmed = {key: _dimmed(style, canvas.ground) for key, style in styles.items()}
+        canvas.page.styles = [[dimmed[id(style)] for style in row] for row in canvas.page.styles]
     elif view.shows_several and not has_shades and service == spoken:
         _frame(canvas)
     if service == spoken and thing is not None:

@@ -233,7 +233,7 @@ class LiveRun:
         It is given up if a command changes the world between two steps.
         """
         draft, moment = Draft((Display, Happening), self._contents), progress_of(self.session)
-        for part in (*parts_of(self.session.world), *self.watchers, self.log):
+        for part in (*parts_of(self.session.world, self.watchers), self.log):
             draft.write(part)
             yield True
             if progress_of(self.session) != moment:

@@ -111,12 +111,13 @@ def _cells(logs: Logs, room: int, last: int, values: int = 0, width_of: Callable
 
     The ends of logs that would be out of sight get up to half of the room, the newest of them first.
     """
+    mark_of = cache(partial(_mark, logs))
 
     def placed(indexes: Sequence[int]) -> list[Cell]:
         cells, x = [], 0
         for before, index in zip((None, *indexes), indexes, strict=False):
             follows_gap, has_value = before is not None and index > before + 1, index > last - values
-            mark = _mark(logs, index, before) if room > 12 and (before or values) else 0
+            mark = mark_of(index, before) if room > 12 and (before or values) else 0
             x += mark + follows_gap * (len(GAP) + 1)
             cells.append(
                 Cell(index, x, width_of(index) if has_value else len(str(index)), mark, has_value, follows_gap)
@@ -246,6 +247,7 @@ def _entry(row: Canvas, scene: Scene, logs: Logs, name: str, cell: Cell, entry: 
     if cell.has_value:
         text = clip(followed.label if followed and is_followed else logs.words(entry.payload, room), room)
         text += " " * (room - cell_len(text))
+    is_settled = cell.index <= log.known or not row.is_up(name)
     if not log.is_on_disk(cell.index) and (cell.has_value or entry.is_final):
         ends, style, meaning = "()", _unsaved(row), "not on disk yet"
     elif entry.is_final is None:
@@ -253,7 +255,7 @@ def _entry(row: Canvas, scene: Scene, logs: Logs, name: str, cell: Cell, entry: 
         if any(cell.index <= each.compacted for each in logs.copies.values()):
             meaning = "older than another node's snapshot"
         meaning = meaning if terms.final else "in the log"
-    elif entry.is_final and cell.index <= log.known and not is_followed and _is_shared(row, logs, cell.index):
+    elif entry.is_final and is_settled and not is_followed and _is_shared(row, logs, cell.index):
         ends, style, meaning = "  ", _quiet(row), f"{terms.final}, and on every node that is up"
     elif entry.is_final and cell.index <= log.known:
         ends, style, meaning = "  ", _filled(row, color), terms.final
@@ -269,7 +271,7 @@ def _entry(row: Canvas, scene: Scene, logs: Logs, name: str, cell: Cell, entry: 
 
 def _is_shared(canvas: Canvas, logs: Logs, index: int) -> bool:
     """Whether every server that is up has the final entry at this index. One that is down would keep all bright."""
-    copies = (log for name, log in logs.copies.items() if canvas.is_up(name) and index > log.compacted)
+    copies = (log for name, log in logs.copies.items() if index > max(log.known, log.compacted) and canvas.is_up(name))
     return all((entry := log.entry(index)) is not None and entry.is_final for log in copies)
 
 

@@ -193,11 +193,35 @@ def progress_of(session: Session) -> tuple[int, ...]:
     return session.world.now, session.world.turns, len(session.interventions)
 
 
-def parts_of(world: World) -> Iterator[object]:
-    """The world in small parts for a `Draft`. Each comes after those that it contains."""
+def parts_of(world: World, onlookers: Iterable[object]) -> Iterator[object]:
+    """The world and its onlookers in small parts for a `Draft`. Each comes after those that it contains."""
     for node in world.nodes.values():
         yield from (*node.machines.values(), node.disk)
     yield from (*world.network.links_from.values(), *world.nodes.values(), world)
+    seen = {id(world)}
+    for onlooker in onlookers:
+        yield from _parts_within(onlooker, seen)
+        yield onlooker
+
+
+def _parts_within(whole: object, seen: set[int]) -> Iterator[object]:
+    """The objects in its fields, and the rows of its tables of tables, such as a checker's writes by key."""
+    if id(whole) in seen:
+        return
+    seen.add(id(whole))
+    if type(whole) is dict and type(next(iter(whole.values()), None)) is dict:
+        rows = tuple(whole.values())
+        yield from (rows[first : first + SLICE] for first in range(0, len(rows), SLICE))
+    elif _is_pickled_by_fields(type(whole)):
+        for value in tuple(getattr(whole, "__dict__", {}).values()):
+            yield from _parts_within(value, seen)
+        yield whole
+
+
+def _is_pickled_by_fields(kind: type) -> bool:
+    """Another object may leave out fields that cannot be pickled, or is not copied at all."""
+    hooks = ("__getstate__", "__reduce__", "__reduce_ex__", "__new__")
+    return not issubclass(kind, System) and all(getattr(kind, name) is getattr(object, name) for name in hooks)
 
 
 class Keyframe:

@@ -23,7 +23,7 @@ from playground.debug.violations import checked, violation
 from playground.io.errors import BadInput
 from playground.runs.scenario import load
 from playground.session.recording import Intervention, Recording
-from playground.session.session import replay
+from playground.session.session import Session, replay
 from playground.session.spec import Spec
 
 CRASHES = [
@@ -221,3 +221,14 @@ def test_blame_finds_the_fault_that_brings_a_planted_bug_out(bug: str, scenario:
     odds, _, causes = "\n".join(blamed(load(scenario), check, bug, 400, 1)).partition("The same run without")
     assert re.search(rf"\d  {root}", odds)
     assert re.search(rf"\d  {root}", causes)
+
+
+def test_a_client_has_a_lane_only_if_it_takes_part_or_is_asked_for():
+    session = Session(Spec(nodes=("n1", "n2", "n3"), clients=("c1", "c2", "c3")), 1)
+    session.do("kill n3")
+    session.run_until(1_000_000)
+    session.do("put x 1 on c2")
+    session.run_until(1_050_000)
+    graph = Graph.of(session.recording())
+    assert Diagram(graph, 900_000, 1_050_000, "").rows == ["n1", "n2", "n3", "c2"]
+    assert Diagram(graph, 900_000, 1_050_000, "c3 -n1").rows == ["n2", "n3", "c3"]

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from playground.debug.travel.comparison import divergence, figures, median_interval, with_settings
-from playground.debug.travel.keyframes import VALUE, Keyframe, Keyframes
+from playground.debug.travel.keyframes import VALUE, Draft, Keyframe, Keyframes, parts_of
 from playground.debug.travel.sharing import as_line, as_scenario, from_line, named, played
 from playground.io.errors import BadInput
 from playground.runs.scenario import load, read_scenario
@@ -132,3 +132,15 @@ def test_a_keyframe_shares_nothing_that_can_change_and_keeps_one_list_one() -> N
         nested[0][1].append("later")
         log, same, nested = keyframe.restore()[1]
         assert (log, same is log, nested[0]) == (list(range(20)), True, (0, []))
+
+
+def test_a_keyframe_that_is_written_in_parts_keeps_what_they_share():
+    session, draft, table = Session(Spec(), 1), Draft(), {key: {"writes": [key]} for key in range(200)}
+    session.run_until(500_000)
+    for part in parts_of(session.world, [table]):
+        draft.write(part)
+    onlookers = table, table[7], session.world.machine("n1", "raft")
+    restored, (copied, row, machine) = Keyframe(session, onlookers, draft=draft).restore()
+    assert copied == table
+    assert row is copied[7] is not table[7]
+    assert machine is restored.world.machine("n1", "raft")
