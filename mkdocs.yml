@@ -107,6 +107,7 @@ nav:
       - reference/command-line.md
       - reference/commands.md
       - reference/conditions.md
+      - reference/figures.md
       - reference/settings.md
       - reference/checks.md
       - reference/protocols.md

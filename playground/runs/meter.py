@@ -11,14 +11,15 @@ from __future__ import annotations
 import re
 from collections import Counter
 from functools import partial
+from typing import NamedTuple
 from weakref import WeakKeyDictionary
 
 from algorithms.machine import Received
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
 from playground.io.errors import BadInput
-from playground.runs.inquiry import Answer, Inquiry
-from playground.runs.run import Run
+from playground.runs.inquiry import Answer, Inquiry, Value
+from playground.runs.run import LOOK, Run
 from playground.runs.statistics import latencies, percentile, without_polls
 from playground.runs.traffic import Traffic
 from playground.session.events.faults import fault_line
@@ -28,6 +29,8 @@ from playground.session.language.names import no_such
 from playground.session.language.validity import checks_of
 from playground.session.session import Session
 
+POLLING = 20_000
+"""A question that is repeated within this time (us) is taken to come from a waiting step."""
 PERCENTILE = re.compile(r"p(100|\d\d?(\.\d{1,6})?)", re.ASCII)
 
 
@@ -152,6 +155,26 @@ def _broken(inquiry: Inquiry, check: str) -> bool:
     return _meter(inquiry).run.is_broken(check)
 
 
+class _Count(NamedTuple):
+    value: Value
+    commands: int
+    counted_at: int
+    asked_at: int
+
+
+_COUNTS: WeakKeyDictionary[Session, dict[tuple[Answer, str], _Count]] = WeakKeyDictionary()
+
+
+def _sampled(answer: Answer, inquiry: Inquiry, service: str = "") -> Value:
+    """A figure takes a pass over the whole history. For a step that keeps asking, it is counted once per `LOOK`."""
+    counts = _COUNTS.setdefault(inquiry.session, {})
+    last, now, commands = counts.get((answer, service)), inquiry.world.now, len(inquiry.session.interventions)
+    if last is None or last.commands != commands or now - last.counted_at >= LOOK or now - last.asked_at >= POLLING:
+        last = _Count(answer(inquiry, service), commands, now, now)
+    counts[answer, service] = last._replace(asked_at=now)
+    return last.value
+
+
 ANSWERS: dict[str, Answer] = {
     "messages": partial(_sent, 0),
     "bytes": partial(_sent, 1),
@@ -159,10 +182,10 @@ ANSWERS: dict[str, Answer] = {
     "requests": _requests,
     "rate": _rate,
     "latency": _latency,
-    "availability": _availability,
-    "outage": _outage,
-    "lost-writes": _lost_writes,
-    "stale-reads": _stale_reads,
+    "availability": partial(_sampled, _availability),
+    "outage": partial(_sampled, _outage),
+    "lost-writes": partial(_sampled, _lost_writes),
+    "stale-reads": partial(_sampled, _stale_reads),
     "recovery": _recovery,
     "faults": lambda inquiry: _meter(inquiry).faults,
     "broken": _broken,

@@ -48,7 +48,7 @@ from playground.session.digest import Digest
 from playground.session.failure import crash_handler
 from playground.session.language import parse
 from playground.session.language.conditions import Both
-from playground.session.language.steps import Expect, Show, commands_in, readers_of_input
+from playground.session.language.steps import Expect, ExpectFor, Show, commands_in, readers_of_input
 from playground.session.language.table import FIGURES
 from playground.session.language.validity import checks_of
 from playground.session.language.values import Command
@@ -360,7 +360,7 @@ class Run:
         scenario = self.scenario
         stated = (*scenario.expect.fails, *_stated_allowances(scenario))
         failed = [check for check in checks if check.holds is False and check.name not in stated]
-        if not failed and not harmed:
+        if not (failed or harmed) or not (scenario.spec.script_rules or _is_simulated(scenario.spec)):
             return ()
         commands = _scripted(scenario) if scenario.chaos else [parse(given.text) for given in self._before_settling()]
         return tuple(design_findings(scenario.spec, commands, failed, harmed))
@@ -379,8 +379,8 @@ class Run:
     def experience(self, name: str, spans: tuple[FaultSpan, ...] | None = None) -> Experience:
         """What the clients of a service have got, up to the final healing."""
         spans = self.fault_spans() if spans is None else spans
-        is_busy = self.scenario.spec.work(name) is not None
-        return Experience.of(self._attempts(name, self._healed_at), self._patience, spans, is_busy)
+        workload = self.scenario.spec.work(name)
+        return Experience.of(self._attempts(name, self._healed_at), self._patience, spans, workload)
 
     def _attempts(self, name: str, until: int) -> list[Attempt]:
         return self._statistics.attempts(self.histories[name], self.session.system(name), until, self._patience)
@@ -449,8 +449,9 @@ class Run:
 
     def _stats(self) -> Stats:
         histories, world = self._histories(), self.session.world
-        attempts = (self._attempts(service.name, world.now) for service in self._services)
-        outages = (outage for asked in attempts for outage in outages_among(asked, self._patience))
+        outages: list[range] = []
+        for name in self.histories:
+            outages += outages_among(self._attempts(name, world.now), self._patience, self.scenario.spec.work(name))
         # One that begins with the probes of the settle phase would only measure how long the servers take to boot.
         outage = max((len(outage) for outage in outages if outage.start < self._healed_at), default=0)
         wait = max(longest_wait(operations, system, world) for operations, system in histories)
@@ -474,17 +475,22 @@ class Run:
         return CheckResult(STEPS, "pass", f"{len(claims)} of {len(claims)} expectations came true")
 
 
+def _is_simulated(spec: Spec) -> bool:
+    """Programs and real clients have their own reports and remedies, and a history lacks many of their requests."""
+    return not spec.gateways and not any(service.kind in HOSTS for service in spec.services)
+
+
 def _is_side_by_side(scenario: Scenario) -> bool:
-    """Programs and real clients have reports of their own, and a history lacks many of their requests."""
     spec = scenario.spec
-    is_simulated = not spec.gateways and not any(service.kind in HOSTS for service in spec.services)
-    return scenario.compare or (is_simulated and (len(spec.services) > 1 or spec.script_rules))
+    return scenario.compare or (_is_simulated(spec) and (len(spec.services) > 1 or spec.script_rules))
 
 
 def _closing_expectations(lines: tuple[Line, ...]) -> Iterator[Line]:
     """The expectations of figures at the end. A write may turn out to be lost only when the faults are healed."""
-    for line in takewhile(lambda line: isinstance(line.step, Expect | Show) or not line.number, reversed(lines)):
-        if isinstance(line.step, Expect):
+    for line in takewhile(
+        lambda line: isinstance(line.step, Expect | ExpectFor | Show) or not line.number, reversed(lines)
+    ):
+        if isinstance(line.step, Expect | ExpectFor):
             condition = line.step.condition
             parts = condition.conditions if isinstance(condition, Both) else (condition,)
             for part in parts:

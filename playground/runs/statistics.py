@@ -15,6 +15,7 @@ from nodes.world import World
 from playground.checks.histories.history import Operation
 from playground.session.plugin.system import System
 from playground.session.timelines import state_of
+from playground.session.workload import WorkloadSpec
 from playground.status.outages import PATIENCE, Outages
 
 
@@ -218,9 +219,10 @@ def longest_outage(
     return outages.longest(world.now if world and any(is_awaited(each, world) for each in asked) else at)
 
 
-def outages_among(attempts: Sequence[Attempt], patience: int) -> list[range]:
+def outages_among(attempts: Sequence[Attempt], patience: int, workload: WorkloadSpec | None) -> list[range]:
     """The outages of one service. Requests that are open at the very end count as if they were answered then."""
-    asked, outages, found = [attempt for attempt in attempts if not attempt.may_block], Outages(patience), []
+    asked = [attempt for attempt in attempts if not attempt.may_block]
+    outages, found = Outages(patience, workload.clients if workload else ()), []
     events = [(at, is_end, attempt) for attempt in asked for is_end, at in enumerate((attempt.began, attempt.ended))]
     end = max((attempt.ended for attempt in asked), default=0)
     for at, is_end, attempt in sorted(events, key=itemgetter(0)):

@@ -8,6 +8,8 @@ nor if the very next request is served at once, unless a client has waited for t
 
 from __future__ import annotations
 
+from collections.abc import Collection
+
 from nodes.draws import typical
 from nodes.faults import Latency
 
@@ -27,10 +29,14 @@ def patience_on(latency: Latency) -> int:
 
 
 class Outages:
-    """Finds the outages of one service. Tell it of each request's beginning and end, in the order of time (us)."""
+    """Finds the outages of one service. Tell it of each request's beginning and end, in the order of time (us).
 
-    def __init__(self, patience: int = PATIENCE) -> None:
-        self.patience = patience
+    If only some clients ask all the time, they are the `regulars`. It is then enough that all of these are affected: a
+    consumer that gets no records has nothing to commit, and its silence must not hide the outage.
+    """
+
+    def __init__(self, patience: int = PATIENCE, regulars: Collection[str] = ()) -> None:
+        self.patience, self._regulars = patience, regulars
         self._longest = 0
         self._open = 0
         self._used: dict[str, int] = {}
@@ -99,7 +105,8 @@ class Outages:
 
     def _affects_all(self, now: int) -> bool:
         """Whether every client that uses the service has gone unserved for a while."""
-        return self._is_certain or all(self._is_unserved_or_gone(client, now) for client in self._used)
+        clients = [client for client in self._used if client in self._regulars] or self._used
+        return self._is_certain or all(self._is_unserved_or_gone(client, now) for client in clients)
 
     def _is_unserved_or_gone(self, client: str, now: int) -> bool:
         if client in self._unserved:  # A request that has only just begun proves nothing.

@@ -53,6 +53,7 @@ def fault_spans(commands: Sequence[Intervention], end: int) -> tuple[FaultSpan, 
             resized_at = command.at  # `add node` is several requests at one instant, and the first stands for all.
         is_repair = False
         for fault in faults_of(parse(command.text)):
+            is_repair |= fault_line(fault)[0] is Sort.HEALED
             for key in [key for key in in_force if _ends(fault, *key)]:
                 ends[in_force.pop(key)], is_repair = command.at, True
             in_force |= dict.fromkeys(_lasting(fault), number)

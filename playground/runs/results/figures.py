@@ -22,6 +22,7 @@ from playground.runs.results.fault_spans import FaultSpan
 from playground.runs.statistics import Attempt, outages_among, percentile
 from playground.session.plugin.system import Checker
 from playground.session.session import Session
+from playground.session.workload import WorkloadSpec
 from playground.status.outages import SILENCE
 
 
@@ -53,13 +54,17 @@ class Experience(NamedTuple):
 
     @classmethod
     def of(
-        cls, attempts: Sequence[Attempt], patience: int, spans: Sequence[FaultSpan], has_workload: bool
+        cls, attempts: Sequence[Attempt], patience: int, spans: Sequence[FaultSpan], workload: WorkloadSpec | None
     ) -> Experience:
         """A short fault may fall between two requests of a workload, so that does not make the service idle."""
-        lasting = [span for span in spans if span.until - span.since > (SILENCE if has_workload else 0)]
+        lasting = [span for span in spans if span.until - span.since > (SILENCE if workload else 0)]
         met = any(attempt.began < span.until and attempt.ended > span.since for span in lasting for attempt in attempts)
         return cls(
-            attempts, outages_among(attempts, patience), patience, has_workload, met if lasting else bool(attempts)
+            attempts,
+            outages_among(attempts, patience, workload),
+            patience,
+            workload is not None,
+            met if lasting else bool(attempts),
         )
 
     def is_troubled(self, attempt: Attempt) -> bool:

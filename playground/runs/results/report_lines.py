@@ -156,10 +156,14 @@ def brief_lines(result: RunResult, with_faults: bool = True) -> list[str]:
     lines = _fault_lines(result) if with_faults or result.effort or result.stats.crashes else []
     if with_faults and not result.faults and (asked := _one_by_one(result.requests)):  # Then these are what was done.
         lines.append(f"commands: {asked}")
-    if result.overview is None:
+    overview = result.overview
+    if overview is None:
         lines += _leaders(result, FEW)
-        for section in result.sections:
+    for section in result.sections:
+        # Two services leave room for their own lines, and the table says little of one that counts no recovery.
+        if overview is None or len(overview.figures) <= 2 or not overview.figures[section.service].recovery:
             lines += [f"{section.service}: {line}" for line in section.lines_in_brief]
+    if overview is None:
         lines += _clients(result)
     lines += map(str, result.clients)
     lines += [_sometimes(text, held) for text, held in result.sometimes if text != AT_THE_BUDGET]

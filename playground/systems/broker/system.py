@@ -18,6 +18,7 @@ from nodes.node import Factory
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
 from playground.checks.invariants import INVARIANTS
+from playground.checks.verdict import CheckResult
 from playground.session.plugin.faults import write_list
 from playground.session.plugin.system import (
     Checker,
@@ -31,6 +32,7 @@ from playground.session.plugin.system import (
     System,
 )
 from playground.systems.broker import checks
+from playground.systems.broker.checks.checker import BrokerChecker
 from playground.systems.broker.checks.reading import BrokerReading, answer
 from playground.systems.broker.checks.watcher import BrokerWatcher
 from playground.systems.broker.checks.weaknesses import weaknesses
@@ -156,6 +158,11 @@ class BrokerChecking(Checking):
         assert isinstance(service.settings, BrokerSettings), f"Brokers have BrokerSettings, not {service.settings}."
         invariants = ServiceInvariants(world, service.name)
         return (*checks.checkers(world, service.name, service.settings, clients), invariants)
+
+    def lost_writes(self, checkers: Sequence[Checker], results: Sequence[CheckResult]) -> int | None:
+        """No check misses a record that was sent with acks=0, although its producer has reported a success."""
+        is_blind = any(isinstance(own, BrokerChecker) and own.collector.has_unconfirmed_sends for own in checkers)
+        return super().lost_writes(checkers, results) or (None if is_blind else 0)
 
 
 OFTEN_CLEANED = "log_retention_check_interval=200ms"

@@ -120,7 +120,7 @@ class RaftChecking(LogChecking):
     names = (*CHECKS, INVARIANTS)
     models = "playground.systems.raft.checks.models"
     planted_bugs = "playground.systems.raft.checks.planted_bugs"
-    durability = ("leader-completeness", "state-machine-safety", "committed-is-kept")
+    durability = ("leader-completeness", "state-machine-safety", "election-safety")
     weaknesses = staticmethod(weaknesses)
     settling = staticmethod(RaftSettling)
     watcher = staticmethod(RaftInvariants)

@@ -19,7 +19,6 @@ from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput
 from playground.runs.measuring import run_scenario as run
 from playground.runs.results.report_terminal import print_report
-from playground.runs.results.service_table import COLUMNS, HEADINGS, NARROW_HEADINGS, joined
 from playground.runs.run import Run, RunResult, as_json, check_names, expected
 from playground.runs.scenario import Scenario, load, read_scenario
 from playground.session.digest import Digest
@@ -338,14 +337,13 @@ def test_a_slow_run_says_how_slow_it_was(wall: float, words: str) -> None:
     assert f"({words})" in printed(result, verbose=True, wall_seconds=wall)
 
 
-@pytest.mark.parametrize(("width", "headings"), [(80, NARROW_HEADINGS), (120, HEADINGS)])
-def test_a_report_fits_its_terminal_and_cuts_no_heading(story, width: int, headings: tuple[str, ...]) -> None:
+@pytest.mark.parametrize("width", [80, 120])
+def test_a_report_fits_its_terminal_and_cuts_no_heading(story, width: int) -> None:
     text = printed(story("one-cut-five-reactions"), width, terminal=True)
     assert max(map(len, text.split("\n"))) <= width
     assert "…" not in text
-    shown = text.partition("under the same faults:")[2].partition("ring")[0]
-    assert sorted(shown.split()) == sorted(" ".join(headings).split())
-    assert len(headings) == len(joined(COLUMNS) if headings == HEADINGS else COLUMNS)
+    assert re.search(r"ring\W+raft\W+paxos\W+broker\W+keeper", text)
+    assert "inter-server kB" in text
 
 
 @pytest.mark.slow

@@ -117,6 +117,10 @@ class Collector:
         return [each.as_send() for each in self._retries]
 
     @property
+    def has_unconfirmed_sends(self) -> bool:
+        return any(send.acks == "0" for send in self._sends)
+
+    @property
     def count(self) -> int:
         """The number of operations."""
         return len(self._sends) + len(self._polls)

@@ -9,6 +9,7 @@ from playground.checks.invariants import INVARIANTS
 from playground.session.language.values import Ask, Command
 from playground.session.plugin.checking import Weakness, erases_disks, injects
 from playground.session.spec import ServiceSpec
+from playground.systems.broker.checks.checker import NAMES
 
 LOSS = ("lost-write", "inconsistent-offsets", "nonmonotonic-send")
 """What clients see when records are lost, and their offsets are given out again."""
@@ -39,6 +40,6 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
         checks = ("committed-offsets", "nonmonotonic-poll", INVARIANTS)
         yield Weakness(checks, "a replaced consumer can commit old offsets", "fence_old_generations=true")
     if erases_disks(commands):
-        yield Weakness(COMMITTED_LOSS, "records are gone if the in-sync replicas lose their disks")
+        yield Weakness((*NAMES, INVARIANTS), "records and metadata go with their replicas' disks")
     if injects(commands, "power-loss"):
-        yield Weakness(COMMITTED_LOSS, "records are acknowledged unsynced, so a power loss can take them")
+        yield Weakness(COMMITTED_LOSS, "a power loss can take records that are not yet synced")
