@@ -90,7 +90,7 @@ def _lasting(fault: Fault) -> Iterator[tuple[type, Place]]:
     if isinstance(fault, faults.Partition):
         links = permutations(dict.fromkeys(node for group in fault.groups for node in group), 2)
         yield from ((kind, link) for link in links if not any({*link} <= {*group} for group in fault.groups))
-    elif kind in ENDED_BY and fault_line(fault)[0] is not Sort.HEALED and getattr(fault, "probability", 1):
+    elif kind in ENDED_BY and fault_line(fault)[0] is not Sort.HEALED and getattr(fault, "probability", 1) > 0:
         yield kind, place
 
 

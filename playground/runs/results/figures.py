@@ -15,7 +15,7 @@ from msgspec import field
 from algorithms.machine import Record
 from nodes.observation import Observation, Turn
 from playground.checks.histories.history import Operation
-from playground.checks.stale_reads import READS, stale_reads
+from playground.checks.stale_reads import READS, WRITES, stale_reads
 from playground.checks.verdict import LINEARIZABLE, CheckResult
 from playground.runs.checked_service import CheckedService
 from playground.runs.results.fault_spans import FaultSpan
@@ -143,6 +143,8 @@ def _count_stale(
     for checker in checkers:
         if hasattr(checker, "stale_reads"):
             return int(checker.stale_reads)
+    if not any(operation.f in WRITES for operation in history):
+        return None
     # The history reveals only those on keys with plain writes, so finding none proves nothing by itself.
     is_in_doubt = any(check.name == LINEARIZABLE and not check.holds for check in checks)
     return len(stale_reads(history)) or (None if is_in_doubt else 0)

@@ -83,12 +83,13 @@ def section_of(world: World, service: str, ledger: None = None) -> Section | Non
 
 
 def recovery_in(turn: Turn) -> Iterator[str]:
-    """The hints that a server stores, and the keys that it gets when ranges move or replicas are compared."""
-    if type(turn.event) is Received and isinstance(turn.event.message, (FetchKeys, KeysFetched)):
-        yield from ["copied-keys"] * len(turn.event.message.keys)
+    """The hints that a server stores, and the keys that it stores when ranges move or replicas are compared."""
+    is_copying = type(turn.event) is Received and isinstance(turn.event.message, (FetchKeys, KeysFetched))
     for effect in turn.effects:
         if type(effect) is Save and type(effect.value) is Hint:
             yield "hints"
+        elif type(effect) is Save and is_copying and effect.cell.startswith("key/"):
+            yield "copied-keys"
 
 
 def _facts(view: RingView, weights: dict[str, float]) -> NodeFacts:

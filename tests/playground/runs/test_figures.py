@@ -112,6 +112,12 @@ def test_the_figures_agree_with_the_clients_history(seed):
     assert [figures["lost_writes"] for figures in table.values()] == [0, 0, lost]
 
 
+def test_a_joining_node_copies_as_many_keys_as_it_then_has():
+    result = toml("wait 500ms\nring: add node n6\nwait 2s\n", TWO + "[cluster.ring]\npreloaded_keys = 60")
+    held = next(node.keys for node in result.sections[0].facts.nodes if node.node == "n6")
+    assert 10 < result.overview.figures["ring"].recovery["copied-keys"] in (held, held - 1)  # The probe adds a key.
+
+
 # ---------------------------------------------------------------- traffic
 
 
