@@ -179,6 +179,9 @@ def test_only_its_own_packages_name_a_system(package: str) -> None:
         if path.name not in ("registry.py", "catalogue.py") and not path.parent.name.endswith("-lab")
     ]
     found = {str(path.relative_to(ROOT)): facts(path).systems_named for path in shared}
+    for path in found:
+        if path.startswith(("playground/own_code/", "playground/testing/")):  # They lie above the host of users' nodes.
+            found[path] = [place for place in found[path] if not place.endswith(": maelstrom")]
     assert {path: names for path, names in sorted(found.items()) if names and not path.startswith(VOCABULARY)} == {}
 
 

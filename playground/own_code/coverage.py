@@ -16,7 +16,7 @@ OF_CONDUCT = {
     "one-leader": "one leader per term",
     "one-holder": "one holder per lock",
     "progress": "progress",
-    "liveness": "recovery after faults",
+    "liveness": "progress",
     "ends": "termination",
 }
 OF_DATA = {

@@ -91,7 +91,7 @@ def test_a_save_after_the_dry_run_widens_the_plan(command):
 def test_a_pass_names_what_was_checked_and_what_narrowed_the_test(command):
     code, report = command(CLASS + IDS, "--json", "facts.json", "--seeds", "100")
     assert code == 0
-    assert "passes: no crash, recovery after faults and unique ids.\n  The code must stay available, so it" in report
+    assert "passes: no crash, progress and unique ids.\n  The code must stay available, so it" in report
     assert "never injected" not in report
     facts = json.loads(Path("facts.json").read_text())
     assert (facts["seeds"], facts["checked"]) == (2, ["no-crash", "liveness", "unique-ids"])

@@ -279,7 +279,7 @@ def test_the_bugs_of_many_algorithms_are_found_and_told_in_100_columns(name: str
 def test_a_correct_node_passes_and_serves(name: str, steps: int) -> None:
     found = searched(source_of(name), steps)
     gaps = [gap.fact for gap in decide((), found.evidence).gaps]
-    assert (found.failure, gaps) == (None, ["no cas ever succeeded"] * (name == "register"))
+    assert (found.failure, gaps) == (None, [])
 
 
 # ---------------------------------------------------------------- commands
