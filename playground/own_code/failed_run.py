@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from algorithms.machine import Started
 from nodes.observation import Observation, Turn, Watch
+from playground.checks.evidence import Remark
 from playground.checks.verdict import CheckResult
 from playground.io.deadline import TimeIsUp, deadline, part_way
 from playground.io.errors import BadInput
@@ -44,6 +45,10 @@ class Background(NamedTuple):
     """The node and the line of each claim to lead a term."""
     forgetful: tuple[str, ...] = ()
     """The servers whose programs never write a file."""
+    pitfalls: tuple[Remark, ...] = ()
+    """One of each kind."""
+    switches: frozenset[str] = frozenset()
+    """The lines that report a thread switch."""
 
 
 class FailedRun(NamedTuple):
@@ -108,6 +113,8 @@ def _background(lives: Lives[Life], spec: Spec) -> Background:
         tuple((node, failure, times) for (node, failure), times in lives.crashes().most_common()),
         frozenset((node, line) for node, life in lives.all for line in life.claiming_lines),
         tuple(node for node in spec.nodes if node not in savers),
+        tuple({pitfall.kind: pitfall for _, life in lives.all for pitfall in life.pitfalls}.values()),
+        frozenset(line for _, life in lives.all for line in life.switches),
     )
 
 

@@ -28,6 +28,7 @@ BEFORE, AFTER = 3, 2
 """Lines of output that are shown around each fault and around the violation."""
 MOST_MENTIONS = 6
 MOST_CRASHES = 3
+MOST_SWITCHES = 3
 LONGEST_TRACEBACK = 40
 LONGEST_LINE = 200
 FRAME = re.compile(r'[ |]+File "(.+)", line [0-9]+, in ')
@@ -60,6 +61,7 @@ def run_rows(first: FailedRun, smallest: FailedRun, questions: Sequence[Row] = (
     )
     if smallest.lines or check.service == PROGRAM:
         yield from _proof_rows(smallest)
+    yield from (Row(f"  {visible(pitfall.sentence)}") for pitfall in smallest.background.pitfalls)
     yield Row("")
     if faults:
         shrunk = f", of the {len(first.faults)} in that seed" if len(first.faults) > len(faults) else ""
@@ -172,6 +174,7 @@ def _timeline(failure: FailedRun) -> Iterator[Row]:
     shown = {place for place, moment in enumerate(moments) if moment.style}
     shown |= {near for place in shown for near in range(place - BEFORE, place + AFTER + 1)}
     shown |= _tracebacks(moments) | _mentions(moments) | _claims(moments, failure)
+    shown |= {place for place, moment in enumerate(moments) if moment.text in failure.background.switches}
     width, skipped = max(len(moment.node) for moment in moments), 0
     for place, (at, node, text, style) in enumerate(moments):
         is_between_shown = place - 1 in shown and place + 1 in shown  # "1 line left out" would save nothing.
@@ -197,13 +200,20 @@ def _claims(moments: list[Moment], failure: FailedRun) -> set[int]:
 
 def _moments(failure: FailedRun) -> list[Moment]:
     """Output, faults and the violation by time. A fault or a violation comes after the output of its instant."""
-    moments = [Moment(line.at, line.node, line.text) for line in _without_library_frames(failure.lines)]
+    moments = [Moment(line.at, line.node, line.text) for line in _without_library_frames(_with_few_switches(failure))]
     commands = (command for fault in failure.faults for command in fault if command is not None)
     moments += (Moment(command.at, "fault", _short(command, failure), "fault") for command in commands)
     for finding in failure.check.violations[:1]:
         at = max(moment.at for moment in moments) if finding.at is None else finding.at
         moments.append(Moment(at, "✗", finding.sentence, "failure"))
     return sorted(moments, key=lambda moment: moment.at)
+
+
+def _with_few_switches(failure: FailedRun) -> list[Printed]:
+    """The lines with only the last thread switches before the violation. Most switches are harmless."""
+    switches, at = failure.background.switches, next((finding.at for finding in failure.check.violations), None)
+    last = [line for line in failure.lines if line.text in switches and (at is None or line.at <= at)][-MOST_SWITCHES:]
+    return [line for line in failure.lines if line.text not in switches or line in last]
 
 
 def _without_library_frames(lines: list[Printed]) -> Iterator[Printed]:

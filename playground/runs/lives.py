@@ -8,6 +8,7 @@ from typing import Generic, Protocol, TypeVar
 
 from nodes.observation import Observation, Turn
 from nodes.world import World
+from playground.checks.evidence import Remark
 
 
 class Address(Protocol):
@@ -34,6 +35,10 @@ class Life(Protocol):
     replies: int
     imported: list[str]
     crashes: list[str]
+    created: dict[str, None]
+    redirected: dict[str, int]
+    switches: dict[str, None]
+    pitfalls: list[Remark]
 
     @property
     def addresses(self) -> Sequence[Address]: ...

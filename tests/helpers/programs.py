@@ -37,7 +37,7 @@ def played(story, seed=1):
 def printed(*arguments, seed=1, **options):
     """What the programs of such a `scenario` print."""
     notes = played(scenario(*arguments, **options), seed)[1]
-    return [text for _, text in notes if text != "the program has ended"]
+    return [text for _, text in notes if not text.startswith(("the program has ended", "thread switch "))]
 
 
 def failures(story, seed=1):

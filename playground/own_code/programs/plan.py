@@ -19,6 +19,7 @@ from playground.own_code.programs.setup import RECORDS, Setup
 from playground.runs.run import LOOK
 from playground.session.language import write_duration
 from playground.session.plugin.registry import system_of
+from playground.systems.program import pitfalls
 
 OF_RECORDS = ("at-least-once", "at-most-once", "in-order")
 NO_PROPERTIES = ("ends", "patience")
@@ -52,7 +53,9 @@ SUPERVISOR = Choice(
 def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
     """Complete the plan under which the programs were observed. Raises BadInput for a flag that can check nothing."""
     given, is_queue = plan.setup, _is_task_queue(plan.setup, seen)
-    plan = _doubting_one_server(plan, seen)
+    plan = _doubting_one_server(_with_redirections(plan, seen), seen)
+    if not seen.talk and (apart := pitfalls.separate_disks(seen.lives)):
+        plan = plan.remarking(apart)
     if given.input:
         plan = _checking_input(plan, seen)
     if is_queue:
@@ -89,6 +92,16 @@ def _checks(setup: Setup, seen: ProgramObservations) -> tuple[str, ...]:
     return tuple(check for check in is_on if is_on[check])
 
 
+def _with_redirections(plan: Plan, seen: ProgramObservations) -> Plan:
+    redirected = {address: port for _, life in seen.lives for address, port in life.redirected.items()}
+    for adapter in (system_of(system).load_adapter() for system in plan.setup.systems()):
+        if asked := [address for address, port in redirected.items() if port == adapter.port]:
+            what = f"the simulated {adapter.protocol} answers at {brief(listed(asked), 200)}"
+            flag = "add the program that should"
+            plan = plan.choosing(Choice("addresses", "no program listens there", what, flag, is_announced=True))
+    return plan
+
+
 def _doubting_one_server(plan: Plan, seen: ProgramObservations) -> Plan:
     """Forbid a pass if several addresses lead to one service. Redlock would take them for independent servers."""
     for adapter in (system_of(system).load_adapter() for system in plan.setup.systems()):
@@ -98,6 +111,7 @@ def _doubting_one_server(plan: Plan, seen: ProgramObservations) -> Plan:
             tried = [address for address in life.addresses if not address.is_bound]
             ports = range(adapter.port, adapter.port + (plan.setup.nodes or 1))
             near = [f"{address.host}:{address.port}" for address in tried if address.port in ports]
+            near += [address for address, port in life.redirected.items() if port == adapter.port]
             if len(near) > 1:
                 fact = f"{listed(near)} all lead to one {adapter.protocol}, not to {len(near)} independent ones"
                 advice = "a lock over several cannot be tested here"
@@ -194,5 +208,7 @@ def _refuse_silent_patterns(setup: Setup, seen: ProgramObservations) -> None:
         example = f'the last one is "{brief(last, 100)}"' if last else "the programs print nothing"
         waited = f"in {(seen.now - setup.start) / SECOND:.0f} s without faults"
         longer = "" if {*seen.programs} <= {*seen.ended} else "; if it comes later, add --patience 10min"
+        if not setup.is_cluster and (apart := pitfalls.separate_disks(seen.lives)):
+            longer = f"; {apart.fact}; {apart.advice}"
         sentence = f'{waited}, no line matches the pattern of {key}, "{brief(setup.promises[key])}"'
         raise BadInput(f"{sentence}; {example}{longer}")

@@ -6,9 +6,10 @@ import re
 from collections import Counter
 
 from playground.checks.evidence import Remark
-from playground.systems.program.calls import Raised, Timeout, Used
+from playground.systems.program.calls import NOTHING, Change, Raised, Renamed, Timeout, Used
 from playground.systems.program.tracebacks import Tracebacks
 
+MOST_PATHS = 20
 NEXT, TERM, LEADER = "next", "term", "leader"
 """The groups that a pattern of leaders may have."""
 
@@ -35,18 +36,31 @@ class Activity:
         self.raised: list[Raised] = []
         self.breakpoints: list[Remark] = []
         """A remark for each that it has passed over."""
+        self.pitfalls: list[Remark] = []
+        """What it has met of `pitfalls`."""
+        self.switches: dict[str, None] = {}
+        """The notes about its thread switches."""
+        self.redirected: dict[str, int] = {}
+        """As in `calls.Redirected`: the usual port by address."""
+        self.created: dict[str, None] = {}
+        """The paths of its first files and folders."""
         self.tracebacks = Tracebacks()
         self.claims = Claims(leader)
 
     @property
     def has_tried(self) -> bool:
         """Whether it has tried to reach anybody, even at an address that leads nowhere."""
-        return any(not address.is_bound for address in self.addresses)
+        return bool(self.redirected) or any(not address.is_bound for address in self.addresses)
 
     @property
     def claiming_lines(self) -> list[str]:
         """The first line in which it has claimed each term."""
         return list(self.claims.made.values())
+
+    def take_change(self, change: Change) -> None:
+        self.has_saved = True
+        if type(change) is Renamed and len(self.created) < MOST_PATHS:
+            self.created |= {path: None for path, file in change.names if file != NOTHING}
 
     def take_line(self, line: str) -> None:
         self.lines += 1

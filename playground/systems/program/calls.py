@@ -20,6 +20,9 @@ STDOUT, STDERR = "program.stdout", "program.stderr"
 WINDOW = 65_536
 """Bytes of a stream that one side may pass on before the other has made `Room`."""
 
+TIME_WAIT = 60_000_000
+"""For how long Linux remembers a connection at the end that has closed it first."""
+
 EPOCH = 1_767_225_600_000_000
 """What a correct wall clock shows when a run begins: the start of 2026."""
 
@@ -70,6 +73,9 @@ class Launch(NamedTuple):
     one_host: bool = False
     """Whether all programs seem to share one computer, so that they reach each other at `localhost`. Each seems to have
     a terminal at which nobody types, so reading the standard input waits for ever."""
+    ports_of_clients: Mapping[str, int] = {}
+    """By a client library: the port in `served` at which its protocol is spoken."""
+    servers_have_programs: bool = False
     edition: int = 1
     """The setting `runtime_edition`."""
 
@@ -85,6 +91,8 @@ class Files(NamedTuple):
     names: dict[str, int]
     """By path: the number of its file, `FOLDER` or `NOTHING`."""
     contents: dict[int, bytearray]
+    inodes: Mapping[int | str, Inode] = {}
+    """By `Inode.of`."""
 
 
 # ---------------------------------------------------------------- changes of files, which the disk keeps
@@ -117,7 +125,16 @@ class Flushed(Record, frozen=True):
     file: int
 
 
-Change = Renamed | Wrote | Resized | Flushed
+class Inode(Record, frozen=True):
+    """What `os.stat` says from now on `of` the file with this number, or of the folder with this path."""
+
+    of: int | str
+    number: int
+    mode: int
+    changed_at: int
+
+
+Change = Renamed | Wrote | Resized | Flushed | Inode
 
 
 def change_content(content: bytearray, change: Wrote | Resized) -> None:
@@ -187,6 +204,8 @@ class Port(Message):
     port: int
     is_tcp: bool
     is_open: bool
+    lingers: bool = False
+    """Whether its connections keep it in use after they have ended, as they do without `SO_REUSEADDR`."""
 
 
 class Hidden(Message):
@@ -301,6 +320,33 @@ class Timeout(Message):
     is_own: bool
 
 
+class Switched(Message):
+    """Other threads run while this one does I/O in its `line`. `next_line` is 0 if it is unknown."""
+
+    thread: str
+    file: str
+    line: int
+    next_line: int
+
+    @property
+    def sentence(self) -> str:
+        where = f"between lines {self.line} and {self.next_line}" if self.next_line else f"in line {self.line}"
+        return f"thread switch {where} of {self.file}: {self.thread} is interrupted"
+
+
+class Redirected(Message):
+    """Nothing listens at an `address` like `kafka:29092`, so it leads to the simulated system of this usual `port`."""
+
+    address: str
+    port: int
+
+
+class StillInUse(Message):
+    """The program could not bind a port, because an earlier connection is in TIME_WAIT."""
+
+    port: int
+
+
 class Unread(Message):
     """The program polls, and will act on its latest input when it next wakes up."""
 
@@ -329,6 +375,8 @@ class Refuse(Message):
     reason: str
     remedy: str = ""
     needs_another_process: bool = False
+    library: str = ""
+    """The module that cannot be imported, if that is the reason."""
 
 
 # ---------------------------------------------------------------- news for the program
@@ -369,6 +417,13 @@ class Neighbours(Message):
     ports: tuple[tuple[str, int, bool, str], ...]
 
 
+class TimeWait(Message):
+    """A connection of an earlier process keeps a port in use `until` this time since the boot."""
+
+    port: int
+    until: int
+
+
 class Request(Message):
     """Asks to call a function of a client's script."""
 
@@ -400,8 +455,11 @@ class Typed(Message):
 
 Both = Bytes | End | Room | Packet | Sync | Piped
 Report = Print | Imported | Offer | Reply | Exit | Raised | Timeout | Unread | Waiting | PassedOver | Prompt | Refuse
-Call = Both | Port | Hidden | Used | Connect | Close | SetKeepAlive | Store | StoodIn | Report
-News = Both | Accepted | Connected | Broken | Host | Neighbours | Request | Terminated | Where | Debug | Typed
+Incident = Switched | Redirected | StillInUse
+Call = Both | Incident | Port | Hidden | Used | Connect | Close | SetKeepAlive | Store | StoodIn | Report
+News = (
+    Both | Accepted | Connected | Broken | Host | Neighbours | TimeWait | Request | Terminated | Where | Debug | Typed
+)
 
 Question = tuple[int, int, list[News]]
 """The time since the node's boot, its wall clock, and what has happened."""

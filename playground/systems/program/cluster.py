@@ -110,8 +110,20 @@ def situated(launch: Launch, service: ServiceSpec, spec: Spec, seed: str) -> Lau
         real_connections=settings.real_connections,
         compute_limit=settings.compute_limit,
         one_host=settings.one_host,
+        ports_of_clients=_ports_of_clients(spec, ports),
+        servers_have_programs=bool(settings.program or settings.on),
         edition=settings.runtime_edition,
     )
+
+
+def _ports_of_clients(spec: Spec, ports: dict[int, tuple[str, Adapter]]) -> dict[str, int]:
+    """A library may be named after its protocol. Of two services with one protocol, the first counts."""
+    kinds = {service.name: service.kind for service in spec.services}
+    return {
+        library: port
+        for port, (name, adapter) in reversed(ports.items())
+        for library in (adapter.protocol.lower(), *system_of(kinds[name]).client_libraries)
+    }
 
 
 def _turn_of(node: str, spec: Spec) -> int:

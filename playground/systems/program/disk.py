@@ -12,9 +12,21 @@ from collections.abc import Sequence
 
 from algorithms.machine import Append, Effect, Erase, Record, Save, Saved
 from nodes.random_streams import RandomStream
-from playground.systems.program.calls import Change, Files, Flushed, Renamed, Resized, Wrote, change_content
+from playground.systems.program.calls import (
+    FOLDER,
+    Change,
+    Files,
+    Flushed,
+    Inode,
+    Renamed,
+    Resized,
+    Wrote,
+    change_content,
+)
 
 JOURNAL, POWER_LOSS = "files", "power loss"
+WRITEBACK_DELAY = 35_000_000
+"""Microseconds. By default, Linux looks every 5 s for data that has been dirty for 30 s (mm/page-writeback.c)."""
 
 
 class PowerLost(Record, frozen=True):
@@ -34,7 +46,7 @@ class Journal:
         stored, lost = saved.journal(JOURNAL), saved.cell(POWER_LOSS)
         changes = [each for each in (stored.records if stored else ()) if isinstance(each, Change)]
         self._changes = _compacted(_files(_spared(changes, lost.seed) if isinstance(lost, PowerLost) else changes))
-        self._written = len(self._changes)
+        self._written = self._written_back = len(self._changes)
         self._has_past = stored is not None or lost is not None
 
     def recover(self) -> list[Effect]:
@@ -52,6 +64,13 @@ class Journal:
     def has_news(self) -> bool:
         return self._written < len(self._changes)
 
+    def write_back(self) -> Append:
+        """Sync all files, as the kernel does by itself after a while."""
+        recent = self._changes[self._written_back :]
+        self._changes += dict.fromkeys(Flushed(each.file) for each in recent if isinstance(each, Wrote | Resized))
+        self._written_back = len(self._changes)
+        return self.write(sync=True)
+
     def write(self, sync: bool) -> Append:
         """Pass the new changes to the disk."""
         first, self._written = self._written, len(self._changes)
@@ -60,27 +79,32 @@ class Journal:
 
 def _files(changes: Sequence[Change]) -> Files:
     names, contents = dict[str, int](), defaultdict[int, bytearray](bytearray)
+    inodes: dict[int | str, Inode] = {}
     for each in changes:
         if isinstance(each, Renamed):
             names.update(each.names)
+        elif isinstance(each, Inode):
+            inodes[each.of] = each
         elif not isinstance(each, Flushed):
             change_content(contents[each.file], each)
     # A new file must not get the number of an unnamed one, whose changes are still in the journal.
     last = max((*contents, *names.values(), 0))
-    return Files(names, {file: contents[file] for file in (*names.values(), last) if file > 0})
+    return Files(names, {file: contents[file] for file in (*names.values(), last) if file > 0}, inodes)
 
 
 def _compacted(files: Files) -> list[Change]:
     named = [file for file in dict.fromkeys(files.names.values()) if file > 0]
     contents = (each for file in named for each in (Wrote(file, 0, bytes(files.contents[file])), Flushed(file)))
-    return [*contents, Renamed(tuple(files.names.items()))] if files.names else []
+    subjects = (path if file == FOLDER else file for path, file in files.names.items())
+    inodes = (files.inodes[each] for each in subjects if each in files.inodes)
+    return [*contents, *inodes, Renamed(tuple(files.names.items()))] if files.names else []
 
 
 def _spared(changes: Sequence[Change], seed: str) -> list[Change]:
     """The changes that survive. A file keeps none of its unsynced ones, or some, of which the last may be torn."""
     spared, unsynced = list[Change](), dict[int, list[Wrote | Resized]]()
     for each in changes:
-        if isinstance(each, Renamed):
+        if isinstance(each, Renamed | Inode):
             spared.append(each)
         elif isinstance(each, Flushed):
             spared += unsynced.pop(each.file, ())

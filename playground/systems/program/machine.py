@@ -33,10 +33,10 @@ from algorithms.machine import (
 from nodes.random_streams import RandomStream
 from playground.io.run_limits import OVER_LIMIT
 from playground.session.debugging import passed_over
-from playground.systems.program import calls
+from playground.systems.program import calls, pitfalls
 from playground.systems.program.activity import Activity
 from playground.systems.program.calls import EPOCH, Launch, News, script_of
-from playground.systems.program.disk import Journal
+from playground.systems.program.disk import WRITEBACK_DELAY, Journal
 from playground.systems.program.failures import exception_of
 from playground.systems.program.network import Network
 from playground.systems.program.packets import Datagram, Directory, Segment
@@ -47,7 +47,7 @@ from playground.systems.program.views import FUNCTIONS, ClientView, Flush, Progr
 if TYPE_CHECKING:
     from playground.systems.program.trio_sockets import Interface
 
-SLEEP, RETRANSMIT, START, REQUEST = "sleep", "retransmit", "start", "request "
+SLEEP, RETRANSMIT, START, WRITEBACK, REQUEST = "sleep", "retransmit", "start", "writeback", "request "
 """The timers. That of a request ends with its id."""
 KEPT_LINES = 40
 
@@ -126,7 +126,7 @@ class ProgramMachine(WallClock):
         self._starts += 1
         self._process = self._new_process(f"{self._seed} {self._starts}")
         self._role, self._due = "running", self._now
-        self._news += self._neighbours
+        self._news += [*self._neighbours, *self._network.busy_ports]
         self._exchange(self._process)  # The script defines its functions before it is asked for any.
         for request_id, command in self._asked.items():
             self._pass_on(request_id, command)
@@ -155,6 +155,8 @@ class ProgramMachine(WallClock):
             self._network.check_timeouts(self._now)
         elif name == START:
             self._start()
+        elif name == WRITEBACK:
+            self._effects.append(self._journal.write_back())
         elif name != SLEEP:
             self._answer(int(name.removeprefix(REQUEST)), Unknown("no answer in time"))
 
@@ -198,6 +200,7 @@ class ProgramMachine(WallClock):
     def _exchange(self, process: Process) -> None:
         self._due, made = process.ask((self._now, self._wall, self._news))
         self._news.clear()
+        self._network.now = self._now
         for call in made:
             if (handler := NETWORK.get(type(call))) is not None:
                 handler(self._network, call)
@@ -214,7 +217,9 @@ class ProgramMachine(WallClock):
                 self.activity.take_line(line)
             case calls.Store(change):
                 self._journal.add(change)
-                self.activity.has_saved = True
+                self.activity.take_change(change)
+                if WRITEBACK not in self._timers and self._launch.edition > 1:
+                    self._set(WRITEBACK, self._now + WRITEBACK_DELAY)
             case calls.Sync(number):
                 self._effects += [
                     self._journal.write(sync=True),
@@ -240,12 +245,21 @@ class ProgramMachine(WallClock):
                 self.activity.imported.append(library)
             case calls.StoodIn(library):
                 self.activity.stand_ins.append(library)
+            case calls.Switched():
+                self.activity.switches[call.sentence] = None
+                self._effects.append(Note(call.sentence))
+            case calls.Redirected(address, port):
+                self.activity.redirected[address] = port
+                self._effects.append(Note(f"nothing listens at {address}, so it leads to {self._launch.served[port]}"))
+            case calls.StillInUse(port):
+                self._network.note_pitfall(pitfalls.time_wait(self._launch.node, port))
             case calls.Timeout():
                 self.activity.timeouts.append(call)
             case calls.PassedOver(place):
                 self.activity.breakpoints.append(passed_over(place, shlex.join(self._launch.arguments)))
             case calls.Raised(what, failure):
                 self.activity.raised.append(call)
+                self._network.note_giving_up()
                 self._effects.append(Note(f"a {what} has died: {failure}"))
 
     def _end(self, failure: str) -> None:

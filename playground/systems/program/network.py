@@ -11,10 +11,13 @@ from collections.abc import Container
 
 from algorithms.machine import Answer, Effect, Note, Record
 from nodes.random_streams import RandomStream
+from playground.checks.evidence import Remark
 from playground.serving.gateway import OUTSIDE, HungUp, Written
 from playground.session.language.sockets import SocketData, SocketEnded, SocketReset
+from playground.systems.program import pitfalls
 from playground.systems.program.activity import Activity
 from playground.systems.program.calls import (
+    TIME_WAIT,
     WINDOW,
     Accepted,
     Broken,
@@ -31,20 +34,32 @@ from playground.systems.program.calls import (
     Port,
     Room,
     SetKeepAlive,
+    TimeWait,
     Used,
 )
 from playground.systems.program.packets import (
+    Data,
     Datagram,
     Dial,
     Dialled,
     Knock,
     LineProbe,
     Listens,
+    PortBusy,
+    PortUse,
     Segment,
     ServerAdded,
     Syn,
 )
 from playground.systems.program.transport import Connection, Endpoint, KeepAlive, Transport
+
+UNKIND_RUNS = 0.5
+"""The share of runs in which writes may travel apart, and of those in which a new process meets TIME_WAIT. In the others a
+program gets past these, so that its other bugs can show."""
+SPLIT_WRITES = 0.25
+"""The share of writes that do so in such a run."""
+SAME_MESSAGE = 10_000
+"""Bytes that follow others within this time (us) probably belong to them."""
 
 
 class Stream:
@@ -57,6 +72,8 @@ class Stream:
         self.unpaid = 0
         """Bytes that it has written, and for which it has not got new room."""
         self.is_open, self.has_ended, self.is_broken = connection.is_established, False, False
+        self.keeps_port = False
+        """Whether it was accepted at a port that `lingers`, and its end has not been told yet."""
 
     def report(self, news: list[News]) -> None:
         """Add what has changed."""
@@ -122,11 +139,40 @@ class Network:
         self._accepted = self._dialled = 0
         self._has_keep_alive = False
         """Whether a line may have one that the machine's timer does not cover."""
+        self._splits_writes, self._has_time_wait = (
+            launch.edition > 1 and RandomStream(launch.seed, habit).random() < UNKIND_RUNS
+            for habit in ("split writes", "time wait")
+        )
+        self._rng = rng
+        self._lingering: dict[int, bool] = {}
+        self._time_wait: dict[int, TimeWait] = {}
+        """Both by port."""
+        self.now = 0
+        """The time of this turn, which the machine sets."""
+        self._just_read: Connection | None = None
+        """The connection whose bytes this turn has brought."""
+        self._given_up: tuple[Connection, int] | None = None
+        """The last one on which the program gave up in such a turn, and when."""
 
     @property
     def count(self) -> int:
         """How many connections there are."""
         return len(self.transport.connections) + len(self._connected)
+
+    @property
+    def busy_ports(self) -> list[TimeWait]:
+        """What each start of the program must know of earlier connections."""
+        return list(self._time_wait.values())
+
+    def note_pitfall(self, pitfall: Remark) -> None:
+        if pitfall not in self._activity.pitfalls:
+            self._activity.pitfalls.append(pitfall)
+            self._effects.append(Note(pitfall.sentence))
+
+    def note_giving_up(self) -> None:
+        """The program has raised an exception or closed a stream, perhaps because it took a part for the whole."""
+        if self._just_read is not None:
+            self._given_up = self._just_read, self.now
 
     # ------------------------------------------------------------ calls of the program
 
@@ -134,6 +180,8 @@ class Network:
         table = self.transport.backlogs if call.is_tcp else self.transport.mailboxes
         if call.is_open:
             self._ports[call.is_tcp, call.port], table[call.port] = None, deque()
+            if call.is_tcp:
+                self._lingering[call.port] = call.lingers and self._has_time_wait
         else:
             self._ports.pop((call.is_tcp, call.port), None)
             table.pop(call.port, None)
@@ -173,6 +221,10 @@ class Network:
 
     def write(self, call: Bytes) -> None:
         if (stream := self._streams.get(call.stream)) is not None:
+            may_split = self._splits_writes and stream.connection.unsent and stream.connection.retry_at is None
+            if may_split and self._rng.random() < SPLIT_WRITES:
+                # The earlier bytes leave alone. While they are under way, writes join up as under Nagle's algorithm.
+                self._effects += self.transport.output(self.now, [stream.connection])
             stream.connection.unsent += call.data
             stream.unpaid += len(call.data)
             self._touched[stream.connection] = None
@@ -183,6 +235,13 @@ class Network:
                 self._news.append(Room(line.stream, line.unpaid))
                 line.unpaid = 0
 
+    def _leave_port(self, stream: Stream, is_reset: bool = False) -> None:
+        if stream.keeps_port:
+            connection, stream.keeps_port = stream.connection, False
+            if closes_first := not (is_reset or connection.has_peer_ended or connection.error):
+                self._time_wait[connection.port] = TimeWait(connection.port, self.now + TIME_WAIT)
+            self._to_gateway(PortUse(self._launch.service, connection.port, -1, closes_first))
+
     def make_room(self, call: Room) -> None:
         if (stream := self._streams.get(call.stream)) is not None:
             stream.room += call.size
@@ -190,6 +249,7 @@ class Network:
 
     def end(self, call: End) -> None:
         if (stream := self._streams.get(call.stream)) is not None:
+            self._leave_port(stream)
             stream.connection.is_ending = True
             self._touched[stream.connection] = None
         elif (line := self._lines.get(call.stream)) is not None:
@@ -199,6 +259,9 @@ class Network:
         if (stream := self._streams.pop(call.stream, None)) is not None:
             connection = stream.connection
             del self._by_connection[connection]
+            self._leave_port(stream, call.is_reset)
+            if connection is self._just_read:
+                self.note_giving_up()
             if not connection.is_over:
                 connection.close()
                 connection.error = errno.ECONNABORTED if call.is_reset else connection.error
@@ -228,11 +291,15 @@ class Network:
         transport, port = self.transport, segment.target_port
         key = source, port, segment.connection
         connection = transport.connections.get(key)
+        if self._given_up is not None and type(segment) is Data:
+            abandoned, at = self._given_up
+            if connection is abandoned and now - at < SAME_MESSAGE and abandoned.is_next(segment):
+                self.note_pitfall(pitfalls.partial_read(self._launch.node, source))
         stream = self._by_connection.get(connection) if connection is not None and connection.is_established else None
         if stream is not None and type(segment) is not Syn:
             stream.connection.receive(segment, now)  # Most segments need nothing else of the transport.
             self._touched[stream.connection] = None
-            stream.report(self._news)
+            self._report(stream)
             return
         transport.receive(source, segment, now)
         if (connection := transport.connections.get(key)) is None:
@@ -245,11 +312,19 @@ class Network:
             self._accepted += 2
             self._add(self._accepted, transport.backlogs[port].popleft())
             self._news.append(Accepted(self._accepted, port, source, segment.source_port))
+            if self._lingering[port]:
+                self._streams[self._accepted].keeps_port = True
+                self._to_gateway(PortUse(self._launch.service, port, 1))
             if port in self._hidden and self._launch.is_for_trio:
                 self._hidden.remove(port)
                 self._effects.append(Note(f"accepts {source}, but a real server would not: {_hint(port)}"))
         if (stream := self._by_connection.get(connection)) is not None:
-            stream.report(self._news)
+            self._report(stream)
+
+    def _report(self, stream: Stream) -> None:
+        if stream.connection.unread:
+            self._just_read = stream.connection
+        stream.report(self._news)
 
     def receive_datagram(self, source: str, packet: Datagram, now: int) -> None:
         if (False, packet.target_port) in self._ports:
@@ -262,6 +337,8 @@ class Network:
         """Take a message of the switchboard."""
         if type(message) is Dialled:
             self._on_dialled(message)
+        elif type(message) is PortBusy:
+            self._time_wait[message.port] = TimeWait(message.port, now + message.duration)
         elif type(message) is ServerAdded:
             self._servers[message.server] = None
             self._news.append(Host(message.server, message.address))
@@ -274,6 +351,8 @@ class Network:
             if isinstance(message, Written):
                 self._news.append(Bytes(line.stream, message.data))
                 self._activity.replies += 1
+                if message.data.startswith(b"-LOADING Redis"):
+                    self.note_pitfall(pitfalls.loading(self._launch.node))
         else:  # The gateway has hung up or aborted, or the switchboard has reset the connection.
             del self._connected[line.connection]
             self._news.append(End(line.stream) if type(message) is HungUp else Broken(line.stream, errno.ECONNRESET))
@@ -315,6 +394,7 @@ class Network:
     def flush(self, now: int) -> int | None:
         """Send what can be sent. Returns the first time at which `check_timeouts` may have new work."""
         touched, self._touched, retry_at = self._touched, {}, None
+        self._just_read = None
         self._effects += self.transport.output(now, touched)
         for connection in touched:
             if (stream := self._by_connection.get(connection)) is not None:

@@ -103,6 +103,22 @@ class Listens(Record, frozen=True):
     is_tcp: bool
 
 
+class PortUse(Record, frozen=True):
+    """Tells the switchboard that a port without `SO_REUSEADDR` has one connection more or less."""
+
+    service: str
+    port: int
+    change: int
+    closes_first: bool = False
+
+
+class PortBusy(Record, frozen=True):
+    """Tells a machine that has booted for how long an earlier connection keeps a port in use (us)."""
+
+    port: int
+    duration: int
+
+
 class Directory(Record, frozen=True):
     """All such addresses, as in `calls.Neighbours`. The switchboard tells them to each program's machine."""
 

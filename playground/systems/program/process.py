@@ -7,6 +7,7 @@ program was asked, and asks a new process all of them again when it is first nee
 from __future__ import annotations
 
 import os
+import shlex
 from typing import Any
 
 from nodes.world import Unsimulable
@@ -17,6 +18,7 @@ from playground.io.errors import BadInput
 from playground.io.python_sources import is_own
 from playground.io.run_limits import EndlessTurn, TooMuchMemory, TooMuchOutput, memory_limit
 from playground.session.debugging import DEBUGGING, Debugging
+from playground.session.plugin.catalogue import BUILT_IN
 from playground.systems.program.calls import (
     EPOCH,
     Debug,
@@ -39,6 +41,8 @@ from playground.systems.program.flood import Flood
 START = "playground.systems.program.runtime.start"
 SCHEDULER = os.path.join("runtime", "scheduler.py")
 """The file in which all threads wait but the one that runs."""
+SERVED_TO = {"confluent_kafka": {9092: "broker"}}
+"""By a client library that cannot be simulated: what it needs, as in `Launch.served`."""
 HASTE = 0.05
 """A program that has exceeded a limit gets only this share of its time in the same function. Otherwise each node
 of each run that shrinks the failure would spin for seconds."""
@@ -129,6 +133,8 @@ class Process:
     def refusal(self, why: Refuse) -> Refused:
         """The error that names the program and its node, and then the reason and the remedy."""
         remedy = f"; {why.remedy}" if why.remedy else ""
+        if why.remedy == ALTERNATIVE and (command := _serve_command(self._launch, why.library)):
+            remedy = f"; to test it in real time, run: {command}"
         refused = Refused(f"{script_of(self._launch.arguments)} on {self._launch.node} {why.reason}{remedy}")
         refused.reason = why.reason
         return refused
@@ -167,9 +173,18 @@ class Process:
         if TooMuchOutput.__name__ in stuck.output:
             return f"{sentence(TooMuchOutput())}{where}"
         reason = f"has run for {self._launch.compute_limit / 1e6:g} s without waiting{where}"
-        has_threads = len(stuck.stacks) > 1
-        if has_threads and self._launch.is_piped:  # In real time, another thread may end the loop.
-            raise self.refusal(Refuse(f"{reason}, so virtual time cannot pass"))
+        if len(stuck.stacks) > 1:  # In real time, another thread may end the loop.
+            advice = 'if it waits for one there, add time.sleep(0.01) to the loop, and otherwise raise "compute_limit"'
+            raise self.refusal(Refuse(f"{reason}, so virtual time cannot pass and no other thread can run", advice))
         remedy = "add --real-time" if self._launch.is_piped else 'raise the setting "compute_limit"'
-        advice = "a loop that waits for another thread must sleep" if has_threads else f"if it needs longer, {remedy}"
-        return sentence(EndlessTurn(f"it {reason}; {advice}"))
+        return sentence(EndlessTurn(f"it {reason}; if it needs longer, {remedy}"))
+
+
+def _serve_command(launch: Launch, library: str) -> str:
+    """The command that runs the program against real ports; empty unless it is known which system it needs."""
+    served = SERVED_TO.get(library, launch.served)
+    services = {*served.values()}
+    if len(services) != 1 or not services <= {*BUILT_IN} or "::" in launch.arguments[0]:
+        return ""
+    words = launch.arguments if launch.command else ("python", *launch.arguments)
+    return f"playground serve {services.pop()} --port {min(served)} --chaos leaders -- {shlex.join(words)}"

@@ -34,7 +34,18 @@ from playground.session.plugin.registry import system_of
 from playground.systems.program.calls import EPOCH
 from playground.systems.program.cluster import addresses, served
 from playground.systems.program.disk import JOURNAL, power_loss
-from playground.systems.program.packets import Dial, Dialled, Directory, Knock, LineProbe, Listens, Reset, ServerAdded
+from playground.systems.program.packets import (
+    Dial,
+    Dialled,
+    Directory,
+    Knock,
+    LineProbe,
+    Listens,
+    PortUse,
+    Reset,
+    ServerAdded,
+)
+from playground.systems.program.time_wait import BusyPorts
 from playground.systems.program.transport import Transport
 
 if TYPE_CHECKING:
@@ -95,6 +106,8 @@ class Switchboard:
         """By service, and by address, port and whether it is for TCP: the node that has last bound it."""
         self._informed: dict[tuple[str, str], Machine] = {}
         """By node and service: the machine that knows these ports."""
+        self._busy: dict[str, dict[str, BusyPorts]] = {}
+        """By node and service."""
 
     def carry(self, node: str, message: Record) -> None:
         """Take what a program or a gateway on this node has written to a connection."""
@@ -108,6 +121,9 @@ class Switchboard:
         elif type(message) is Listens:
             self._register(node, message)
             return
+        elif type(message) is PortUse:
+            self._busy.setdefault(node, {}).setdefault(message.service, BusyPorts()).take(message, self._world.now)
+            return
         elif (found := self._wires.get(getattr(message, "connection", 0))) is not None:
             wire = found
             is_from_program = type(message) in (SocketData, SocketEnded, SocketReset, LineProbe)
@@ -120,6 +136,7 @@ class Switchboard:
         """Act on a change of nodes or links."""
         if isinstance(fault, Kill | PowerLoss | Restart):
             self._end_life(fault)
+            self._keep_ports_busy(fault)
         for wire in list(self._wires.values()):
             self._follow(wire)
         self._hand_out_directories()
@@ -161,6 +178,14 @@ class Switchboard:
                         if each.peer.node == node.name:
                             reset = Reset(each.peer.port, each.port, each.number)
                             self._world.send_for(node, service, Send(peer.name, reset))
+
+    def _keep_ports_busy(self, fault: Kill | PowerLoss | Restart) -> None:
+        if type(fault) is PowerLoss:
+            self._busy.pop(fault.node, None)
+        for service, ports in self._busy.get(fault.node, {}).items():
+            ports.kill(self._world.now)
+            for each in ports.remaining(self._world.now) if type(fault) is Restart else ():
+                self._tell(fault.node, service, each)
 
     def _has_no_power(self, name: str) -> bool:
         node = self._world.nodes[name]

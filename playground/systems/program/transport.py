@@ -105,6 +105,10 @@ class Connection:
 
     # ------------------------------------------------------------ receiving
 
+    def is_next(self, segment: Segment) -> bool:
+        """Whether it continues the stream, and so is neither a duplicate nor early."""
+        return segment.place == self._expected
+
     def receive(self, segment: Segment, now: int) -> None:
         """Take a segment from the peer."""
         if type(segment) is Reset:

@@ -142,7 +142,7 @@ class RedisServerGateway(Gateway[ClientConnection]):
             self._sockets.write(connection.tcp, packed((self.epoch, words)))
 
     def is_failure(self, reply: bytes) -> bool:
-        return reply.startswith((b"-READONLY", b"-NOREPLICAS", b"-UNBLOCKED"))
+        return reply.startswith((b"-READONLY", b"-NOREPLICAS", b"-UNBLOCKED", b"-LOADING"))
 
     # ------------------------------------------------------------ replies
 

@@ -47,11 +47,14 @@ from playground.systems.redis_server.process import EngineProcess
 from playground.systems.redis_server.sockets import RETRANSMIT, Sockets
 from playground.systems.redis_server.views import RedisView
 
+LOADED = "loaded"
 DUE = "due"
 """The timer for the next key that expires, or the next blocked client that times out."""
 TCP_KEEPALIVE = 300 * SECOND
 """Redis' default. It then probes three times, a third of this time apart."""
 LONGEST_WAIT = 3_600 * SECOND
+SLOW_RESTARTS, LONGEST_LOADING = 0.5, 1 * SECOND
+"""Redis accepts connections before it has read its data. So many restarts take a noticeable time for that."""
 
 
 class RealClient:
@@ -72,7 +75,10 @@ class SimulatedClient:
 class RedisServer(WallClock):
     """The engine's process starts with the first request, so a replica usually has none."""
 
-    def __init__(self, name: str, nodes: tuple[str, ...], settings: RedisSettings, seed: str = "") -> None:
+    def __init__(
+        self, name: str, nodes: tuple[str, ...], settings: RedisSettings, seed: str = "", loads_slowly: bool = False
+    ) -> None:
+        self._loads_slowly, self._is_loading = loads_slowly, False
         self._name, self._nodes, self._settings, self._seed = name, nodes, settings, seed
         self._effects: list[Effect] = []
         self._orders: Orders = []
@@ -139,11 +145,17 @@ class RedisServer(WallClock):
         self._sockets = Sockets(RandomStream(self._seed, "network"), self._effects)
         self.transport.backlogs[PORT] = deque()
         self._booted_at = now
+        rng = RandomStream(self._seed, "loading")
+        if self._loads_slowly and len(self.replication.log) and rng.random() < SLOW_RESTARTS:
+            self._effects.append(SetTimer(LOADED, 1, LONGEST_LOADING))
+            self._is_loading = True
 
     def _on_timer(self, name: str, now: int) -> bool:
         """Returns whether the engine has something to do."""
         if name in TIMERS:
             self._state.on_timer(name)
+        elif name == LOADED:
+            self._is_loading = False
         elif name == RETRANSMIT:
             for each in self._sockets.on_timer(now):
                 self._read(each)
@@ -175,7 +187,7 @@ class RedisServer(WallClock):
         peer = f"{connection.peer.node}:{connection.peer.port}"
         for epoch, words in client.unpacker.take(connection.unread, tuple[int, list[bytes]]):
             self.epoch = epoch
-            self._orders.append(Run(client.number, peer, words))
+            self._orders.append(Run(client.number, peer, words, self._is_loading))
         if connection.has_peer_ended or connection.error:
             self._orders.append(Close(client.number))
 

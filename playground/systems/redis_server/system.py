@@ -53,7 +53,9 @@ class RedisMachines(Machines):
 
     def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
         is_server = isinstance(factory, partial) and factory.func is RedisServer
-        return partial(factory, seed=f"{seed} {service.name}") if is_server else factory  # type: ignore[call-arg]
+        loads_slowly = any(getattr(each.settings, "runtime_edition", 1) > 1 for each in spec.services)
+        options = {"seed": f"{seed} {service.name}", "loads_slowly": loads_slowly}
+        return partial(factory, **options) if is_server else factory
 
 
 class RedisRequests(Requests):

@@ -253,6 +253,8 @@ class SimulatedProgram(Guest):
                 self._take_output(data, turn)
             case calls.Print(_, line):
                 self._take_log(line, turn)
+            case calls.Switched():
+                turn.log.append(call.sentence)
             case calls.Unread():
                 turn.has_unread = True
             case calls.Raised():

@@ -11,6 +11,7 @@ from itertools import count
 from typing import Any
 
 from playground.systems.program.calls import Launch
+from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.scheduler import SCHEDULER, never
 from playground.systems.program.runtime.stand_ins import remove, replace
 
@@ -21,11 +22,24 @@ FREE_READINGS = 5_000
 
 _readings, _read_at = count(), 0
 _readings_differ, _latest = False, -1
-"""Computing takes no time here, but on a real computer it does, and nodes make their unique ids from that."""
+"""In the first edition, only the readings of Maelstrom's nodes differ."""
+_processor_readings = count(1)
 
 
 def _count_reading() -> int:
-    """Returns the microseconds by which this reading is ahead of the node's clock."""
+    """Returns the microseconds by which this reading is ahead of the node's clock.
+
+    Computing takes no time here. On a real computer it does, and programs divide by it or make unique ids from it.
+    """
+    if EDITION.is_first:
+        return _count_in_first_edition()
+    if SCHEDULER.shown - SCHEDULER.now >= FREE_READINGS:
+        SCHEDULER.pause()
+    SCHEDULER.shown += 1
+    return SCHEDULER.shown - SCHEDULER.now
+
+
+def _count_in_first_edition() -> int:
     global _readings, _read_at, _latest
     if _read_at != SCHEDULER.now:
         _readings, _read_at = count(), SCHEDULER.now
@@ -55,6 +69,15 @@ def wall() -> float:
 def wall_ns() -> int:
     lead = _count_reading()
     return (SCHEDULER.wall + lead) * 1_000
+
+
+def _processor_time_ns() -> int:
+    since_boot = monotonic_ns() - UPTIME * 1_000
+    return since_boot if EDITION.is_first else (SCHEDULER.spun + next(_processor_readings)) * 1_000
+
+
+def _processor_time() -> float:
+    return monotonic() - UPTIME / 1e6 if EDITION.is_first else _processor_time_ns() / 1e9
 
 
 def sleep(seconds: float) -> None:
@@ -87,8 +110,8 @@ def install() -> None:
         replace(time, name, monotonic)
         replace(time, f"{name}_ns", monotonic_ns)
     for name in ("process_time", "thread_time"):
-        replace(time, name, lambda: monotonic() - UPTIME / 1e6)
-        replace(time, f"{name}_ns", lambda: monotonic_ns() - UPTIME * 1_000)
+        replace(time, name, _processor_time)
+        replace(time, f"{name}_ns", _processor_time_ns)
     replace(time, "time", wall)
     replace(time, "time_ns", wall_ns)
     replace(time, "sleep", sleep)
@@ -106,6 +129,5 @@ def install() -> None:
 
 
 def begin(launch: Launch) -> None:
-    """Other programs keep the clocks with which their runs were recorded."""
     global _readings_differ
     _readings_differ = launch.is_piped

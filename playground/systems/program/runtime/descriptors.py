@@ -10,10 +10,12 @@ from collections.abc import Callable
 from itertools import count
 from typing import Any
 
+from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.stand_ins import failure, remove, replace, would_block
+from playground.systems.program.runtime.switches import at_io
 
-READABLE, WRITABLE, FAILED, HUNG_UP = 1, 4, 8, 16
+READABLE, WRITABLE, FAILED, HUNG_UP, PEER_ENDED = 1, 4, 8, 16, 0x2000
 """As `select.POLLIN` and its like."""
 FIRST = 10_000
 """No real descriptor has such a number, so code in C that is given one gets an error."""
@@ -27,6 +29,8 @@ class Description:
     """
 
     kind = stat.S_IFIFO
+    switches_threads = True
+    """Whether `os.read` and `os.write` may. Beneath a buffer in C they must not, because that holds a real lock."""
 
     def __init__(self) -> None:
         self.events = 0
@@ -42,8 +46,18 @@ class Description:
     def status(self) -> os.stat_result:
         return status(self.kind | 0o600, 0, 0, SCHEDULER.wall)
 
+    def change_mode(self, mode: int) -> None:
+        """Only files keep their permissions."""
+
     def release(self) -> None:
         """The last descriptor has been closed."""
+
+    def drop(self) -> None:
+        """Give up one reference."""
+        self.references -= 1
+        if not self.references:
+            _locks.pop(self, None)
+            self.release()
 
     def until(self, events: int, timeout: float | None) -> None:
         """Wait for one of these events. Raises what a socket with this `timeout` would."""
@@ -52,10 +66,18 @@ class Description:
         if timeout == 0:
             SCHEDULER.poll(lambda: None)  # The caller may be trying in a loop.
             raise would_block()
-        if not SCHEDULER.wait(lambda: self.events & events or not self.references, timeout):
-            raise TimeoutError("timed out")
+        if EDITION.is_first:
+            is_ready = SCHEDULER.wait(lambda: self.events & events or not self.references, timeout)
+        else:
+            self.references += 1  # On Linux a call keeps its socket open, so another thread's `close` does not wake it.
+            try:
+                is_ready = SCHEDULER.wait(lambda: self.events & events, timeout)
+            finally:
+                self.drop()
         if not self.references:
             raise failure(errno.EBADF)
+        if not is_ready:
+            raise TimeoutError("timed out")
 
 
 def status(mode: int, number: int, size: int, changed_at: int) -> os.stat_result:
@@ -64,10 +86,15 @@ def status(mode: int, number: int, size: int, changed_at: int) -> os.stat_result
     for name in ("st_atime", "st_mtime", "st_ctime"):
         more |= {name: changed_at / 1e6, f"{name}_ns": changed_at * 1_000}
     known = {name: value for name, value in more.items() if hasattr(os.stat_result, name)}
-    return os.stat_result((mode, number, 0, 1, 0, 0, size, *[changed_at // 1_000_000] * 3), known)
+    owner = 0, 0
+    if sys.platform != "win32" and not EDITION.is_first:
+        owner = os.getuid(), os.getgid()
+    return os.stat_result((mode, number, 0, 1, *owner, size, *[changed_at // 1_000_000] * 3), known)
 
 
 TABLE: dict[int, Description] = {}
+_locks: dict[Description, tuple[int, bool]] = {}
+"""By holder of an `flock`: the inode, and whether the lock is exclusive."""
 
 
 def add(description: Description) -> int:
@@ -87,9 +114,7 @@ def find(number: int) -> Description:
 def close(number: int) -> None:
     description = find(number)
     del TABLE[number]
-    description.references -= 1
-    if not description.references:
-        description.release()
+    description.drop()
 
 
 def duplicate(number: int) -> int:
@@ -120,6 +145,19 @@ def for_descriptors(owner: object, name: str, simulated: Callable[..., Any]) -> 
     replace(owner, name, either)
 
 
+def _read(description: Description, size: int) -> bytes:
+    if description.switches_threads and description.kind == stat.S_IFREG:
+        at_io()
+    return description.read(size)
+
+
+def _write(description: Description, data: Any) -> int:
+    written = description.write(bytes(data))
+    if description.switches_threads:
+        at_io()
+    return written
+
+
 def _set_blocking(description: Description, is_blocking: bool) -> None:
     description.is_blocking = is_blocking
 
@@ -148,10 +186,25 @@ def _install_fcntl() -> None:
     def no_terminal(*arguments: object) -> None:
         raise failure(errno.ENOTTY)
 
+    def flock(file: Any, operation: int) -> None:
+        if EDITION.is_first or (description := TABLE.get(number_of(file))) is None:
+            return
+        _locks.pop(description, None)
+        if operation & fcntl.LOCK_UN:
+            return
+        inode, is_exclusive = description.status().st_ino, bool(operation & fcntl.LOCK_EX)
+
+        def is_free() -> bool:
+            return not any(other == inode and (is_exclusive or excludes) for other, excludes in _locks.values())
+
+        if not SCHEDULER.wait(is_free, 0 if operation & fcntl.LOCK_NB else None):
+            raise would_block()
+        _locks[description] = inode, is_exclusive
+
     for_descriptors(fcntl, "fcntl", control)
     for_descriptors(fcntl, "ioctl", no_terminal)
-    # A node has one process, so no other can hold a lock on a file.
-    replace(fcntl, "flock", lambda *arguments: None)
+    replace(fcntl, "flock", flock)
+    # These locks belong to a process, and a node has only one.
     replace(fcntl, "lockf", lambda *arguments: None)
 
 
@@ -160,15 +213,16 @@ def install() -> None:
     replace(os, "close", lambda number: close(number) if number >= FIRST or number in TABLE else real_close(number))
     replace(os, "dup2", _dup2)
     for_descriptors(os, "dup", add)
-    for_descriptors(os, "read", lambda description, size: description.read(size))
-    for_descriptors(os, "write", lambda description, data: description.write(bytes(data)))
-    for_descriptors(os, "writev", lambda description, parts: description.write(b"".join(parts)))
+    for_descriptors(os, "read", _read)
+    for_descriptors(os, "write", _write)
+    for_descriptors(os, "writev", lambda description, parts: _write(description, b"".join(parts)))
     for_descriptors(os, "fstat", lambda description: description.status())
     for_descriptors(os, "isatty", lambda description: False)
     for_descriptors(os, "get_blocking", lambda description: description.is_blocking)
     for_descriptors(os, "set_blocking", _set_blocking)
     for_descriptors(os, "get_inheritable", lambda description: False)
-    for name in ("set_inheritable", "fchmod", "fchown", "posix_fadvise", "lockf"):
+    for name in ("set_inheritable", "fchown", "posix_fadvise", "lockf"):
         for_descriptors(os, name, lambda *arguments: None)
+    for_descriptors(os, "fchmod", lambda description, mode: description.change_mode(mode))
     remove(os, "sendfile", "splice", "copy_file_range", "eventfd", "memfd_create", "pidfd_open", "timerfd_create")
     _install_fcntl()

@@ -12,6 +12,7 @@ from playground.systems.program.runtime import output
 from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.grpc import stubs
 from playground.systems.program.runtime.scheduler import SCHEDULER
+from playground.systems.program.runtime.stand_ins import GAP, REMOVED
 
 
 class NotSimulated(ModuleNotFoundError):
@@ -28,11 +29,13 @@ def end(failure: str = "") -> NoReturn:
     SCHEDULER.finish(Exit(failure))
 
 
-def refuse(action: str, where: str = "", remedy: str = "", needs_another_process: bool = False) -> NoReturn:
+def refuse(
+    action: str, where: str = "", remedy: str = "", needs_another_process: bool = False, library: str = ""
+) -> NoReturn:
     """End the run. `action` follows the program's name, as in "starts a subprocess"."""
     output.finish()
     reason = f"{action}{where or here()}, which cannot be simulated"
-    SCHEDULER.finish(Refuse(reason, remedy or ALTERNATIVE, needs_another_process))
+    SCHEDULER.finish(Refuse(reason, remedy or ALTERNATIVE, needs_another_process, library))
 
 
 def here() -> str:
@@ -51,11 +54,24 @@ def described(error: BaseException) -> str:
 
 
 def refuse_if_needed(error: BaseException) -> None:
-    """End the run if nobody has caught the import of a library that cannot be simulated, or of missing stubs."""
+    """End the run if nobody has caught an error that is due to a gap in the simulation, or to missing stubs."""
     first = first_of(error)
     for each in (first, first.__cause__):
         if isinstance(each, NotSimulated):
-            refuse(each.action, place(frames_of(first)))
+            refuse(each.action, place(frames_of(first)), library=each.name or "")
+        if each is not None and not EDITION.is_first and (action := _gap_behind(each)):
+            refuse(action, place(frames_of(first)))
     if not EDITION.is_first and (refusal := stubs.refusal_for(first, frames_of(first))):
         output.finish()
         SCHEDULER.finish(refusal)
+
+
+def _gap_behind(error: BaseException) -> str:
+    """What the program does that would have worked on Linux; empty if the error is its own."""
+    for module, name in REMOVED:
+        is_missing = isinstance(error, AttributeError) and error.obj is sys.modules.get(module) and error.name == name
+        if is_missing or (isinstance(error, ImportError) and error.name == module and repr(name) in str(error)):
+            return f"uses {module}.{name}"
+    if isinstance(error, TypeError) and "FileMapping" in str(error):  # Only the text names the type that was refused.
+        return "uses the mmap of a file of its node as a buffer"
+    return str(vars(error).get(GAP, ""))

@@ -8,13 +8,25 @@ from __future__ import annotations
 import _socket
 import errno
 import stat
+import struct
 import sys
-from _socket import AF_INET, IPPROTO_TCP, SO_KEEPALIVE, SOCK_DGRAM, SOCK_STREAM, SOL_SOCKET
+from _socket import (
+    AF_INET,
+    IPPROTO_TCP,
+    SO_KEEPALIVE,
+    SO_RCVTIMEO,
+    SO_REUSEADDR,
+    SO_SNDTIMEO,
+    SOCK_DGRAM,
+    SOCK_STREAM,
+    SOL_SOCKET,
+)
 from collections import deque
 from itertools import count
 from typing import Any
 
 from playground.systems.program.calls import (
+    TIME_WAIT,
     WINDOW,
     Accepted,
     Broken,
@@ -29,17 +41,24 @@ from playground.systems.program.calls import (
     Port,
     Room,
     SetKeepAlive,
+    StillInUse,
+    TimeWait,
     Used,
 )
-from playground.systems.program.runtime.descriptors import FAILED, HUNG_UP, READABLE, WRITABLE, Description
+from playground.systems.program.runtime.descriptors import FAILED, HUNG_UP, PEER_ENDED, READABLE, WRITABLE, Description
+from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.names import ANY, BROADCAST, HOSTS, LOOPBACK, Address, is_loopback
+from playground.systems.program.runtime.redirection import REDIRECTION
 from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.stand_ins import failure
+from playground.systems.program.runtime.stand_ins import failure, would_block
 
 EPHEMERAL = range(32_768, 61_000)
 LARGEST_DATAGRAM = 65_507
 MOST_DATAGRAMS = 1_024
 """How many may wait to be read. Later ones are dropped."""
+LOOPBACK_BUFFERS = 2 << 20
+"""Roughly the bytes that Linux takes on a loopback connection whose peer does not read."""
+SO_REUSEPORT = getattr(_socket, "SO_REUSEPORT", -1)
 MOST_USED = 200
 """How many addresses that the program tries to reach are told to the machine."""
 KEEP_ALIVE = {
@@ -50,8 +69,10 @@ KEEP_ALIVE = {
 }
 """The options of the keep-alive, with Linux's defaults: whether it is on, two times in seconds, and a count."""
 
-_bound: dict[tuple[int, int | str], Endpoint] = {}
+_bound: dict[tuple[int, int | str], list[Endpoint]] = {}
 """By type, and by port or the path of a Unix socket."""
+_time_wait: dict[int, int] = {}
+"""By port: until when a closed connection keeps it in use."""
 _streams: dict[int, Stream] = {}
 """The streams to other nodes, by their numbers."""
 _stream_numbers = count(1, 2)
@@ -75,7 +96,7 @@ class Endpoint(Description):
         self.error = 0
         self._place: int | str = 0
         """Its key in `_bound`, once it has one."""
-        self._is_exposed = False
+        self.is_exposed = False
         """Whether the machine has opened its port to other nodes."""
 
     def bind(self, address: Any) -> None:
@@ -89,15 +110,56 @@ class Endpoint(Description):
                 raise OverflowError("bind(): port must be 0-65535.")
             address = host, address[1] or self._free_port()
         place = address[1] if self.family == AF_INET else address
-        if (self.type, place) in _bound:
+        if not all(self._can_share(address, other) for other in _bound.get((self.type, place), ())):
             raise failure(errno.EADDRINUSE)
-        self.local, self._place, _bound[self.type, place] = address, place, self
+        if self.type == SOCK_STREAM and _time_wait.get(place, 0) > SCHEDULER.now:
+            SCHEDULER.calls.append(StillInUse(place))
+            raise failure(errno.EADDRINUSE)
+        self.local, self._place = address, place
+        _bound.setdefault((self.type, place), []).insert(0, self)
+
+    def is_set(self, option: int) -> bool:
+        value = self.options.get((SOL_SOCKET, option), 0)
+        return any(value) if isinstance(value, bytes) else bool(value)
+
+    def _can_share(self, address: Any, other: Endpoint) -> bool:
+        """Whether it can be bound beside another endpoint with the same port or path."""
+        if EDITION.is_first:
+            return False
+        if self.family != AF_INET:
+            return not address.startswith("\0")  # It is the file that keeps a path in use.
+        if address[0] != other.local[0] and ANY not in (address[0], other.local[0]):
+            return True
+        options = (SO_REUSEPORT, SO_REUSEADDR) if self.type == SOCK_DGRAM else (SO_REUSEPORT,)
+        return any(self.is_set(option) and other.is_set(option) for option in options)
+
+    @property
+    def _lingers(self) -> bool:
+        """Whether the connections that it accepts keep its port in use after their end."""
+        is_tcp = self.type == SOCK_STREAM and self.family == AF_INET
+        return is_tcp and not (EDITION.is_first or self.is_set(SO_REUSEADDR) or self.is_set(SO_REUSEPORT))
+
+    def until(self, events: int, timeout: float | None) -> None:
+        """Without a timeout of Python's, those of the kernel count: `O_NONBLOCK`, `SO_RCVTIMEO` and `SO_SNDTIMEO`."""
+        option = SO_RCVTIMEO if events == READABLE else SO_SNDTIMEO
+        if timeout is not None or EDITION.is_first:
+            super().until(events, timeout)
+        elif not (self.is_blocking and self.is_set(option)):
+            super().until(events, None if self.is_blocking else 0)
+        else:
+            value = self.options[SOL_SOCKET, option]  # Windows takes milliseconds.
+            seconds, microseconds = struct.unpack("ll", value) if isinstance(value, bytes) else (0, value * 1_000)
+            try:
+                super().until(events, seconds + microseconds / 1e6)
+            except TimeoutError:
+                raise would_block() from None
 
     def _free_port(self) -> int:
         first = SCHEDULER.rng.randrange(len(EPHEMERAL))
         for step in range(len(EPHEMERAL)):
             port = EPHEMERAL[(first + step) % len(EPHEMERAL)]
-            if (self.type, port) not in _bound and HOSTS.may_pick(port, self.type == SOCK_STREAM):
+            is_free = (self.type, port) not in _bound and _time_wait.get(port, 0) <= SCHEDULER.now
+            if is_free and HOSTS.may_pick(port, self.type == SOCK_STREAM):
                 return port
         raise failure(errno.EADDRNOTAVAIL)
 
@@ -116,9 +178,9 @@ class Endpoint(Description):
         return HOSTS.neighbour_at(*address, self.type == SOCK_STREAM)
 
     def _expose(self) -> None:
-        if self.family == AF_INET and not HOSTS.is_private(self.local[0]) and not self._is_exposed:
-            self._is_exposed = True
-            SCHEDULER.calls.append(Port(self.local[1], self.type == SOCK_STREAM, True))
+        if self.family == AF_INET and not HOSTS.is_private(self.local[0]) and not self.is_exposed:
+            self.is_exposed = True
+            SCHEDULER.calls.append(Port(self.local[1], self.type == SOCK_STREAM, True, self._lingers))
 
     def _source_for(self, host: str) -> Address:
         """The own address, as the peer at `host` sees it."""
@@ -130,17 +192,24 @@ class Endpoint(Description):
     def _neighbour(self, address: Any) -> Any:
         """The endpoint of this node that is bound to the address."""
         if self.family != AF_INET:
-            return _bound.get((self.type, address))
-        found = _bound.get((self.type, address[1]))
+            return next(iter(_bound.get((self.type, address), ())), None)
+        found = _bound.get((self.type, address[1]), ())
         host = LOOPBACK if address[0] == ANY else address[0]
-        return found if found is not None and (found.local[0] in (ANY, host) or HOSTS.has_one_interface) else None
+        return next((each for each in found if each.local[0] in (ANY, host) or HOSTS.has_one_interface), None)
 
     def release(self) -> None:
         self.events = 0
         if self._place:
-            del _bound[self.type, self._place]
-        if self._is_exposed:
+            _bound[self.type, self._place].remove(self)
+            if not _bound[self.type, self._place]:
+                del _bound[self.type, self._place]
+        if self.is_exposed and _exposed(self.type, self.local[1]) is None:
             SCHEDULER.calls.append(Port(self.local[1], self.type == SOCK_STREAM, False))
+
+
+def _exposed(type: int, port: int) -> Endpoint | None:
+    """The endpoint that other nodes reach at this port."""
+    return next((each for each in _bound.get((type, port), ()) if each.is_exposed), None)
 
 
 class Stream(Endpoint):
@@ -159,6 +228,7 @@ class Stream(Endpoint):
         """The machine's name for it, if it leads to another node."""
         self.is_established = self.is_ending = self.has_peer_ended = self.is_released = self.resets = False
         self._room, self._taken = WINDOW, 0
+        self._keeps_port = False
         self.events = WRITABLE | HUNG_UP
 
     def refresh(self) -> None:
@@ -170,6 +240,8 @@ class Stream(Endpoint):
             self.events = READABLE if self.unread or self.has_peer_ended else 0
             if self._room > 0 or self.is_ending:
                 self.events |= WRITABLE
+            if self.has_peer_ended and not EDITION.is_first:
+                self.events |= PEER_ENDED
         else:
             self.events = READABLE if self.backlog else 0
 
@@ -207,15 +279,15 @@ class Stream(Endpoint):
     def connect(self, address: Any) -> None:
         """Begin to connect. It has succeeded or failed when the stream is writable."""
         if self.family == AF_INET:
-            address = HOSTS.address_of(address[0]), address[1]
-            self._tell_of(address, is_bound=False)
-            node = self._node_on_shared_host(address) or HOSTS.node_at(address[0])
+            address = HOSTS.address_of(*address), address[1]
+            node, port = self._route(address)
+            self._size_buffers(address)
             self.local = self._source_for(address[0])
-            if node != HOSTS.own and HOSTS.is_private(self.local[0]):
+            if node != HOSTS.own and HOSTS.is_private(self.local[0]) and HOSTS.node_at(address[0]) != HOSTS.own:
                 raise failure(errno.EINVAL)
         self.peer = address
         if self.family == AF_INET and node != HOSTS.own:
-            self._dial(node, address[1])
+            self._dial(node, port)
         elif (listener := self._neighbour(address)) is not None and listener.backlog is not None:
             accepted = Stream(self.family)
             accepted.local, accepted.peer = address, self.local
@@ -226,6 +298,25 @@ class Stream(Endpoint):
         else:
             self.error = errno.ECONNREFUSED if self.family == AF_INET or listener else errno.ENOENT
         self.refresh()
+
+    def _route(self, address: Address) -> tuple[str, int]:
+        """The node and the port to which an address leads. Raises OSError."""
+        host, port = address
+        node = self._node_on_shared_host(address) or HOSTS.node_at(host)
+        if node == HOSTS.own:
+            is_vacant = self._neighbour(address) is None and port not in _forwarded and (port, True) not in HOSTS.bound
+        else:
+            is_vacant = not node or REDIRECTION.is_closed(node, port)
+        if is_vacant and (target := REDIRECTION.target(HOSTS.asked_as.get(host, host), port)):
+            return target
+        self._tell_of(address, is_bound=False)
+        if not node:
+            raise failure(errno.ENETUNREACH)
+        return node, port
+
+    def _size_buffers(self, peer: Any) -> None:
+        if self.family == AF_INET and is_loopback(peer[0]) and not EDITION.is_first:
+            self._room = LOOPBACK_BUFFERS
 
     def _dial(self, node: str, port: int) -> None:
         _streams.pop(self.number, None)  # An earlier attempt has failed.
@@ -253,6 +344,8 @@ class Stream(Endpoint):
         """Add a connection to the backlog of this listener."""
         assert self.backlog is not None, "It listens."
         self.backlog.append(accepted)
+        accepted._size_buffers(accepted.peer)
+        accepted._keeps_port = self._lingers
         self.refresh()
 
     # ------------------------------------------------------------ bytes
@@ -266,7 +359,7 @@ class Stream(Endpoint):
             self.until(READABLE, timeout)
         unread = self.unread
         if not unread and not self.has_peer_ended:
-            raise failure(self.error or errno.ENOTCONN)
+            raise failure(self._take_error() or errno.ENOTCONN)
         data = bytes(unread) if len(unread) <= size else bytes(unread[:size])
         if not peeks:
             del unread[:size]
@@ -276,6 +369,13 @@ class Stream(Endpoint):
             if not (unread or self.has_peer_ended or self.error):
                 self.events &= ~READABLE
         return data
+
+    def _take_error(self) -> int:
+        """Linux reports why a connection broke only once. After that, reads find its end and writes a broken pipe."""
+        error = self.error
+        if error and self.is_established and not EDITION.is_first:
+            self.error, self.has_peer_ended = errno.EPIPE, True
+        return error
 
     def _make_room(self) -> None:
         if self.twin is not None:
@@ -293,7 +393,7 @@ class Stream(Endpoint):
         if not self.events & WRITABLE:
             self.until(WRITABLE, timeout)
         if self.error or self.is_ending or not self.is_established:
-            raise failure(self.error or errno.EPIPE)
+            raise failure(self._take_error() or errno.EPIPE)
         if type(data) is not bytes or len(data) > self._room:
             data = bytes(memoryview(data).cast("B")[: self._room])
         if self.twin is None:
@@ -329,7 +429,12 @@ class Stream(Endpoint):
         self.refresh()
         self.events |= READABLE
 
+    def _enter_time_wait(self) -> None:
+        if self._keeps_port and not (self.has_peer_ended or self.error):
+            _time_wait[self.local[1]] = SCHEDULER.now + TIME_WAIT
+
     def end_writing(self) -> None:
+        self._enter_time_wait()
         if not self.is_ending and self.twin is not None:
             self.twin.end_reading()
         elif not self.is_ending:
@@ -345,6 +450,8 @@ class Stream(Endpoint):
         """Bytes that stay unread turn the close into a reset (RFC 2525)."""
         super().release()
         self.is_released, is_reset = True, self.resets or bool(self.unread)
+        if not is_reset:
+            self._enter_time_wait()
         for each in self.backlog or ():
             each.resets = True
             each.release()
@@ -427,7 +534,7 @@ def _on_accepted(news: Accepted) -> None:
     accepted.number, accepted.is_established = news.stream, True
     accepted.local, accepted.peer = (HOSTS.address, news.port), HOSTS.source(news.node, news.peer_port, is_tcp=True)
     accepted.refresh()
-    listener = _bound.get((SOCK_STREAM, news.port))
+    listener = _exposed(SOCK_STREAM, news.port)
     if isinstance(listener, Stream) and listener.backlog is not None:
         listener.admit(accepted)
     else:
@@ -436,7 +543,7 @@ def _on_accepted(news: Accepted) -> None:
 
 
 def _on_packet(news: Packet) -> None:
-    if isinstance(mailbox := _bound.get((SOCK_DGRAM, news.port)), Mailbox):
+    if isinstance(mailbox := _exposed(SOCK_DGRAM, news.port), Mailbox):
         mailbox.take(news.data, HOSTS.source(news.node, news.peer_port, is_tcp=False))
 
 
@@ -463,7 +570,16 @@ def _on_change(news: Connected | End | Room | Broken) -> None:
             stream.fail(error)
 
 
+def _on_time_wait(news: TimeWait) -> None:
+    _time_wait[news.port] = news.until
+
+
+def install() -> None:
+    SCHEDULER.handlers[TimeWait] = _on_time_wait  # It comes with the first question, before `begin`.
+
+
 def begin(launch: Launch) -> None:
+    REDIRECTION.begin(launch)
     Stream.has_keep_alive = launch.real_connections
     for port in launch.served:
         _forwarded.update({port + place: (server, port) for place, server in enumerate(launch.servers)})

@@ -48,7 +48,7 @@ def _call_at(
 ) -> Any:
     if loop._debug or loop._closed or type(loop) is not _USUAL or when is None:
         return _real["call_at"](loop, when, callback, *args, context=context)
-    if 0 < (delay := when - (UPTIME + SCHEDULER.now) / 1e6) < LONGEST_WAIT:
+    if 0 < (delay := when - (UPTIME + SCHEDULER.shown) / 1e6) < LONGEST_WAIT:
         SCHEDULER.note_timeout(round(delay * 1e6))
     timer: Any = _allocate(TimerHandle)
     timer._callback, timer._args, timer._loop = callback, args, loop
@@ -69,7 +69,7 @@ def _run_once(loop: Any) -> None:
         loop._timer_cancelled_count -= 1
         heappop(timers)._scheduled = False
 
-    if ready or loop._stopping or (timers and (timeout := timers[0]._when - (UPTIME + SCHEDULER.now) / 1e6) <= 0):
+    if ready or loop._stopping or (timers and (timeout := timers[0]._when - (UPTIME + SCHEDULER.shown) / 1e6) <= 0):
         found = SCHEDULER.poll(loop._selector.ready)
     else:
         found = SCHEDULER.wait(loop._selector.ready, min(timeout, LONGEST_SELECT) if timers else None, is_noted=True)
@@ -80,7 +80,7 @@ def _run_once(loop: Any) -> None:
             loop._process_events([(key, events)])
 
     if timers:
-        end = (UPTIME + SCHEDULER.now) / 1e6 + loop._clock_resolution
+        end = (UPTIME + SCHEDULER.shown) / 1e6 + loop._clock_resolution
         while timers and timers[0]._when < end:
             ready.append(heappop(timers))
             ready[-1]._scheduled = False

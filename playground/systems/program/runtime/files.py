@@ -10,6 +10,8 @@ import mmap
 import os
 import stat
 import sys
+import tempfile
+from collections.abc import Callable
 from contextlib import suppress
 from itertools import count
 from os import open as real_os_open
@@ -26,9 +28,11 @@ from playground.systems.program.runtime.descriptors import (
     Description,
     for_descriptors,
 )
+from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.ending import refuse
 from playground.systems.program.runtime.output import Null
 from playground.systems.program.runtime.stand_ins import failure, remove, replace
+from playground.systems.program.runtime.switches import at_io
 from playground.systems.program.runtime.tree import REAL_FILE, REAL_FOLDER, TREE
 
 WRITING = os.O_WRONLY | os.O_RDWR
@@ -93,6 +97,10 @@ class OpenFile(Description):
     def status(self) -> os.stat_result:
         return TREE.status(self.file)
 
+    def change_mode(self, mode: int) -> None:
+        if not EDITION.is_first:
+            TREE.describe(self.file, mode=self.kind | stat.S_IMODE(mode))
+
 
 class OpenFolder(Description):
     """A folder, which is opened to sync it or to name the files in it."""
@@ -130,9 +138,10 @@ def _device(path: str) -> Description | None:
 def _os_open(path: Any, flags: int, mode: int = 0o777, *, dir_fd: int | None = None) -> int:
     if (device := _device(os.fsdecode(path))) is not None:
         return descriptors.add(device)
+    at_io()
     found = TREE.find(full := located(path, dir_fd))
     if flags & os.O_CREAT and (found == NOTHING or flags & os.O_EXCL):
-        file = TREE.create(full)
+        file = TREE.create(full, stat.S_IFREG | stat.S_IMODE(mode))
     elif found == NOTHING:
         raise failure(errno.ENOENT, path)
     elif found in (FOLDER, REAL_FOLDER) and not flags & WRITING:
@@ -146,6 +155,26 @@ def _os_open(path: Any, flags: int, mode: int = 0o777, *, dir_fd: int | None = N
     if flags & os.O_TRUNC and TREE.contents[file]:
         TREE.change(Resized(file, 0))
     return descriptors.add(OpenFile(file, flags))
+
+
+def _switching(buffer: type, *methods: str) -> type:
+    """A buffer in C at whose methods threads can switch, before it takes its real lock."""
+
+    def with_switch(real: Callable[..., object]) -> Callable[..., object]:
+        def method(self: object, *arguments: object) -> object:
+            at_io()
+            return real(self, *arguments)
+
+        return method
+
+    return type(buffer.__name__, (buffer,), {name: with_switch(getattr(buffer, name)) for name in methods})
+
+
+BUFFERS = {
+    "BufferedReader": _switching(io.BufferedReader, "close"),
+    "BufferedWriter": _switching(io.BufferedWriter, "flush"),
+    "BufferedRandom": _switching(io.BufferedRandom, "flush", "seek"),
+}
 
 
 def _is_real(file: Any, mode: str, opener: object) -> bool:
@@ -175,10 +204,11 @@ def _open(
     path = file if isinstance(file, int) else os.fspath(file)
     stream: Any = vars(_pyio)["FileIO"](path, mode.replace("t", ""), closefd, opener)
     if buffering != 0:
-        # A buffer in C holds a real lock, so it must not be used for what may have to wait.
-        module = io if isinstance(TABLE.get(stream.fileno()), OpenFile) else _pyio
+        buffers = vars(_pyio)  # A buffer in C holds a real lock, so it must not be used for what may have to wait.
+        if isinstance(opened := TABLE.get(stream.fileno()), OpenFile):
+            buffers, opened.switches_threads = vars(io) if EDITION.is_first else BUFFERS, False
         kind = "BufferedRandom" if "+" in mode else "BufferedReader" if "r" in mode else "BufferedWriter"
-        stream = getattr(module, kind)(stream, buffering if buffering > 1 else io.DEFAULT_BUFFER_SIZE)
+        stream = buffers[kind](stream, buffering if buffering > 1 else io.DEFAULT_BUFFER_SIZE)
     if is_text:
         stream = io.TextIOWrapper(stream, encoding, errors, newline, line_buffering=buffering == 1)
         stream.mode = mode
@@ -216,7 +246,7 @@ def _allocate(description: Description, offset: int, length: int) -> None:
     _file(description).resize(max(offset + length, description.status().st_size))
 
 
-class Mapping:
+class FileMapping:
     """In place of an `mmap` of a file of the node. It has indexes and slices, but is not a buffer."""
 
     def __init__(self, file: OpenFile, length: int, offset: int) -> None:
@@ -254,7 +284,7 @@ class Mapping:
     def close(self, *exception: object) -> None:
         self.closed = True
 
-    def __enter__(self) -> Mapping:
+    def __enter__(self) -> FileMapping:
         return self
 
     __exit__ = close
@@ -273,7 +303,7 @@ class Mmap(mmap.mmap):
             return super().__new__(cls, fileno, length, *arguments, **options)
         if sys._getframe(1).f_globals.get("__name__") in HEAPS:
             return super().__new__(cls, -1, length)
-        return Mapping(_file(descriptors.find(fileno)), length, options.get("offset", 0))
+        return FileMapping(_file(descriptors.find(fileno)), length, options.get("offset", 0))
 
 
 def install() -> None:
@@ -294,3 +324,8 @@ def install() -> None:
     for_descriptors(os, "posix_fallocate", _allocate)
     for_descriptors(os, "readinto", _read_into)
     replace(mmap, "mmap", Mmap)
+
+
+def begin() -> None:
+    if not EDITION.is_first:
+        vars(tempfile)["_O_TMPFILE_WORKS"] = False  # It has looked for the flag before `install` removed it.

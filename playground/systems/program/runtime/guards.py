@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import _socket
 import _thread
 import ctypes
 import ctypes.util
+import errno
 import faulthandler
 import os
 import platform
@@ -13,6 +15,7 @@ import signal
 import ssl
 import subprocess
 import sys
+import time
 import traceback
 from _socket import AF_INET, AF_INET6
 from collections.abc import Sequence
@@ -26,7 +29,7 @@ from playground.systems.program.calls import Imported, Launch
 from playground.systems.program.runtime import sqlite
 from playground.systems.program.runtime.ending import NotSimulated, refuse
 from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.stand_ins import replace
+from playground.systems.program.runtime.stand_ins import failure, replace
 
 PROCESS = "starts another process"
 REMEDIES = {
@@ -122,7 +125,13 @@ def _find_library(name: str) -> str | None:
     return None
 
 
+def _not_permitted(*arguments: object) -> NoReturn:
+    raise failure(errno.EPERM)
+
+
 def install() -> None:
+    for owner, name in (_socket, "sethostname"), (time, "clock_settime"), (time, "clock_settime_ns"):
+        replace(owner, name, _not_permitted)  # As root, these would change the real computer.
     sys.meta_path.insert(0, Gate)
     replace(subprocess.Popen, "__init__", lambda *arguments, **options: refuse_process())
     replace(BaseProcess, "start", lambda process: refuse_process())

@@ -11,7 +11,8 @@ from itertools import groupby
 from typing import Any
 
 from playground.systems.program.calls import Launch
-from playground.systems.program.runtime.clocks import UPTIME
+from playground.systems.program.runtime.clocks import UPTIME, monotonic
+from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.stand_ins import after_import, replace
 from playground.systems.program.runtime.uncaught import note_uncaught
@@ -54,6 +55,13 @@ async def _getaddrinfo(loop: asyncio.BaseEventLoop, host: Any, port: Any, **opti
     """No look-up blocks, so it needs no thread. A program with only one thread runs faster."""
     await asyncio.sleep(0)
     return socket.getaddrinfo(host, port, **options)
+
+
+def _time(loop: asyncio.BaseEventLoop) -> float:
+    """The loop's own looks at its timers do not move the clock, so that `event_loop` can leave them out."""
+    if EDITION.is_first or sys._getframe(1).f_code.co_name == "_run_once":
+        return (UPTIME + SCHEDULER.shown) / 1e6
+    return monotonic()
 
 
 def _is_step_of_a_task(handle: Any) -> bool:
@@ -119,7 +127,7 @@ def install() -> None:
     replace(asyncio.BaseEventLoop, "run_forever", _run_forever)
     replace(asyncio.BaseEventLoop, "call_exception_handler", _call_exception_handler)
     replace(asyncio.BaseEventLoop, "getaddrinfo", _getaddrinfo)
-    replace(asyncio.BaseEventLoop, "time", lambda loop: (UPTIME + SCHEDULER.now) / 1e6)
+    replace(asyncio.BaseEventLoop, "time", _time)
     if sys.platform == "win32":  # The usual loop there is built on completion ports.
         replace(asyncio, "ProactorEventLoop", asyncio.SelectorEventLoop)
 

@@ -3,18 +3,19 @@
 from __future__ import annotations
 
 import _socket
-import errno
 import os
 import platform
 from ipaddress import ip_address
 from typing import Any
 
 from playground.systems.program.calls import Host, Launch, Neighbours
+from playground.systems.program.runtime.redirection import REDIRECTION
 from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.stand_ins import failure, replace
+from playground.systems.program.runtime.stand_ins import replace
 
 ANY, LOOPBACK = "0.0.0.0", "127.0.0.1"
 BROADCAST = ("<broadcast>", "255.255.255.255")
+FIRST_INVENTED = ip_address("10.2.0.1")
 
 Address = tuple[str, int]
 
@@ -36,6 +37,10 @@ class Hosts:
         """On that computer, by port and whether it is for TCP, and by address: the node whose program has bound it."""
         self._senders: dict[int, str] = {}
         """By port: the node whose datagram has last come from there."""
+        self._invented: dict[str, str] = {}
+        """By a name that a client of a simulated system has asked for, and that no node has: its address."""
+        self.asked_as: dict[str, str] = {}
+        """By address: the name by which it was last looked up."""
 
     def begin(self, launch: Launch) -> None:
         self.own, self.addresses, self.has_one_interface = launch.node, {}, launch.is_for_trio
@@ -63,9 +68,14 @@ class Hosts:
         self.addresses[host.node] = host.address
         self._nodes |= dict.fromkeys((host.node.lower(), host.address), host.node)
 
-    def address_of(self, host: str | bytes) -> str:
-        """The IP address that a name stands for. Raises gaierror."""
+    def address_of(self, host: str | bytes, port: int = 0) -> str:
+        """The IP address that a name stands for, if the caller wants to connect to `port` there. Raises gaierror."""
         text = os.fsdecode(host).lower().removesuffix(".")
+        if (address := self._look_up(text, port)) != text:
+            self.asked_as[address] = text
+        return address
+
+    def _look_up(self, text: str, port: int) -> str:
         if text in self._nodes:
             return self.addresses[self._nodes[text]]
         if text in ("", "localhost"):
@@ -75,16 +85,14 @@ class Hosts:
         try:
             return str(ip_address(text))
         except ValueError:
+            if REDIRECTION.usual_port(port):
+                return self._invented.setdefault(text, str(FIRST_INVENTED + len(self._invented)))
             known = ", ".join(self.addresses)
             raise _socket.gaierror(_socket.EAI_NONAME, f'the cluster has no node "{text}"; it has {known}') from None
 
     def node_at(self, address: str) -> str:
-        """The node with this IP address. Raises OSError."""
-        if is_loopback(address) or address == ANY:
-            return self.own
-        if address not in self._nodes:
-            raise failure(errno.ENETUNREACH)
-        return self._nodes[address]
+        """The node with this IP address; empty if there is none."""
+        return self.own if is_loopback(address) or address == ANY else self._nodes.get(address, "")
 
     def neighbour_at(self, address: str, port: int, is_tcp: bool) -> str:
         """The node whose program is at this port of the shared computer; empty if there is none."""
@@ -135,7 +143,7 @@ def _getaddrinfo(host: Any, port: Any, family: int = 0, type: int = 0, proto: in
         usual = ("::", "::1") if family == _socket.AF_INET6 else (ANY, LOOPBACK)
         address = usual[0] if flags & _socket.AI_PASSIVE else usual[1]
     else:
-        address = HOSTS.address_of(host)
+        address = HOSTS.address_of(host, _port_of(port))
     own = _socket.AF_INET6 if ":" in address else _socket.AF_INET
     if family not in (0, own) or (host and flags & _socket.AI_NUMERICHOST and address != os.fsdecode(host)):
         raise _socket.gaierror(_socket.EAI_NONAME, "Name or service not known")

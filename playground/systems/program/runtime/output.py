@@ -17,6 +17,7 @@ from playground.systems.program.runtime.descriptors import READABLE, TABLE, WRIT
 from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.stand_ins import after_import
+from playground.systems.program.runtime.switches import at_io
 
 LONGEST_LINE = 2_000
 """Characters. The rest of a line is dropped."""
@@ -85,7 +86,15 @@ class Raw(io.RawIOBase):
         return len(data)
 
     def write(self, data: Any) -> int:
-        return find(self._number).write(bytes(data))
+        """As on a terminal, a line leaves the process when it is complete, and only then can threads switch."""
+        written = find(self._number).write(data := bytes(data))
+        if data.endswith(b"\n"):
+            at_io()
+        return written
+
+    def flush(self) -> None:
+        super().flush()
+        at_io()
 
 
 _outputs = Output(STDOUT), Output(STDERR)

@@ -6,6 +6,7 @@ import errno
 import genericpath
 import os
 import shutil
+import stat
 from collections.abc import Callable, Iterable, Iterator
 from os import access as real_access
 from os import readlink as real_readlink
@@ -13,10 +14,14 @@ from os import stat as real_stat
 from typing import Any, Self
 
 from playground.systems.program.calls import FOLDER, NOTHING, Resized
+from playground.systems.program.runtime.descriptors import TABLE
+from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.ending import refuse
-from playground.systems.program.runtime.files import located
+from playground.systems.program.runtime.files import OpenFile, located
+from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.stand_ins import failure, remove, replace
-from playground.systems.program.runtime.tree import TREE
+from playground.systems.program.runtime.switches import at_io
+from playground.systems.program.runtime.tree import REAL_FOLDER, TREE
 
 
 def _stat(path: Any, *, dir_fd: int | None = None, follow_symlinks: bool = True) -> os.stat_result:
@@ -24,14 +29,14 @@ def _stat(path: Any, *, dir_fd: int | None = None, follow_symlinks: bool = True)
         return os.fstat(path)
     if TREE.is_real(full := located(path, dir_fd)):
         return real_stat(path if dir_fd is None and TREE.is_as_given(path) else full, follow_symlinks=follow_symlinks)
-    return TREE.status(TREE.existing(full))
+    return TREE.status(full if (file := TREE.existing(full)) == FOLDER else file)
 
 
 def _access(path: Any, mode: int, *, dir_fd: int | None = None, **options: bool) -> bool:
     """Everything may be written, because nothing real changes."""
     if TREE.is_real(full := located(path or os.devnull + "/none", dir_fd)):
         return real_access(full, mode & ~os.W_OK)
-    return TREE.find(full) != NOTHING and (not mode & os.X_OK or TREE.find(full) == FOLDER)
+    return TREE.find(full) != NOTHING and (not mode & os.X_OK or bool(_stat(full).st_mode & 0o111))
 
 
 def _readlink(path: Any, *, dir_fd: int | None = None) -> Any:
@@ -117,8 +122,32 @@ def _truncate(path: Any, length: int) -> None:
 
 
 def _ignore(path: Any, *arguments: Any, dir_fd: int | None = None, **options: Any) -> None:
-    """The node's files have no owners or permissions, and only the time of their last change."""
+    """The node's files have one owner, and no flags."""
     _stat(path, dir_fd=dir_fd)
+
+
+def _describe(path: Any, dir_fd: int | None, **fields: int) -> None:
+    """Change the inode of a path or a descriptor. A real folder stays as it is."""
+    if EDITION.is_first:
+        _stat(path, dir_fd=dir_fd)
+    elif isinstance(path, int):
+        if isinstance(opened := TABLE.get(path), OpenFile):
+            TREE.describe(opened.file, **fields)
+    elif (found := TREE.existing(full := located(path, dir_fd))) != REAL_FOLDER:
+        TREE.describe(full if found == FOLDER else TREE.own(full), **fields)
+
+
+def _chmod(path: Any, mode: int, *, dir_fd: int | None = None, follow_symlinks: bool = True) -> None:
+    _describe(path, dir_fd, mode=stat.S_IFMT(_stat(path, dir_fd=dir_fd).st_mode) | stat.S_IMODE(mode))
+
+
+def _utime(path: Any, times: Any = None, *, ns: Any = None, dir_fd: int | None = None, **options: bool) -> None:
+    _describe(path, dir_fd, changed_at=ns[1] // 1_000 if ns else round(times[1] * 1e6) if times else SCHEDULER.wall)
+
+
+def _mkdir(path: Any, mode: int = 0o777, *, dir_fd: int | None = None) -> None:
+    at_io()
+    TREE.make_folder(located(path, dir_fd), stat.S_IMODE(mode))
 
 
 def _statvfs(path: Any) -> Any:
@@ -128,11 +157,16 @@ def _statvfs(path: Any) -> Any:
 
 
 def _of_one(change: Callable[[str], None]) -> Callable[..., None]:
-    return lambda path, mode=0, *, dir_fd=None: change(located(path, dir_fd))
+    def function(path: Any, *, dir_fd: int | None = None) -> None:
+        at_io()
+        change(located(path, dir_fd))
+
+    return function
 
 
 def _of_two(change: Callable[[str, str], None]) -> Callable[..., None]:
     def function(src: Any, dst: Any, *, src_dir_fd: Any = None, dst_dir_fd: Any = None, **options: bool) -> None:
+        at_io()
         change(located(src, src_dir_fd), located(dst, dst_dir_fd))
 
     return function
@@ -150,13 +184,15 @@ def install() -> None:
         "getcwdb": lambda: os.fsencode(TREE.current),
         "statvfs": _statvfs,
         "truncate": _truncate,
-        "mkdir": _of_one(TREE.make_folder),
+        "mkdir": _mkdir,
+        "chmod": _chmod,
+        "utime": _utime,
         "rmdir": _of_one(TREE.remove_folder),
         "link": _of_two(TREE.link),
         **dict.fromkeys(("chdir", "fchdir"), _chdir),
         **dict.fromkeys(("remove", "unlink"), _of_one(TREE.remove)),
         **dict.fromkeys(("rename", "replace"), _of_two(TREE.move)),
-        **dict.fromkeys(("chmod", "chown", "lchmod", "lchown", "chflags", "lchflags", "utime"), _ignore),
+        **dict.fromkeys(("chown", "lchmod", "lchown", "chflags", "lchflags"), _ignore),
         **dict.fromkeys(("symlink", "mkfifo", "mknod"), lambda *_, **__: refuse("makes a link, a FIFO or a device")),
     }
     for name, function in stand_ins.items():

@@ -9,6 +9,7 @@ from typing import Any
 
 from playground.systems.program.calls import Launch, Piped, Unread
 from playground.systems.program.runtime.descriptors import READABLE, TABLE, WRITABLE, Description
+from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.output import Raw
 from playground.systems.program.runtime.scheduler import SCHEDULER
 
@@ -90,10 +91,11 @@ class Pace:
 
 
 def begin(launch: Launch) -> None:
-    if not (launch.is_piped or launch.one_host):
-        return
     incoming, outgoing = Incoming(), Outgoing()
-    TABLE[0], incoming.references = incoming, 1
+    if launch.is_piped or launch.one_host:
+        TABLE[0], incoming.references = incoming, 1
+    elif EDITION.is_first:
+        return
     # The buffer in C holds a real lock while it reads. A second thread would block on it, and keep the baton.
     buffer: Any = vars(_pyio)["BufferedReader"](Raw(0, "<stdin>"))
     sys.stdin = io.TextIOWrapper(buffer, "utf-8", "surrogateescape", "\n")

@@ -14,6 +14,7 @@ from playground.systems.program.runtime.descriptors import (
     FAILED,
     FIRST,
     HUNG_UP,
+    PEER_ENDED,
     READABLE,
     TABLE,
     WRITABLE,
@@ -26,7 +27,7 @@ from playground.systems.program.runtime.stand_ins import failure, remove, replac
 T = TypeVar("T")
 
 INVALID, ONE_SHOT = 32, 1 << 30
-CONSTANTS = {"IN": READABLE, "PRI": 2, "OUT": WRITABLE, "ERR": FAILED, "HUP": HUNG_UP, "RDHUP": 0x2000}
+CONSTANTS = {"IN": READABLE, "PRI": 2, "OUT": WRITABLE, "ERR": FAILED, "HUP": HUNG_UP, "RDHUP": PEER_ENDED}
 """Linux's values of `POLLIN`, `EPOLLIN` and their like. Every platform gets them."""
 
 

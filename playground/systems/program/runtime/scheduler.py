@@ -73,6 +73,10 @@ class Scheduler:
 
     def __init__(self) -> None:
         self.now, self.wall = 0, EPOCH
+        self.shown = 0
+        """The latest time that a clock has shown, from which timeouts count. Readings put it just ahead of `now`."""
+        self.spun = 0
+        """The time that has passed in loops that never wait, which is all the processor time that a program uses."""
         self.calls: list[Call] = []
         self.handlers: dict[type, Callable[[Any], None]] = {}
         """By the type of a piece of news. A handler must not wait."""
@@ -86,6 +90,8 @@ class Scheduler:
         self.on_longer_timeout: Callable[[int], object] = bool
         self.on_resume: Callable[[], object] | None = None
         """Called by each thread that starts or continues."""
+        self.on_choice: Callable[[Strand], object] | None = None
+        """Called with the thread that runs next."""
         self.next_turn: Callable[[int | None], int | None] | None = None
         """Makes of the time of the next timeout a later one, which the machine is told instead."""
         self.spinning_steps = PAID_STEPS
@@ -130,9 +136,9 @@ class Scheduler:
         if timeout is None or timeout > LONGEST_WAIT:
             due = None
         else:
-            due = self.now + (max(1, ceil(timeout * 1e6 - 1e-3)) if timeout > 0 else 0)
-            if not is_noted:
-                self.note_timeout(due - self.now)
+            due = self.shown + max(1, ceil(timeout * 1e6 - 1e-3)) if timeout > 0 else self.now
+            if not is_noted and timeout > 0:
+                self.note_timeout(due - self.shown)
         if self._steps >= self._collect_at:
             self._collect()
         while True:
@@ -182,6 +188,11 @@ class Scheduler:
         if len(self.strands) > 1 and not self._is_busy and self.rng.random() < PREEMPTION and not _imp.lock_held():
             self.wait(always)
 
+    @property
+    def may_switch(self) -> bool:
+        """Whether the calling thread can give the baton away here."""
+        return not self._is_busy and self.current.real_ident == get_ident() and not _imp.lock_held()
+
     def pause(self) -> None:
         """Let some time pass for a thread that does not wait by itself."""
         if self.line is not None and not self._is_busy and not _imp.lock_held():
@@ -206,6 +217,8 @@ class Scheduler:
             self._rest(self._next_due())
             self._pause_at, self._pause = self._steps + FREE_STEPS, SHORTEST_PAUSE
         self.current = chosen = able[0] if len(able) == 1 else able[int(self.rng.random() * len(able))]
+        if self.on_choice is not None:
+            self.on_choice(chosen)
         self._is_busy = False
         if chosen is not me:
             chosen.baton.release()
@@ -229,7 +242,9 @@ class Scheduler:
 
     def _take_pause(self) -> None:
         if self.line is not None:
-            self._rest(min(self.now + self._pause, self._next_due() or self.now + self._pause))
+            began = self.now
+            self._rest(min(began + self._pause, self._next_due() or began + self._pause))
+            self.spun += self.now - began
         only_spins = self._pause == LONGEST_PAUSE and len(self.strands) == 1
         steps = self.spinning_steps if only_spins else PAID_STEPS
         self._pause_at, self._pause = self._steps + steps, min(2 * self._pause, LONGEST_PAUSE)
@@ -256,6 +271,7 @@ class Scheduler:
         # Timeouts that the machine was not told of run out on time. If the turn itself is late, the clock jumps.
         if due is not None and self._told is not None and due < self._told and due < now:
             self.now, self.wall = due, wall - (now - due)
+            self.shown = max(self.shown, due)
         else:
             self._question = None
             self._take(question)
@@ -269,6 +285,8 @@ class Scheduler:
 
     def _take(self, question: Question) -> None:
         self.now, self.wall, news = question
+        if self.shown < self.now:
+            self.shown = self.now
         for piece in news:
             self.handlers[type(piece)](piece)
 

@@ -2,20 +2,25 @@
 
 from __future__ import annotations
 
+import _thread
+import errno
 import os
 import signal
 import sys
+from collections.abc import Iterable
 from contextlib import suppress
 from functools import partial
 from typing import Any
 
 from playground.systems.program.calls import Terminated
+from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.ending import end, here, refuse
 from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.stand_ins import remove, replace
+from playground.systems.program.runtime.stand_ins import failure, remove, replace
 
 HARMLESS = ("SIGCHLD", "SIGCONT", "SIGPIPE", "SIGURG", "SIGWINCH")
 """Without a handler these do nothing. Any other ends the program."""
+UNCATCHABLE = {each for each in signal.Signals if each.name in ("SIGKILL", "SIGSTOP")}
 
 _handlers: dict[int, Any] = {signal.SIGINT: signal.default_int_handler}
 _wakeup = -1
@@ -25,6 +30,9 @@ _is_terminated = False
 """Whether the scenario has sent SIGTERM. Servers such as uvicorn raise it again when they have cleaned up."""
 _handled = 0
 """How many signals have been acted on."""
+_blocked: set[int] = set()
+"""The mask of the main thread, which handles all signals."""
+_pending: set[int] = set()
 
 
 def _must_be_main() -> None:
@@ -38,6 +46,8 @@ def _get_handler(number: int) -> Any:
 
 def _set_handler(number: int, handler: Any) -> Any:
     _must_be_main()
+    if not EDITION.is_first and number in UNCATCHABLE:
+        raise failure(errno.EINVAL)
     before, _handlers[number] = _get_handler(number), handler
     return before
 
@@ -52,6 +62,9 @@ def _set_wakeup(number: int, *, warn_on_full_buffer: bool = True) -> int:
 def _handle(number: int) -> None:
     """Act on a signal, in the main thread. An end that the scenario has asked for is no failure."""
     global _handled
+    if number in _blocked:
+        _pending.add(number)
+        return
     _handled += 1
     handler, name = _get_handler(number), signal.Signals(number).name
     if callable(handler):
@@ -112,6 +125,32 @@ def _pause() -> None:
     SCHEDULER.wait(lambda: _handled != before)
 
 
+def _set_mask(how: int, mask: Iterable[int]) -> set[int]:
+    global _blocked
+    before, given = set(_blocked), set(mask) - UNCATCHABLE
+    if sys.platform != "win32" and not EDITION.is_first and SCHEDULER.current is SCHEDULER.main:
+        _blocked = before | given if how == signal.SIG_BLOCK else before - given if how == signal.SIG_UNBLOCK else given
+        for number in sorted(_pending - _blocked):
+            _pending.discard(number)
+            _handle(number)
+    return before
+
+
+def _wait_for(numbers: Iterable[int]) -> int:
+    wanted = set(numbers)
+    _blocked.update(added := wanted - _blocked)
+    try:
+        _pending.remove(number := min(SCHEDULER.wait(lambda: _pending & wanted)))
+    finally:
+        _blocked.difference_update(added)
+    return signal.Signals(number)
+
+
+def _interrupt_main(number: int = signal.SIGINT) -> None:
+    if callable(_get_handler(signal.Signals(number))):
+        _raise(number)
+
+
 def install() -> None:
     replace(signal, "signal", _set_handler)
     replace(signal, "getsignal", _get_handler)
@@ -119,7 +158,8 @@ def install() -> None:
     replace(signal, "siginterrupt", lambda number, flag: None)
     replace(signal, "raise_signal", _raise)
     replace(signal, "pthread_kill", lambda ident, number: _raise(number))
-    replace(signal, "pthread_sigmask", lambda how, mask: set())
+    replace(signal, "pthread_sigmask", _set_mask)
+    replace(signal, "sigpending", lambda: set(_pending))
     replace(signal, "setitimer", _set_timer)
     replace(signal, "getitimer", _get_timer)
     replace(signal, "alarm", lambda seconds: round(_set_timer(0, seconds)[0]))
@@ -130,3 +170,9 @@ def install() -> None:
     replace(os, "abort", lambda: end(f"os.abort has ended it{here()}"))
     replace(os, "_exit", lambda status: end(f"os._exit({status}){here()}" if status else ""))
     SCHEDULER.handlers[Terminated] = _on_terminated
+
+
+def begin() -> None:
+    if not EDITION.is_first:
+        vars(signal)["sigwait"] = _wait_for
+        replace(_thread, "interrupt_main", _interrupt_main)

@@ -9,18 +9,23 @@ import importlib
 import io
 import os
 import socket as socket_module
+import stat
 import struct
 from _socket import AF_INET, AF_INET6, MSG_PEEK, SO_ERROR, SO_LINGER, SOCK_DGRAM, SOCK_STREAM, SOL_SOCKET
+from collections.abc import Callable
 from contextlib import suppress
 from types import SimpleNamespace
 from typing import Any
 
+from playground.systems.program.calls import NOTHING
 from playground.systems.program.runtime import descriptors
 from playground.systems.program.runtime.descriptors import NON_BLOCKING, TABLE, WRITABLE
+from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.endpoints import KEEP_ALIVE, Mailbox, Stream
 from playground.systems.program.runtime.names import ANY, HOSTS, LOOPBACK
 from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.stand_ins import failure, replace
+from playground.systems.program.runtime.stand_ins import failure, replace, unsupported
+from playground.systems.program.runtime.switches import at_io
 from playground.systems.program.runtime.tree import TREE
 
 AF_UNIX = getattr(_socket, "AF_UNIX", 1)
@@ -37,7 +42,7 @@ class Closed:
 
 
 class Socket:
-    """Options are kept and do nothing, except for `SO_LINGER` and those of the keep-alive.
+    """All options are kept. The table in `differences` says which of them have an effect.
 
     Nodes have no IPv6. A server that binds `::` for both versions gets IPv4. No other IPv6 socket can be reached,
     except at `::1` of a shared computer.
@@ -56,7 +61,7 @@ class Socket:
         if fileno is None:
             family, kind = AF_INET if family == -1 else family, SOCK_STREAM if type == -1 else type & TYPE_BITS
             if family not in (AF_INET, AF_INET6, AF_UNIX) or kind not in (SOCK_STREAM, SOCK_DGRAM):
-                raise failure(errno.EAFNOSUPPORT)
+                raise unsupported(errno.EAFNOSUPPORT, "opens a socket that is not for TCP, UDP or a Unix path")
             inner = AF_UNIX if family == AF_UNIX else AF_INET
             fileno = descriptors.add(Stream(inner) if kind == SOCK_STREAM else Mailbox(inner))
         if not isinstance(end := descriptors.find(fileno), Stream | Mailbox):
@@ -67,6 +72,8 @@ class Socket:
         self._type: int = end.type
         self._proto: int = max(proto, 0)
         self._timeout: float | None = 0.0 if type != -1 and type & NON_BLOCKING else self._timeout
+        if self._timeout is not None and not EDITION.is_first:
+            end.is_blocking = False
 
     family = property(lambda self: self._family)
     type = property(lambda self: self._type)
@@ -141,7 +148,7 @@ class Socket:
         if self._family == AF_INET6 and self._is_shared_loopback(address):
             return LOOPBACK, address[1]
         if self._family == AF_INET6 and not address[0].startswith("::ffff:"):
-            raise failure(errno.ENETUNREACH)
+            raise unsupported(errno.ENETUNREACH, "uses IPv6")
         return address[0].removeprefix("::ffff:") if self._family == AF_INET6 else address[0], address[1]
 
     def _is_shared_loopback(self, address: Any) -> bool:
@@ -152,16 +159,24 @@ class Socket:
 
     def getpeername(self) -> Any:
         end = self._end
-        if end.peer is None or (end.type == SOCK_STREAM and not end.is_established):
+        if (
+            end.peer is None
+            or (end.error and not EDITION.is_first)
+            or (end.type == SOCK_STREAM and not end.is_established)
+        ):
             raise failure(errno.ENOTCONN)
         return self._shown(end.peer)
 
     def bind(self, address: Any) -> None:
-        if self._family != AF_INET6:
-            self._end.bind(place := self._meant(address))
-            if self._family == AF_UNIX:
-                with suppress(OSError, ValueError):  # Servers change the mode of this file, and remove it in the end.
-                    TREE.create(place)
+        if self._family == AF_UNIX:
+            path = self._meant(address)
+            if not (EDITION.is_first or TREE.is_real(path) or TREE.find(path) == NOTHING):
+                raise failure(errno.EADDRINUSE)
+            self._end.bind(path)
+            with suppress(OSError, ValueError):  # Servers change the mode of this file, and remove it in the end.
+                TREE.create(path, stat.S_IFSOCK | 0o777)
+        elif self._family == AF_INET:
+            self._end.bind(self._meant(address))
         elif address[0] in ("", "::") and not Socket.getsockopt(self, _socket.IPPROTO_IPV6, _socket.IPV6_V6ONLY):
             self._end.bind((ANY, address[1]))
         elif self._is_shared_loopback(address):
@@ -177,11 +192,22 @@ class Socket:
         stream: Stream = self._end
         return stream
 
+    def _completing(self, call: Callable[..., Any], *arguments: object) -> Any:
+        """A blocking call completes even if another thread closes the socket. With a timeout, it then gets EBADF."""
+        if self._timeout is not None or EDITION.is_first:
+            return call(*arguments)
+        end = self._end
+        end.references += 1
+        try:
+            return call(*arguments)
+        finally:
+            end.drop()
+
     def listen(self, backlog: int = 0) -> None:
         self._stream().listen()
 
     def _accept(self) -> tuple[int, Any]:
-        accepted = self._stream().accept(self._timeout)
+        accepted = self._completing(self._stream().accept, self._timeout)
         return descriptors.add(accepted), self._shown(accepted.peer)
 
     def connect(self, address: Any) -> None:
@@ -194,7 +220,8 @@ class Socket:
         is_new = end.peer is None
         if is_new:
             end.connect(self._meant(address))
-        if self._timeout == 0 and not end.events & WRITABLE:
+        is_slow = is_new and end.family == AF_INET and not EDITION.is_first  # On Linux, even the loopback is.
+        if self._timeout == 0 and (is_slow or not end.events & WRITABLE):
             raise failure(errno.EINPROGRESS if is_new else errno.EALREADY)
         end.until(WRITABLE, self._timeout)
         if not end.is_established:
@@ -225,7 +252,7 @@ class Socket:
     def recv(self, size: int, flags: int = 0) -> bytes:
         if flags or self._type != SOCK_STREAM or size < 0:
             return Socket.recvfrom(self, size, flags)[0]
-        data: bytes = self._end.receive(size, self._timeout)
+        data: bytes = self._completing(self._end.receive, size, self._timeout)
         return data
 
     def recvfrom(self, size: int, flags: int = 0) -> tuple[bytes, Any]:
@@ -233,9 +260,9 @@ class Socket:
             raise ValueError("negative buffersize in recv")
         end, timeout, peeks = self._end, 0 if flags & DONT_WAIT else self._timeout, bool(flags & MSG_PEEK)
         if end.type == SOCK_DGRAM:
-            data, source = end.collect(size, timeout, peeks)
+            data, source = self._completing(end.collect, size, timeout, peeks)
             return data, self._shown(source)
-        data = more = end.receive(size, timeout, peeks)
+        data = more = self._completing(end.receive, size, timeout, peeks)
         while flags & WAIT_ALL and timeout is None and not peeks and more and len(data) < size:
             data += (more := end.receive(size - len(data), None))
         return data, None
@@ -264,10 +291,20 @@ class Socket:
     def send(self, data: Any, flags: int = 0) -> int:
         if self._type == SOCK_STREAM:
             sent: int = self._end.send(data, 0 if flags & DONT_WAIT else self._timeout)
+            if self._timeout is None and not (flags & DONT_WAIT or EDITION.is_first):
+                sent = self._send_rest(data, sent)
         elif self._end.peer is None:
             raise failure(errno.EDESTADDRREQ)
         else:
             sent = self._end.post(bytes(memoryview(data)), self._end.peer)
+        at_io()
+        return sent
+
+    def _send_rest(self, data: Any, sent: int) -> int:
+        """A blocking `send` returns early only after an error, with the count so far."""
+        with suppress(OSError), memoryview(data) as view:
+            while sent < view.nbytes:
+                sent += self._end.send(view.cast("B")[sent:], None)
         return sent
 
     def sendall(self, data: Any, flags: int = 0) -> None:
@@ -280,9 +317,12 @@ class Socket:
         if self._type == SOCK_STREAM:
             return Socket.send(self, data)
         sent: int = self._end.post(bytes(memoryview(data)), self._meant(flags_and_address[-1]))
+        at_io()
         return sent
 
     def sendmsg(self, parts: Any, ancillary: Any = (), flags: int = 0, address: Any = None) -> int:
+        if ancillary and not EDITION.is_first:
+            raise unsupported(errno.EOPNOTSUPP, "sends ancillary data, such as a descriptor")
         data = b"".join(parts)
         return Socket.send(self, data, flags) if address is None else Socket.sendto(self, data, address)
 

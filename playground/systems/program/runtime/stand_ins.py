@@ -14,9 +14,13 @@ F = TypeVar("F", bound=Callable[..., Any])
 
 OURS = ("playground.", "cluster_playground", "importlib._bootstrap", "_frozen_importlib", "zipimport")
 """These modules keep the real things."""
+GAP = "_playground_gap"
+"""The attribute of an `unsupported` error that says what the program does."""
 
 _replaced: dict[int, tuple[object, object]] = {}
 """By the `id` of a real thing: that thing, and its stand-in."""
+REMOVED: list[tuple[str, str]] = []
+"""The module and the name of each thing that this platform has, and a simulation does not."""
 
 
 def replace(owner: object, name: str, stand_in: object) -> None:
@@ -31,11 +35,12 @@ def replace(owner: object, name: str, stand_in: object) -> None:
     setattr(owner, name, stand_in)
 
 
-def remove(owner: object, *names: str) -> None:
+def remove(owner: ModuleType, *names: str) -> None:
     """Make it look as if this platform had no such functions. Libraries then do without them."""
     for name in names:
         if hasattr(owner, name):
             delattr(owner, name)
+            REMOVED.append((owner.__name__, name))
 
 
 def rebind() -> None:
@@ -60,6 +65,13 @@ def _stand_in_for(thing: object) -> object:
 def failure(number: int, *paths: object) -> OSError:
     """The exception that a system call raises for this `errno`."""
     return OSError(number, os.strerror(number), *paths)
+
+
+def unsupported(number: int, action: str) -> OSError:
+    """An error that Linux would not give. A program may do without; if it does not catch this, the run is refused."""
+    error = failure(number)
+    vars(error)[GAP] = action
+    return error
 
 
 def would_block() -> OSError:

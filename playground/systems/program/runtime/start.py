@@ -66,6 +66,7 @@ def prepare_with_real_files() -> None:
     os.environ["AIOKAFKA_NO_EXTENSIONS"] = "1"  # Its extension in C stamps records with the real time.
     for each in (clocks, entropy, threads, descriptors, polling, names, sockets, output, signals, guards, loops):
         each.install()
+    endpoints.install()
     event_loop.install()
     grpc_finder.install()
     uncaught.install()
@@ -83,6 +84,9 @@ def main(argument: tuple[Launch, str, Files], line: Line) -> None:
     names.HOSTS.begin(launch)
     TREE.begin(saved, real_getcwd())
     endpoints.begin(launch)
+    files.begin()
+    signals.begin()
+    threads.begin()
     clocks.begin(launch)
     loops.begin(launch)
     polling.begin(launch)

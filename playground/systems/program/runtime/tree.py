@@ -13,11 +13,14 @@ from os import listdir as real_listdir
 from os import stat as real_stat
 from typing import Any
 
+from msgspec.structs import replace
+
 from playground.systems.program.calls import (
     FOLDER,
     NOTHING,
     Files,
     Flushed,
+    Inode,
     Renamed,
     Resized,
     Store,
@@ -26,6 +29,7 @@ from playground.systems.program.calls import (
     change_content,
 )
 from playground.systems.program.runtime.descriptors import status
+from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.stand_ins import failure
 
@@ -34,6 +38,10 @@ DATA = os.path.abspath("/node-data")
 LARGEST_FILE = 1 << 28
 REAL_FILE, REAL_FOLDER = -2, -3
 """What `Tree.find` returns for a path that only the real file system knows."""
+
+FIRST_FOLDER = 1 << 32
+"""The inode of `DATA`. Those of other folders follow it, and those of files are their numbers."""
+UMASK = 0o022
 
 _real_open = open
 
@@ -46,7 +54,9 @@ class Tree:
         """The working folder."""
         self.contents: dict[int, bytearray] = {}
         self._names: dict[str, int] = {DATA: FOLDER}
-        self._changed_at: dict[int, int] = {}
+        self._inodes: dict[int | str, Inode] = {}
+        """By the number of a file, or the path of a folder as it is stored."""
+        self._folder_numbers = count(FIRST_FOLDER + 1)
         self._booted_at = SCHEDULER.wall
         self._numbers, self._syncs, self._synced = count(1), count(1), 0
 
@@ -56,6 +66,8 @@ class Tree:
         self._names = {DATA: FOLDER} | {self.absolute(path): file for path, file in files.names.items()}
         self.contents, self._booted_at = files.contents, SCHEDULER.wall
         self._numbers = count(max(files.contents, default=0) + 1)
+        self._inodes = dict(files.inodes)
+        self._folder_numbers = count(max((FIRST_FOLDER, *(each.number for each in files.inodes.values()))) + 1)
         SCHEDULER.handlers[Sync] = self._on_sync
 
     def absolute(self, path: Any, folder: str = "") -> str:
@@ -100,18 +112,40 @@ class Tree:
         own = {os.path.basename(path): file for path, file in self._names.items() if os.path.dirname(path) == folder}
         return sorted(name for name in {*real, *own} if own.get(name) != NOTHING)
 
-    def status(self, file: int) -> os.stat_result:
-        """What `os.stat` says of a file of the node, or of `FOLDER`."""
-        mode = stat.S_IFDIR | 0o755 if file == FOLDER else stat.S_IFREG | 0o644
-        return status(mode, file, len(self.contents.get(file, b"")), self._changed_at.get(file, self._booted_at))
+    def _stored(self, path: str) -> str:
+        """The digest must not depend on where the project lies."""
+        return path.removeprefix(os.path.join(self._start, ""))
+
+    # ------------------------------------------------------------ inodes
+    # Their `subject` is the number of a file of the node, or the path of one of its folders.
+
+    def _inode(self, subject: int | str) -> Inode:
+        if isinstance(subject, int):
+            return self._inodes.get(subject) or Inode(subject, subject, stat.S_IFREG | 0o644, self._booted_at)
+        path, number = self._stored(subject), FOLDER if EDITION.is_first else FIRST_FOLDER
+        return self._inodes.get(path) or Inode(path, number, stat.S_IFDIR | 0o755, self._booted_at)
+
+    def status(self, subject: int | str) -> os.stat_result:
+        inode = self._inode(subject)
+        return status(inode.mode, inode.number, len(self.contents.get(inode.number, b"")), inode.changed_at)
+
+    def describe(self, subject: int | str, **fields: int) -> None:
+        """Change fields of an inode. The first edition keeps only the times of files, and not on the disk."""
+        if EDITION.is_first:
+            if isinstance(subject, int):
+                self._inodes[subject] = replace(self._inode(subject), changed_at=SCHEDULER.wall)
+        elif (inode := replace(self._inode(subject), **fields)) != self._inodes.get(inode.of):
+            self._inodes[inode.of] = inode
+            SCHEDULER.calls.append(Store(inode))
 
     # ------------------------------------------------------------ names
 
     def _rename(self, names: dict[str, int]) -> None:
         self._names |= names
-        inside = os.path.join(self._start, "")  # The digest must not depend on where the project lies.
-        stored = tuple((path.removeprefix(inside), file) for path, file in names.items())
-        SCHEDULER.calls.append(Store(Renamed(stored)))
+        SCHEDULER.calls.append(Store(Renamed(tuple((self._stored(path), file) for path, file in names.items()))))
+        for folder in map(os.path.dirname, names):
+            if self._names.get(folder) == FOLDER and folder not in names:
+                self.describe(folder, changed_at=SCHEDULER.wall)
 
     def _must_have_folder(self, path: str) -> None:
         if not self.is_folder(folder := os.path.dirname(path)):
@@ -122,15 +156,16 @@ class Tree:
             raise failure(errno.EEXIST, path)
         self._must_have_folder(path)
 
-    def new_file(self) -> int:
+    def new_file(self, mode: int = stat.S_IFREG | 0o666) -> int:
         """A file without a name."""
         file = next(self._numbers)
-        self.contents[file], self._changed_at[file] = bytearray(), SCHEDULER.wall
+        self.contents[file] = bytearray()
+        self.describe(file, mode=mode & ~UMASK, changed_at=SCHEDULER.wall)
         return file
 
-    def create(self, path: str) -> int:
+    def create(self, path: str, mode: int = stat.S_IFREG | 0o666) -> int:
         self._must_be_new(path)
-        self._rename({path: (file := self.new_file())})
+        self._rename({path: (file := self.new_file(mode))})
         return file
 
     def own(self, path: str) -> int:
@@ -144,8 +179,10 @@ class Tree:
             self._rename({path: file})
         return file
 
-    def make_folder(self, path: str) -> None:
+    def make_folder(self, path: str, mode: int) -> None:
         self._must_be_new(path)
+        number, mode = next(self._folder_numbers), stat.S_IFDIR | mode & ~UMASK
+        self.describe(path, number=number, mode=mode, changed_at=SCHEDULER.wall)
         self._rename({path: FOLDER})
 
     def link(self, old: str, new: str) -> None:
@@ -180,6 +217,9 @@ class Tree:
         if self.find(new) != NOTHING and self.entries(new):
             raise failure(errno.ENOTEMPTY, new)
         moved = {path: file for path, file in self._names.items() if path == old or path.startswith(inside)}
+        for folder in (path for path, file in moved.items() if file == FOLDER):
+            inode = self._inode(folder)
+            self.describe(new + folder[len(old) :], number=inode.number, mode=inode.mode, changed_at=inode.changed_at)
         self._rename(dict.fromkeys(moved, NOTHING) | {new + path[len(old) :]: file for path, file in moved.items()})
 
     # ------------------------------------------------------------ contents
@@ -188,7 +228,7 @@ class Tree:
         if (change.offset + len(change.data) if isinstance(change, Wrote) else change.size) > LARGEST_FILE:
             raise failure(errno.EFBIG)
         change_content(self.contents[change.file], change)
-        self._changed_at[change.file] = SCHEDULER.wall
+        self.describe(change.file, changed_at=SCHEDULER.wall)
         SCHEDULER.calls.append(Store(change))
 
     def sync(self, *files: int, alone: bool = False) -> None:

@@ -19,6 +19,8 @@ class Run(Order):
     connection: int
     peer: str
     words: list[bytes]
+    is_early: bool = False
+    """Whether it arrives while the server is still loading its data."""
 
 
 class Close(Order):

@@ -17,7 +17,7 @@ from fakeredis._core import CommandItem
 from fakeredis._helpers import NoResponse, SimpleError, compile_pattern
 from fakeredis._socket._fakesocket import FakeSocket
 from fakeredis._socket._resp import extract_command
-from fakeredis.model import is_write_command
+from fakeredis.model import get_command_info, is_write_command
 
 from algorithms.redis_server.messages import Command
 from algorithms.units import SECOND
@@ -68,6 +68,8 @@ class Connection(FakeSocket):
         """The first one may be blocked."""
         self.wait: Wait | None = None
         self.active_at = data.now
+        self.is_early = False
+        """As in its last `Run`."""
         self.written = 0
         """The length of the log after this client's last write."""
         self._reply: bytearray | None = None
@@ -214,6 +216,8 @@ class Connection(FakeSocket):
         return partial(OWN[cmd_name], client) if cmd_name in OWN else function, signature
 
     def _refusal(self, name: str) -> SimpleError | None:
+        if self.is_early and (info := get_command_info(name.encode())) and b"loading" not in info.flags:
+            return SimpleError("LOADING Redis is loading the dataset in memory")
         if not self.number or not _writes(name):
             return None
         if not self.data.role.is_primary:
@@ -318,7 +322,8 @@ class Connection(FakeSocket):
             return {"role": "slave", "master_host": role.primary, "master_port": PORT, "connected_slaves": 0}
         if name == b"clients":
             return {"connected_clients": sum(bool(client.number) for client in self.data.sockets)}
-        return super()._info_fields(name) | ({"aof_enabled": 1} if name == b"persistence" else {})
+        persistence = {"aof_enabled": 1} | ({"loading": 1} if self.is_early else {})
+        return super()._info_fields(name) | (persistence if name == b"persistence" else {})
 
     def _keyspace_notifications(self, command_items: list[CommandItem], event: bytes) -> None:
         """Without `exact_commands`, an event has the name of its command."""

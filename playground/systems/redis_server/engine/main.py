@@ -79,6 +79,7 @@ class Engine:
                 self._data.outputs.append(Output(connection.number, "reply", TOO_MANY_CLIENTS))
                 connection.kill()
         connection.requests.append(request.words)
+        connection.is_early = request.is_early
         if connection not in self._blocked:
             offset = self._data.offset
             self._serve(connection)

@@ -41,7 +41,7 @@ def test_a_sender_waits_for_a_peer_that_does_not_read(host):
     client = f"""{listen}
 stream = socket.create_connection(("{host}", 7), timeout=1)
 try:
-    stream.sendall(bytes(1_000_000))
+    stream.sendall(bytes(10_000_000))
 except TimeoutError as error:
     print(error)
 """

@@ -93,7 +93,7 @@ class BaseChannel:
 
         deadline = None if options.timeout is None else time_after(max(0, options.timeout))
         if deadline is not None:
-            SCHEDULER.note_timeout(deadline - SCHEDULER.now)
+            SCHEDULER.note_timeout(max(0, deadline - SCHEDULER.shown))
         request = Request(next(_numbers), method, body, metadata_of(options.metadata))
         call = Outgoing(request, deadline, bool(options.wait_for_ready), forget_and_finish)
         self._unfinished[request.call] = call

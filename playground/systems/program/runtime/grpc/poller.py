@@ -24,11 +24,11 @@ Work = Callable[[], object]
 
 def time_after(seconds: float) -> int:
     """The scheduler's time (us) when so long has passed."""
-    return SCHEDULER.now + ceil(min(seconds, LONGEST_WAIT) * 1e6)
+    return SCHEDULER.shown + ceil(min(seconds, LONGEST_WAIT) * 1e6)
 
 
 def seconds_until(due: int | None) -> float | None:
-    return None if due is None else max(0, due - SCHEDULER.now) / 1e6
+    return None if due is None else max(0, due - SCHEDULER.shown) / 1e6
 
 
 @dataclass(order=True, slots=True)
@@ -79,7 +79,7 @@ class Poller:
             key.data()
         while self._work:
             self._work.popleft()()
-        while timers and timers[0].due <= SCHEDULER.now:
+        while timers and timers[0].due <= SCHEDULER.shown:
             if (work := heappop(timers).work) is not None:
                 work()
 

@@ -1,0 +1,38 @@
+"""Causes of failures that a program's author may never have met on one computer, each with its usual cure."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from playground.checks.evidence import Remark
+from playground.io.escaping import brief
+from playground.io.wording import listed
+from playground.runs.lives import Life
+
+
+def time_wait(node: str, port: int) -> Remark:
+    fact = f"the program on {node} could not bind port {port}, because an earlier connection stays in TIME_WAIT for a minute"
+    return Remark("time-wait", fact, "set SO_REUSEADDR before bind")
+
+
+def partial_read(node: str, sender: str) -> Remark:
+    fact = f"the program on {node} stopped reading just before more bytes from {sender} arrived"
+    return Remark("partial-read", fact, "one recv may return part of a message, so read on to a delimiter or a length")
+
+
+def loading(node: str) -> Remark:
+    fact = f"Redis answered the program on {node} with LOADING while it read its data after a restart"
+    return Remark("loading", fact, "retry, as after a lost connection")
+
+
+def separate_disks(lives: Sequence[tuple[str, Life]]) -> Remark | None:
+    """For programs that have created the same path, and so may mean to share it."""
+    creators: dict[str, dict[str, None]] = {}
+    for node, life in lives:
+        for path in life.created:
+            creators.setdefault(path, {})[node] = None
+    for path, nodes in creators.items():
+        if len(nodes) > 1:
+            fact = f"each program has its own disk, so {listed([*nodes])} each have their own {brief(path, 100)}"
+            return Remark("separate-disks", fact, "to share it, run them as threads of one program")
+    return None

@@ -1,0 +1,72 @@
+"""Thread switches at I/O, where CPython releases its global lock: output, files and sends.
+
+A switch alone would find few races. Computing takes no virtual time, so a thread finishes one request before the next
+arrives. So the I/O of a program's own code sometimes takes a moment, as when the operating system runs something else.
+"""
+
+from __future__ import annotations
+
+import dis
+import os
+import sys
+import threading
+from functools import cache, partial
+from types import CodeType, FrameType
+
+from playground.systems.program.calls import Switched
+from playground.systems.program.failures import is_own
+from playground.systems.program.runtime.edition import EDITION
+from playground.systems.program.runtime.scheduler import PREEMPTION, SCHEDULER, Strand, always, never
+
+LONGEST_STALL = 2_000
+BETWEEN_STALLS = 10_000
+"""Microseconds. Without this gap, a loop that prints many lines would be far slower than it really is."""
+UNINTERRUPTED = ("traceback.py", "promises.py")
+"""The checks need tracebacks in one piece, and a promise writes nothing outside a simulation."""
+
+_is_own = cache(is_own)
+_next_stall = 0
+
+
+def at_io() -> None:
+    """Perhaps let other threads run. The caller must hold no real lock, such as that of a buffer in C."""
+    global _next_stall
+    if len(SCHEDULER.strands) == 1 or EDITION.is_first or not SCHEDULER.may_switch:
+        return
+    if SCHEDULER.rng.random() >= PREEMPTION or (frame := _own_frame(sys._getframe())) is None:
+        return
+    SCHEDULER.on_choice = partial(_report, SCHEDULER.current, frame.f_code, frame.f_lasti, frame.f_lineno)
+    if SCHEDULER.now < _next_stall:
+        SCHEDULER.wait(always)
+    else:
+        _next_stall = SCHEDULER.now + BETWEEN_STALLS
+        SCHEDULER.wait(never, SCHEDULER.rng.randint(1, LONGEST_STALL) / 1e6, is_noted=True)
+
+
+def _own_frame(frame: FrameType | None) -> FrameType | None:
+    """The innermost frame of the program's own code. A library's thread has none."""
+    while frame is not None and not frame.f_code.co_filename.endswith(UNINTERRUPTED):
+        if _is_own(frame.f_code.co_filename):
+            return frame
+        frame = frame.f_back
+    return None
+
+
+def _report(interrupted: Strand, code: CodeType, offset: int, line: int, chosen: Strand) -> None:
+    """Tell the machine if another thread runs before the interrupted one continues."""
+    SCHEDULER.on_choice = None
+    if chosen is not interrupted:
+        name = getattr(vars(threading)["_active"].get(interrupted.ident), "name", "a thread")
+        SCHEDULER.calls.append(Switched(name, os.path.basename(code.co_filename), line, _next_line(code, offset, line)))
+
+
+@cache
+def _next_line(code: CodeType, offset: int, line: int) -> int:
+    """The line that runs after the instruction at `offset`; 0 if that depends on a jump or on the caller."""
+    for instruction in dis.get_instructions(code):
+        if instruction.offset > offset:
+            if instruction.positions and (instruction.positions.lineno or 0) > line:
+                return instruction.positions.lineno or 0
+            if instruction.opcode in dis.hasjrel or instruction.opname.startswith(("RETURN", "RAISE")):
+                break
+    return 0
