@@ -30,12 +30,12 @@ SOCKET_CLASSES = (
 LONGEST_TEST = 900_000_000
 """Virtual microseconds."""
 RUNNER = """
-import importlib, json, os, socket, sys, time, unittest
+import importlib, json, os, re, socket, sys, time, unittest
 from test import support
 from test.support import os_helper
 
 support.use_resources, support.verbose = [], 0
-sys.modules["playground.io.fresh.inside"].WALL_PATIENCE = 0  # A test that blocks in C would take two minutes.
+BLOCKS_IN_C = "CSimpleQueueTest.test_(order|many_threads|many_threads_timeout)$"  # Each would take two minutes.
 os_helper._can_symlink = False  # Trying it out would end the run.
 vars(socket).pop("IOCTL_VM_SOCKETS_GET_LOCAL_CID", None)  # With it, importing test_socket opens the real /dev/vsock.
 
@@ -51,6 +51,8 @@ tests = flat(unittest.defaultTestLoader.loadTestsFromModule(module))
 for test in [each for each in tests if not sys.argv[3:] or type(each).__name__ in sys.argv[3:]][int(sys.argv[2]) :]:
     name = f"{sys.argv[1]}.{type(test).__name__}.{test._testMethodName}"
     report(name, "differs", "it never ends")
+    if re.search(BLOCKS_IN_C, name):
+        continue
     time.sleep(0.001)  # The report leaves now, in case the test never waits.
     result = unittest.TestSuite([test]).run(unittest.TestResult())
     problems = "".join(text for _, text in (result.errors + result.failures)[:1])

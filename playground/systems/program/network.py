@@ -54,8 +54,8 @@ from playground.systems.program.packets import (
 from playground.systems.program.transport import Connection, Endpoint, KeepAlive, Transport
 
 UNKIND_RUNS = 0.5
-"""The share of runs in which writes may travel apart, and of those in which a new process meets TIME_WAIT. In the others a
-program gets past these, so that its other bugs can show."""
+"""The share of runs in which writes may travel apart, and of those in which a new process meets TIME_WAIT.
+In the others a program gets past these, so that its other bugs can show."""
 SPLIT_WRITES = 0.25
 """The share of writes that do so in such a run."""
 SAME_MESSAGE = 10_000

@@ -11,7 +11,7 @@ from playground.runs.lives import Life
 
 
 def time_wait(node: str, port: int) -> Remark:
-    fact = f"the program on {node} could not bind port {port}, because an earlier connection stays in TIME_WAIT for a minute"
+    fact = f"the program on {node} could not bind port {port}, because an old connection is still in TIME_WAIT"
     return Remark("time-wait", fact, "set SO_REUSEADDR before bind")
 
 

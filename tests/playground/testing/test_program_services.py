@@ -79,7 +79,7 @@ def test_how_an_idle_connection_ends(fault, keeps_alive, real, expected):
     assert printed(server, client, steps, f"real_connections = {str(real).lower()}") == expected
 
 
-@pytest.mark.parametrize(("real", "waited"), [("true", "1000"), ("false", "20")])
+@pytest.mark.parametrize(("real", "waited"), [("true", "1001"), ("false", "21")])
 def test_a_selector_waits_a_whole_millisecond(real, waited):
     server = """
     import selectors, time

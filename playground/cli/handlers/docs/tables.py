@@ -216,7 +216,7 @@ def limits_table() -> str:
 
 
 def served(path: str) -> str:
-    """What real clients are served, from this module below `playground.systems`."""
+    """The table of this module below `playground.systems`."""
     module = import_module(f"playground.systems.{path}")
     return table(module.COLUMNS, module.rows())
 
@@ -248,6 +248,7 @@ TABLES: Mapping[str, Callable[[], str]] = {
     "Kafka requests": lambda: served("broker.kafka.served"),
     "Kafka settings without effect": lambda: served("broker.kafka.without_effect"),
     "Redis server's settings": lambda: served("redis_server.served"),
+    "differences from Linux": lambda: served("program.differences"),
     "Redis commands": lambda: served("store.redis.served"),
     "ZooKeeper requests": lambda: served("keeper.zookeeper.served"),
     "stable API": lambda: described(STABLE),

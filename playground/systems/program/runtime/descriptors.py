@@ -29,8 +29,6 @@ class Description:
     """
 
     kind = stat.S_IFIFO
-    switches_threads = True
-    """Whether `os.read` and `os.write` may. Beneath a buffer in C they must not, because that holds a real lock."""
 
     def __init__(self) -> None:
         self.events = 0
@@ -145,17 +143,10 @@ def for_descriptors(owner: object, name: str, simulated: Callable[..., Any]) -> 
     replace(owner, name, either)
 
 
-def _read(description: Description, size: int) -> bytes:
-    if description.switches_threads and description.kind == stat.S_IFREG:
-        at_io()
-    return description.read(size)
-
-
 def _write(description: Description, data: Any) -> int:
-    written = description.write(bytes(data))
-    if description.switches_threads:
+    if type(data) is not memoryview:  # A buffer in C passes one, and holds a real lock meanwhile.
         at_io()
-    return written
+    return description.write(bytes(data))
 
 
 def _set_blocking(description: Description, is_blocking: bool) -> None:
@@ -213,7 +204,7 @@ def install() -> None:
     replace(os, "close", lambda number: close(number) if number >= FIRST or number in TABLE else real_close(number))
     replace(os, "dup2", _dup2)
     for_descriptors(os, "dup", add)
-    for_descriptors(os, "read", _read)
+    for_descriptors(os, "read", lambda description, size: description.read(size))
     for_descriptors(os, "write", _write)
     for_descriptors(os, "writev", lambda description, parts: _write(description, b"".join(parts)))
     for_descriptors(os, "fstat", lambda description: description.status())

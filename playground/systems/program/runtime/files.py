@@ -205,8 +205,8 @@ def _open(
     stream: Any = vars(_pyio)["FileIO"](path, mode.replace("t", ""), closefd, opener)
     if buffering != 0:
         buffers = vars(_pyio)  # A buffer in C holds a real lock, so it must not be used for what may have to wait.
-        if isinstance(opened := TABLE.get(stream.fileno()), OpenFile):
-            buffers, opened.switches_threads = vars(io) if EDITION.is_first else BUFFERS, False
+        if isinstance(TABLE.get(stream.fileno()), OpenFile):
+            buffers = vars(io) if EDITION.is_first else BUFFERS
         kind = "BufferedRandom" if "+" in mode else "BufferedReader" if "r" in mode else "BufferedWriter"
         stream = buffers[kind](stream, buffering if buffering > 1 else io.DEFAULT_BUFFER_SIZE)
     if is_text:

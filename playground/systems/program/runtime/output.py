@@ -87,8 +87,8 @@ class Raw(io.RawIOBase):
 
     def write(self, data: Any) -> int:
         """As on a terminal, a line leaves the process when it is complete, and only then can threads switch."""
-        written = find(self._number).write(data := bytes(data))
-        if data.endswith(b"\n"):
+        written = find(self._number).write(bytes(data))
+        if type(data) is bytes and data.endswith(b"\n"):  # A buffer in C, with its real lock, passes a memoryview.
             at_io()
         return written
 

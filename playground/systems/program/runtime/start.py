@@ -86,7 +86,6 @@ def main(argument: tuple[Launch, str, Files], line: Line) -> None:
     endpoints.begin(launch)
     files.begin()
     signals.begin()
-    threads.begin()
     clocks.begin(launch)
     loops.begin(launch)
     polling.begin(launch)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import _multiprocessing
-import _queue
 import _thread
 import logging
 import queue
@@ -13,7 +12,6 @@ import traceback
 from collections.abc import Callable
 from typing import Any
 
-from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.scheduler import SCHEDULER, Strand
 from playground.systems.program.runtime.stand_ins import OURS, replace
 from playground.systems.program.runtime.uncaught import note_uncaught
@@ -220,8 +218,3 @@ def install() -> None:
     replace(threading.Thread, "is_alive", _is_alive)
     # A child of the warm parent has one thread, which `threading` would look for under its real identity.
     _threading._after_fork.__code__ = (lambda: None).__code__
-
-
-def begin() -> None:
-    if not EDITION.is_first:
-        replace(_queue, "SimpleQueue", queue.SimpleQueue)

@@ -116,7 +116,7 @@ input()""")
     while output.wake is not None:
         times.append(output.wake)
         output = guest.react(Input("", output.wake, 0))
-    assert '"took": 10.0}' in output.lines[0]
+    assert '"took": 10.000001}' in output.lines[0]  # A reading takes a microsecond.
     assert len(times) < 200
     assert 10_000_000 <= times[-1] <= 10_100_000
 

@@ -76,7 +76,9 @@ def test_a_library_with_its_own_io_is_missing_and_ends_a_program_that_needs_it(n
     Path(f"{name}.py").write_text("print('this stand-in was imported')", encoding="utf-8")
     assert printed(f"try: import {name}\nexcept ImportError: print('without')") == ["without"]
     action = f"imports {name}, in which {library} does its own I/O"
-    assert refusal(f"\nimport {name}") == f"server.py on n1 {action} (server.py, line 2){ADVICE}"
+    command = "run: playground serve broker --port 9092 --chaos leaders -- python server.py"
+    advice = ADVICE.replace('use "playground serve"', command) if name == "confluent_kafka" else ADVICE
+    assert refusal(f"\nimport {name}") == f"server.py on n1 {action} (server.py, line 2){advice}"
 
 
 def test_such_an_import_is_not_lost_in_a_thread():
