@@ -1,8 +1,10 @@
-"""The limits that all kinds of users' code share, and the failures that reports name when code exceeds one."""
+"""The limits on users' code, and the failures that reports name when code exceeds one."""
 
 from __future__ import annotations
 
 import os
+from collections.abc import Iterator
+from contextlib import contextmanager
 
 from playground.io.errors import BadInput
 from playground.io.limits import size
@@ -11,6 +13,24 @@ MEMORY = 2**30
 MEMORY_VARIABLE = "PLAYGROUND_MEMORY_GIB"
 OUTPUT = 16_000_000
 """Bytes: of one turn of a class, or of one virtual second of a program."""
+NO_REAL_IO = "PLAYGROUND_NO_REAL_IO"
+"""In the environment, so that it reaches the workers."""
+
+
+@contextmanager
+def without_real_io() -> Iterator[None]:
+    """Keep the classes that are loaded inside the block from real files, sockets and processes."""
+    is_outermost = not is_guarded()
+    os.environ[NO_REAL_IO] = "1"
+    try:
+        yield
+    finally:
+        if is_outermost:
+            del os.environ[NO_REAL_IO]
+
+
+def is_guarded() -> bool:
+    return NO_REAL_IO in os.environ
 
 
 def memory_limit() -> int:

@@ -14,6 +14,7 @@ from playground.checks.evidence import Remark
 from playground.checks.verdict import CheckResult
 from playground.io.deadline import TimeIsUp, deadline, part_way
 from playground.io.errors import BadInput
+from playground.io.run_limits import OVER_LIMIT
 from playground.own_code.programs.transcript import Printed, Transcript
 from playground.runs.lives import Life, Lives
 from playground.runs.results.run_result import STEPS, RunResult
@@ -125,6 +126,8 @@ def shrunk(failure: FailedRun, least_time: int, seconds: float, are_peers: bool 
     """
     if failure.check.name == STEPS:  # A recording has the commands, but not what the steps expect.
         return failure
+    if not failure.faults and any(finding.exception in OVER_LIMIT for finding in failure.check.findings):
+        return failure  # There is no fault to remove, and each attempt would take seconds.
     end, settle = time.monotonic() + seconds, failure.expect.settle
     try:
         shrinker = Shrinker(failure.run, settle, failure.check.name, expect=failure.expect)

@@ -21,6 +21,7 @@ from playground.io.deadline import TimeIsUp, deadline
 from playground.io.errors import BadInput
 from playground.io.escaping import as_command, visible
 from playground.io.output_file import Output, outputs
+from playground.io.run_limits import without_real_io
 from playground.io.terminal import say_json, tell
 from playground.own_code import report
 from playground.own_code.options import Limits, Options, limits_of
@@ -32,7 +33,6 @@ from playground.own_code.search import Examination
 from playground.own_code.sources import IN_WORDS, Kind, kind_of
 from playground.search.causes import refuse_empty
 from playground.search.sweeps.progress import SweepProgress, span
-from playground.systems.maelstrom.guests.real_io import without_real_io
 
 STYLES = {"heading": "bold", "failure": "bold red", "fault": "yellow", "faint": "dim", "success": "bold green", "": ""}
 

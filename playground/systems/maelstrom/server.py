@@ -387,8 +387,9 @@ class Server:
     def _take_reports(self, output: Output) -> None:
         for remark in output.remarks:
             if remark.kind not in self.lives.remarks and len(self.lives.remarks) < MOST_REMARKS:
-                texts = (visible(text[:LONGEST_LOG_LINE]) for text in (remark.kind, remark.fact, remark.advice))
-                self.lives.remarks[remark.kind] = Remark(*texts)
+                texts = remark.kind, remark.fact, remark.advice
+                kind, fact, advice = (visible(text[:LONGEST_LOG_LINE]) for text in texts)
+                self.lives.remarks[remark.kind] = Remark(kind, fact, advice)
         for name, copy in output.attributes:
             self._copies[name] = copy
             self._changed.add(name)

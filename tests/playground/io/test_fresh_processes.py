@@ -127,3 +127,15 @@ def test_only_known_libraries_are_imported_ahead_of_a_script(tmp_path):
     (tmp_path / "store.py").write_text("def connect():\n    import aiokafka, main\n")
     (tmp_path / "redis.py").write_text("")
     assert libraries_of(str(tmp_path / "main.py")) == ("aiokafka", "kazoo.client")
+
+
+@pytest.mark.skipif(not hasattr(os, "mkfifo"), reason="It needs a named pipe.")
+def test_a_busy_child_ends_when_its_caller_is_gone(start, tmp_path):
+    fresh.end_all()
+    os.mkfifo(tmp_path / "pipe")
+    pipe, child = os.open(tmp_path / "pipe", os.O_RDONLY | os.O_NONBLOCK), start(patience=100)
+    child.ask(f"os.open({str(tmp_path / 'pipe')!r}, os.O_WRONLY)")
+    child._line.send("spin()")
+    fresh.end_all(wait=False)  # This only closes the pipes and sockets, as the death of this process would.
+    assert select.select([pipe], [], [], 60)[0]
+    os.close(pipe)

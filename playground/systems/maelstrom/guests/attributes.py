@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import inspect
 import json
+import marshal
 import pickle
 import sys
 from collections import Counter, defaultdict, deque, namedtuple
@@ -117,6 +118,10 @@ def _fingerprint(value: object) -> object:
     """Far quicker to make than a copy, and most turns leave a long log as it is. None if the value has none."""
     if type(value) in SCALARS:
         return type(value), value
+    try:
+        return marshal.dumps(value)  # It is the quickest, but takes only the built-in types themselves.
+    except ValueError:
+        pass
     try:
         _Fingerprinter(written := BytesIO()).dump(value)
     except (pickle.PicklingError, RecursionError):

@@ -9,18 +9,16 @@ from __future__ import annotations
 import os
 import sys
 import traceback
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable
 from functools import cache
 from typing import Any
 
 from nodes.world import Unsimulable
 from playground.io.errors import BadInput
 from playground.io.python_sources import is_own
+from playground.io.run_limits import is_guarded
 from playground.io.sandbox import CHANGING, FILE_EVENTS, HARMLESS_DATABASE, PROCESS_EVENTS
 
-SWITCH = "PLAYGROUND_NO_REAL_IO"
-"""In the environment, so that it reaches the workers."""
 USE_SAVE = "a class keeps data with self.save(name, value) and self.load(name), which use the simulated disk"
 USE_SEND = "a class talks to others with self.send and self.call, which use the simulated network"
 SOCKET_EVENTS = ("connect", "bind", "sendto", "sendmsg", "getaddrinfo", "gethostbyname", "gethostbyaddr")
@@ -38,22 +36,6 @@ class RealIO(BaseException):
 
 class Untestable(BadInput, Unsimulable):
     """What `RealIO` becomes outside the class. It ends the run, and no check has failed."""
-
-
-@contextmanager
-def without_real_io() -> Iterator[None]:
-    """Guard the classes that are loaded inside the block."""
-    is_outermost = not is_guarded()
-    os.environ[SWITCH] = "1"
-    try:
-        yield
-    finally:
-        if is_outermost:
-            del os.environ[SWITCH]
-
-
-def is_guarded() -> bool:
-    return SWITCH in os.environ
 
 
 @cache

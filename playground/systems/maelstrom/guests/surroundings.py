@@ -25,8 +25,9 @@ from playground.checks.evidence import Remark
 from playground.io.escaping import brief
 from playground.io.python_sources import Source
 from playground.io.python_syntax import bare_code
+from playground.io.run_limits import is_guarded
 from playground.systems.maelstrom.guests.own_modules import is_in_a_turn
-from playground.systems.maelstrom.guests.real_io import USE_SAVE, RealIO, install_guard, is_by_user, is_guarded
+from playground.systems.maelstrom.guests.real_io import USE_SAVE, RealIO, install_guard, is_by_user
 
 EPOCH = 1_700_000_000
 """What `time.time()` returns when a run begins."""

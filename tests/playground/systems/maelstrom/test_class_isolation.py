@@ -12,8 +12,9 @@ import pytest
 from helpers.own_nodes import failures, scenario, subclass, verdict
 
 import nodes.world
+from playground.cli.main import _main
 from playground.io.errors import BadInput
-from playground.systems.maelstrom.guests.real_io import without_real_io
+from playground.io.run_limits import without_real_io
 from playground.systems.maelstrom.search.guests import SharedCode
 
 COUNTER = "last = 0\ndef fresh():\n    global last\n    last += 1\n    return last\n"
@@ -106,6 +107,14 @@ def test_a_log_file_is_discarded_in_a_test_and_real_in_a_run(logs: str) -> None:
     assert not any(Path().iterdir())
     echo(handler)
     assert Path("logs/a").exists()
+
+
+def test_the_command_guards_a_class_from_its_first_line(capsys) -> None:
+    write("kept", "as before")
+    write("mine.py", "import os\nfrom playground import Node\nos.remove('kept')\nclass Mine(Node): pass")
+    assert _main(["test", "mine.py"]) == 2
+    assert "changes a real file (mine.py, line 3)" in capsys.readouterr().err
+    assert Path("kept").exists()
 
 
 def test_servers_need_not_talk_if_they_turn_clients_away() -> None:

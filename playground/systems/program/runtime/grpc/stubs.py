@@ -7,8 +7,9 @@ import re
 import shlex
 from pathlib import Path
 
+from playground.io.python_sources import is_own
 from playground.systems.program.calls import Refuse
-from playground.systems.program.failures import Frame, is_own, place
+from playground.systems.program.failures import Frame, place
 
 GENERATED = re.compile(r"(\w+?)_pb2(?:_grpc)?(?:\.py)?")
 NEARBY = ("", "*/", "*/*/", "../", "../*/")
