@@ -3,10 +3,10 @@
 The simulator spends most of a run on calm traffic. Here a run has about a hundred steps, and each is chosen: which
 message arrives, which timer runs out, who restarts. The servers, clients and checks are the simulator's own.
 
-Start with `cluster`, which carries out steps and refuses those that the `plan` does not allow. `packets`, `rounds` and
-`leases` are three ways to choose them, and `driver` has what they share. After some runs, `progress` ends the faults
-and demands answers. A `batch` makes runs until one fails, and `shrinking` shortens it. The `narrator` watches it once
-more, `story` tells it, and `waiting` ends the story of a cluster that is stuck. Batches may run in other processes or
-in a sandbox. `searching` hands them out, and reports a failure only after `realization` has repeated it in the
+Start with `cluster`, which carries out steps and refuses those that the `plan` does not allow. `packets`, `rounds`,
+`phases` and `leases` are ways to choose them, and `driver` has what they share. After some runs, `progress` ends the
+faults and demands answers. A `batch` makes runs until one fails, and `shrinking` shortens it. The `narrator` watches it
+once more, `story` tells it, and `waiting` ends the story of a cluster that is stuck. Batches may run in other processes
+or in a sandbox. `searching` hands them out, and reports a failure only after `realization` has repeated it in the
 simulator.
 """

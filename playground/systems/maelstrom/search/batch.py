@@ -32,6 +32,7 @@ from playground.systems.maelstrom.search.leases import Leases
 from playground.systems.maelstrom.search.moves import Move, moves_of
 from playground.systems.maelstrom.search.narrator import Narrator
 from playground.systems.maelstrom.search.packets import Packets
+from playground.systems.maelstrom.search.phases import Phases
 from playground.systems.maelstrom.search.plan import Plan, Setting
 from playground.systems.maelstrom.search.progress import Progress
 from playground.systems.maelstrom.search.rounds import Rounds
@@ -43,6 +44,8 @@ BY_ROUNDS = 0.5, 0.85
 """The share of the runs that are chosen round by round, on up to three servers and on more."""
 FOR_LEASES = 0.25
 """The share of the runs that look for a bad lease, once a server has been seen to read on its own."""
+BY_PHASES = 0.8
+"""The share of the runs that are chosen phase by phase, where that strategy applies. They are the shortest."""
 WITH_RECOVERY = 0.15, 0.6
 """The share of the runs after which the cluster must recover, without and with rules for the end."""
 SHORT = 15
@@ -132,11 +135,13 @@ class Batch:
             self._try(partial(self._choose, self._rng.getrandbits(64), recovers))
 
     def _choose(self, seed: int, recovers: bool, cluster: Cluster) -> None:
-        """Drive one run with one of the three strategies. If it `recovers`, the faults then end."""
+        """Drive one run with one of the strategies. If it `recovers`, the faults then end."""
         driver = Driver(cluster, Random(seed), self._experience)
         has_rounds = driver.allows.loses and len(cluster.names) > 1 and (not driver.changes or driver.chance(0.3))
         if has_rounds and len(cluster.names) > 2 and self._experience.reads_locally and driver.chance(FOR_LEASES):
             Leases(driver).play()
+        elif has_rounds and self._has_phases(driver) and driver.chance(BY_PHASES):
+            Phases(driver).play()
         elif has_rounds and driver.chance(BY_ROUNDS[len(cluster.names) > 3]):
             Rounds(driver).play()
         else:
@@ -144,6 +149,13 @@ class Batch:
         if recovers:
             cluster.check_history()
             self._progress(cluster).recover()
+
+    def _has_phases(self, driver: Driver) -> bool:
+        """Whether three or more servers take requests without a leader, under a rule that looks at every step."""
+        settings = self._plan.settings
+        is_watched = any(rule.when == "always" for rule in declared_in(settings).rules)
+        is_leaderless = len(driver.names) > 2 and driver.leads(driver.names[0]) is None
+        return is_watched and is_leaderless and bool(requests_of(settings))
 
     def _progress(self, cluster: Cluster, patience: int = 0) -> Progress:
         return Progress(cluster, self._experience, patience or self._plan.settle)

@@ -38,6 +38,8 @@ QUIET = 12
 """Hops after which an exchange is broken off."""
 ELECTIONS = (2, 2, 2, 3, 4, QUIET)
 """How many hops an election may take."""
+MOST_SUSPICIONS = 2
+"""Audits on suspicion in one run. Where keys are not replicated, a majority lacks every value, and rightly so."""
 WAKES = 20
 """How often a program is woken in a row until it does something. As its naps grow, that is about ten seconds."""
 RARE_WAKING, FORGIVEN = 0.005, 8
@@ -91,6 +93,7 @@ class Driver:
         """For servers that report no role: the hops of an election, and whether a request then tests who leads."""
         self._has_leaders = False
         self._audited: object = None
+        self._suspicions = 0
         self.loss = self.copies = 0.0
         """The shares of the packets within a group that `talk` loses, and delivers twice."""
 
@@ -153,6 +156,25 @@ class Driver:
         for earlier in self.cluster.links[packet.source, packet.target][: packet.place + 1]:
             if not earlier.deliveries:
                 self.cluster.deliver(earlier)
+
+    def _old_packets(self, source: str, target: str, before: int) -> list[Packet]:
+        packets = self.cluster.links.get((source, target), ())
+        return [packet for packet in packets if packet.sent_at < before and self.cluster.can_deliver(packet)]
+
+    def deliver_stragglers(self, node: str, before: int, share: float) -> None:
+        """The last message of each type from each server arrives, late or a second time, with this chance."""
+        for source in (*self.names, SERVICES_NODE):
+            last = {packet.message.type_name: packet for packet in self._old_packets(source, node, before)}
+            for packet in last.values():
+                if self.chance(share):
+                    self.cluster.deliver(packet)
+
+    def echo(self, node: str) -> None:
+        """A few random messages arrive, late or a second time."""
+        packets = [packet for source in self.names for packet in self._old_packets(source, node, self.cluster.now)]
+        for packet in self.rng.sample(packets, min(len(packets), self.rng.randint(1, 4))):
+            self.cluster.deliver(packet)
+            self.audit_if_suspicious()
 
     def time_out(self, node: str) -> bool:
         """Let the first timer of the server run out."""
@@ -285,10 +307,11 @@ class Driver:
 
     def audit_if_suspicious(self) -> None:
         """Audit if a majority seems not to have what clients have seen. Each value is audited once."""
-        if self.cluster.clients.newest == self._audited:
+        if self.cluster.clients.newest == self._audited or self._suspicions >= MOST_SUSPICIONS:
             return
         ignorant = self.ignorant()
         if len(ignorant) >= self.majority:
+            self._suspicions += 1
             self.audit(len(ignorant))
             self._audited = self.cluster.clients.newest
 

@@ -12,9 +12,7 @@ from functools import partial
 from typing import NamedTuple
 
 from playground.systems.maelstrom.search.clients import WRITE
-from playground.systems.maelstrom.search.cluster import Packet
 from playground.systems.maelstrom.search.driver import Driver
-from playground.systems.maelstrom.settings import SERVICES_NODE
 
 ALONE, MINORITY, MAJORITY, ALL = range(4)
 
@@ -208,7 +206,7 @@ class Rounds:
         driver = self._driver
         for listener in self._audience:
             if driver.chance(self._echoes):
-                self._echo(listener)
+                driver.echo(listener)
         concerned = (name for name in dict.fromkeys((*self._audience, *self._voters)) if name not in self._spared)
         self._restarted = [name for name in concerned if driver.chance(self._restarts)]
         self._restart(self._restarted)
@@ -225,25 +223,6 @@ class Rounds:
         for node in nodes:
             self._driver.restart(node)
 
-    def _old_packets(self, source: str, target: str, before: int) -> list[Packet]:
-        packets = self._cluster.links.get((source, target), ())
-        return [packet for packet in packets if packet.sent_at < before and self._cluster.can_deliver(packet)]
-
     def _stragglers(self, actor: str, before: int, share: float = 0.8) -> None:
-        """The last message of each type from each server arrives, late or a second time."""
-        if not self._has_stragglers:
-            return
-        for source in (*self._driver.names, SERVICES_NODE):
-            last = {packet.message.type_name: packet for packet in self._old_packets(source, actor, before)}
-            for packet in last.values():
-                if self._driver.chance(share):
-                    self._cluster.deliver(packet)
-
-    def _echo(self, node: str) -> None:
-        """A few random messages arrive, late or a second time."""
-        packets = [
-            packet for source in self._driver.names for packet in self._old_packets(source, node, self._cluster.now)
-        ]
-        for packet in self._rng.sample(packets, min(len(packets), self._rng.randint(1, 4))):
-            self._cluster.deliver(packet)
-            self._driver.audit_if_suspicious()
+        if self._has_stragglers:
+            self._driver.deliver_stragglers(actor, before, share)
