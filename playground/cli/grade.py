@@ -15,6 +15,8 @@ from playground.cli.node_options import node_options
 @click.option("--course", metavar="FOLDER", help="The lesson is in this folder.")
 @click.option("--json", is_flag=True, help="Print JSON.")
 @click.option("--part", metavar="NAME", help="Grade only this part of a lab.")
+@click.option("--full", is_flag=True, help="Explain every failure of a lab, with whole traces.")
+@click.option("--check", is_flag=True, help="Check the lab itself, with a folder of correct and wrong solutions.")
 @click.option("--junit", metavar="FILE", help="Write a lab's marks as JUnit XML.")
 @click.option("--gradescope", metavar="FILE", help="Write a lab's marks as Gradescope's results.json.")
 @click.option("--csv", is_flag=True, help="Grade a class's folder or zip, and print a row for each student.")
@@ -37,7 +39,8 @@ def grade(**options: Any) -> int:
     For a lab, SOLUTION is the folder with the learner's Python file, which runs in a sandbox; or give a program with
     --node. Exit code 1 if a test fails, 3 if the search is undecided. With --csv, it is the submissions of a whole
     class, as Moodle, Canvas, Blackboard, Gradescope or GitHub Classroom deliver them, and the exit code is 0 whatever
-    the marks are.
+    the marks are. With --check, it has the files correct/NAME.py and wrong/PART/NAME.py; exit code 1 if a correct one
+    loses points, or a wrong one gets full marks in its part.
     """
     from playground.cli.handlers.grade import grade_work
 

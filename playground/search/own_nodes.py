@@ -9,6 +9,7 @@ from math import inf
 from typing import NamedTuple
 
 from playground.checks.evidence import Evidence
+from playground.checks.verdict import CheckResult
 from playground.runs.scenario import Scenario
 from playground.search.told import Told
 from playground.session.own_code import hosting, is_hosted
@@ -39,6 +40,8 @@ class Counterexample(NamedTuple):
     told: Told
     is_hurried: bool = False
     """Whether a deadline has ended its shrinking."""
+    result: CheckResult | None = None
+    """What the check has said in the simulator."""
 
 
 class Searched(NamedTuple):

@@ -66,7 +66,10 @@ class Hosting(Protocol):
         """The class's file or the command of servers whose runs repeat, so that they can be searched; else empty."""
 
     def safety_rules(self, spec: Spec) -> tuple[str, ...]:
-        """The checks of the rules that the class or its lab says must always hold."""
+        """The checks of the rules that the class or its lab says must hold, always or in the end."""
+
+    def validate_request(self, spec: Spec, request: object, servers: tuple[str, ...]) -> None:
+        """Raise BadInput for an `rpc` that goes to none of these servers, or does not fit the workload."""
 
     def is_real_time(self, spec: Spec) -> bool:
         """Whether programs run in this cluster whose timers follow the wall clock."""

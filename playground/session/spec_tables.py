@@ -164,6 +164,9 @@ def _services(cluster: Table) -> tuple[str, ...]:
     if taken := next((name for name in names if name in TAKEN), None):
         raise cluster.wrong("services", f'a service cannot be called "{taken}": [cluster.{taken}] means something else')
     _must_be_names(cluster, "services", names)
+    if unlisted := next((key for key in cluster.values if key in BUILT_IN and key not in names), None):
+        line = f"services = {json.dumps([*cluster.texts('services', ()), unlisted])}"
+        raise cluster.wrong(unlisted, f'there is no setting "cluster.{unlisted}" unless [cluster] has the line {line}')
     return names
 
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from helpers.wrong_plain_rafts import CHANGES
+
 SOLUTIONS = Path(__file__).with_name("solutions")
 REFERENCE = (SOLUTIONS / "raft.py").read_text(encoding="utf-8")
 
@@ -31,6 +33,14 @@ WRONG = {
     ),
     "has a fixed timeout": ("1-election/1-first-leader", "0.15, 0.3", "0.2"),
     "sends too few heartbeats": ("1-election/1-first-leader", '"heartbeat", 0.05', '"heartbeat", 5'),
+    "ignores heartbeats": ("1-election/1-first-leader", "self.wait()\n        return True", "return True"),
+    "never steps down": (
+        "1-election/2-new-leader",
+        'if message["term"] > self.term:',
+        'if message["term"] > self.term and self.role == "leader": return\n        if message["term"] > self.term:',
+    ),
+    "votes for a rival as a candidate": ("1-election/5-rivals", "self.term + 1, self.name", "self.term + 1, None"),
+    "never goes back in the log": ("2-log/4-figure-8", "self.next[peer] = min", "    self.next[peer] = min"),
     "counts a vote twice": ("1-election/3-no-majority", "len(set(self.votes))", "len(self.votes)"),
     "wins with a minority": ("1-election/3-no-majority", "> len(self.nodes) // 2", ">= len(self.nodes) // 2"),
     "wins with half": ("1-election/3-no-majority", "> len(self.nodes) // 2", ">= len(self.nodes) / 2"),
@@ -214,9 +224,21 @@ RIGHT = {
 }
 
 
-def changed(*changes: tuple[str, ...]) -> str:
-    """The reference with each old text replaced by its new one."""
-    source = REFERENCE
+def _mistakes() -> dict[str, dict[str, dict[str, tuple[str, ...]]]]:
+    found = {}
+    for mistake, (place, *change) in (WRONG | SUBTLE).items():
+        part = place.partition("/")[0].lstrip("1234-")
+        plain = {"raft_plain": CHANGES[mistake]} if mistake in CHANGES else {}
+        found.setdefault(part, {})[mistake] = {"raft": tuple(change), **plain}
+    return found
+
+
+MISTAKES = _mistakes()
+"""By part, mistake and solution. Those that the lab names come in two styles."""
+
+
+def changed(*changes: tuple[str, ...], source: str = REFERENCE) -> str:
+    """The source with each old text replaced by its new one."""
     for old, new in changes:
         assert source.count(old) == 1, old
         source = source.replace(old, new)

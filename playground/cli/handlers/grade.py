@@ -16,10 +16,10 @@ from playground.io.output_file import Output, outputs
 from playground.io.processes import cores
 from playground.io.terminal import confirm, say, say_file, say_json, tell
 from playground.session.own_code import OPTIONS
-from playground.teaching.labs import reports
+from playground.teaching.labs import reports, solutions
 from playground.teaching.labs.archives import ARCHIVE
 from playground.teaching.labs.exported_gradebook import Export, read_export
-from playground.teaching.labs.gradebook import Gradebook, Row, as_csv, report_of
+from playground.teaching.labs.gradebook import ERROR, Gradebook, Row, as_csv, report_of
 from playground.teaching.labs.grading import Mark, grade
 from playground.teaching.labs.lab import find, is_lab
 from playground.teaching.labs.layouts import LAYOUTS
@@ -44,6 +44,8 @@ def grade_work(
     layout: str | None = None,
     gradebook: str | None = None,
     column: str | None = None,
+    check: bool = False,
+    full: bool = False,
 ) -> int:
     """Print the marks. Returns the exit code."""
     for option, value in (("--reports", reports), ("--layout", layout), ("--gradebook", gradebook)):
@@ -51,15 +53,20 @@ def grade_work(
             raise BadInput(f"{option} goes with --csv")
     if column is not None and gradebook is None:
         raise BadInput("--column goes with --gradebook")
+    options = OPTIONS.get()
+    is_for_one = course or json or junit or gradescope or full or options.node or options.changes
+    if check:
+        if solution is None or csv or is_for_one:
+            raise BadInput("a lab is checked like this: grade LAB SOLUTIONS --check, with no other option than --part")
+        return _check_lab(name, solution, part)
     if csv:
-        options = OPTIONS.get()
-        if solution is None or course or json or junit or gradescope or options.node or options.changes:
+        if solution is None or is_for_one:
             raise BadInput("a class is graded like this: grade LAB FOLDER --csv, without the options for one student")
         export = None if gradebook is None else read_export(gradebook, column)
         return _grade_class(name, solution, part, reports, layout, export)
     if course is None and is_lab(name):
-        return grade_lab(name, solution, part, json, {"--junit": junit, "--gradescope": gradescope})
-    if solution is None or part or junit or gradescope:
+        return grade_lab(name, solution, part, json, {"--junit": junit, "--gradescope": gradescope}, full)
+    if solution is None or part or junit or gradescope or full:
         raise BadInput(
             'a lesson is graded by a SOLUTION, with --course and --json only; "playground lab" lists the labs'
         )
@@ -71,6 +78,16 @@ def _grade_lesson(name: str, solution: str, course: str | None, as_json: bool) -
     result = grading.grade(lesson, solution)
     say_json(msgspec.json.encode(result).decode()) if as_json else say(result.report())
     return result.code
+
+
+def _check_lab(name: str, folder: str, part: str | None) -> int:
+    lab, expected = find(name), 0
+    found = solutions.solutions_in(Path(folder), lab, part)
+    for outcome in solutions.check(lab, found, cores()):
+        expected += outcome.is_as_expected
+        say(f"{'✓' if outcome.is_as_expected else '✗'} {visible(outcome.solution.name)}: {outcome.text}")
+    say(f"The lab grades {expected} of {counted(len(found), 'solution')} as it should.")
+    return int(expected < len(found))
 
 
 def _grade_class(
@@ -92,6 +109,7 @@ def _grade_class(
             rows.append(row)
             files[row.report].write(visible_lines(report_of(lab, row)).encode())
             outcome = reports.summary(row.marks) + ("" if row.status == "graded" else f", {row.status}")
+            outcome = row.note if row.status == ERROR else outcome
             tell(f"{len(rows)}/{len(files)} {visible(row.submission.student)}: {outcome}")
     say_file(as_csv(rows))
     if export and filled:
@@ -101,7 +119,9 @@ def _grade_class(
     return 0
 
 
-def grade_lab(name: str, submission: str | None, part: str | None, json: bool, files: dict[str, str | None]) -> int:
+def grade_lab(
+    name: str, submission: str | None, part: str | None, json: bool, files: dict[str, str | None], full: bool = False
+) -> int:
     """Print the marks, and write the `files`, which are by option. Returns the exit code."""
     found, options = find(name), OPTIONS.get()
     if options.changes:
@@ -114,7 +134,7 @@ def grade_lab(name: str, submission: str | None, part: str | None, json: bool, f
     marks: list[Mark] = []
     for mark in grade(found, submission, part, cores()):
         if not json:
-            say("\n".join(reports.lines(mark, marks)))
+            say("\n".join(reports.lines(mark, marks, full)))
         marks.append(mark)
     for option, output in written.items():
         write = reports.as_junit if option == "--junit" else reports.as_gradescope

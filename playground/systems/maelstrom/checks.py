@@ -122,9 +122,9 @@ class Conduct:
 
     def _add(self, offence: Offence) -> None:
         check, sentence = offence.check, offence.sentence.partition("\n")[0]
-        if check in self._referee.broken:  # Its sentence names other servers too, so reports add no subject.
-            sentence = f"{offence.node} {sentence}"
         which = which_exception(offence.text) if check in (NO_CRASH, ASSERTIONS) else ""
+        if check in self._referee.broken:  # Its sentence names other servers too, so reports add no subject.
+            sentence, which = f"{offence.node} {sentence}", self._referee.broken[check].attribute
         self._findings.add(check, sentence, (offence.node,), which=which, exception=offence.exception)
         self._first_offences.setdefault(check, offence)
 

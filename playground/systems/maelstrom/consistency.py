@@ -77,7 +77,8 @@ def _by_own_model(
     try:
         result = checked(settings, operations, expired)
     except BadInput as error:  # The model is the user's code too, and a search passes over what is undecided.
-        return CheckResult(CONSISTENCY, "fail", str(error), (Finding(str(error)),))
+        finding = Finding(str(error), exception=type(error.__cause__ or error).__name__)
+        return CheckResult(CONSISTENCY, "fail", str(error), (finding,))
     if result is None:
         return CheckResult(CONSISTENCY, "unknown", "a recording never starts the model's code; add --node")
     if result.holds is not False:

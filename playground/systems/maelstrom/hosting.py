@@ -20,8 +20,10 @@ from playground.io.input_file import read_text
 from playground.io.python_syntax import bare_code
 from playground.io.unpacking import room_for
 from playground.runs.scenario import load
+from playground.session.language.values import PluginRequest
 from playground.session.own_code import OPTIONS, NodeOptions, node_options
 from playground.session.spec import Spec
+from playground.systems.maelstrom.client import Call
 from playground.systems.maelstrom.dry_run import find_workload
 from playground.systems.maelstrom.guests.guest import ADMITTED, INHERITED, Guest
 from playground.systems.maelstrom.guests.program import Command, Program
@@ -31,7 +33,7 @@ from playground.systems.maelstrom.guests.transcript import MOST, forget_transcri
 from playground.systems.maelstrom.options import faults_of, read_changes
 from playground.systems.maelstrom.options import varied as varied
 from playground.systems.maelstrom.recognition import class_in, recognise, without_comments
-from playground.systems.maelstrom.rules.declared import declared_in
+from playground.systems.maelstrom.rules.declared import declared_in, requests_of
 from playground.systems.maelstrom.rules.rulebook import EXAMPLE, with_declarations
 from playground.systems.maelstrom.settings import NAME, REPEATABLE, MaelstromSettings, Mode
 from playground.systems.maelstrom.specs import settings_of, with_clients, with_settings
@@ -147,7 +149,17 @@ def code_of(node: str) -> tuple[str, ...]:
 
 
 def safety_rules(spec: Spec) -> tuple[str, ...]:
-    return tuple(rule.check for rule in declared_in(settings_of(spec)).rules if rule.when == "always")
+    return tuple(rule.check for rule in declared_in(settings_of(spec)).rules if rule.when != "sometimes")
+
+
+def validate_request(spec: Spec, request: object, servers: tuple[str, ...]) -> None:
+    if not (isinstance(request, PluginRequest) and request.arguments[1:]):
+        return
+    node, kind, *values = request.arguments
+    if node not in ("leader", *servers):
+        cure = 'to choose their names, write nodes = ["n0", "n1", "n2"]'
+        raise BadInput(f'there is no server "{visible(str(node))}", only {", ".join(spec.nodes)}; {cure}')
+    Call(str(node), str(kind), *values).body(workload_of(spec), requests_of(settings_of(spec)))
 
 
 def workload_of(spec: Spec) -> str:

@@ -4,5 +4,6 @@ A lab is a folder of scenarios. Grading plays them with one submission, which ru
 the reports put the marks into words and formats.
 
 For a whole class, a download is listed as files, the files are sorted by student, and the gradebook grades a copy of
-each student's code. Start with `lab`, then read `grading`.
+each student's code. `validation` refuses a lab with a slip, and `solutions` shows a teacher what its tests catch.
+Start with `lab`, then read `grading`.
 """

@@ -17,7 +17,7 @@ from algorithms.machine import counted
 from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible
 from playground.io.input_file import MB, read_text
-from playground.teaching.labs.gradebook import Row
+from playground.teaching.labs.gradebook import ERROR, Row
 from playground.teaching.labs.submissions import Submission, listed
 
 LARGEST = 20 * MB
@@ -123,7 +123,7 @@ class Export:
         entered, replaced, left = 0, [], []
         for result, rows in zip(graded, places, strict=True):
             who = brief(result.submission.student)
-            if not rows or result.status in ("missing", "unreadable"):
+            if not rows or result.status in ("missing", "unreadable", ERROR):
                 left.append(f"{who} ({result.status if rows else 'no row is certain to be theirs'})")
                 continue
             for cells in (self.table[row] for row in rows):

@@ -22,6 +22,7 @@ from playground.runs.results.run_result import EXERCISED, LIVENESS, STEPS
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
 from playground.runs.script import Claim, named
+from playground.search.own_nodes import Counterexample
 from playground.session.language import write_condition
 from playground.session.language.conditions import asks
 from playground.session.language.steps import WaitUntil
@@ -32,6 +33,17 @@ MISCONDUCT = ("no-crash", "protocol", "assertions")
 """The checks whose own words lead to the mistake, whatever the test is about."""
 GLANCE = 2 * MS
 """The time between two looks at the servers' roles."""
+ADVICE = {
+    "stall": (
+        "The power fails here before all saves are on the disk. Save before you send, and put what belongs together "
+        "into one save."
+    ),
+    "restart": "A server restarts here. Compare what it knew before with what it has saved and loads again.",
+    "copy": "A message arrives twice here. The second time must change nothing: count senders, and not messages.",
+    "late": "A message arrives late here. Before acting on one, check that it belongs to what the server is doing now.",
+}
+"""By the kind or mark of a step, the most telling first. Shrinking leaves only the faults that a failure needs."""
+GENERAL_ADVICE = "Go back from the last step to the first in which a server does not do what the handout says."
 
 
 class Feedback(NamedTuple):
@@ -63,6 +75,13 @@ def feedback(running: Run, failed: Sequence[CheckResult], safety: Collection[str
     else:
         hint = story if check.name == "targets" or not comments else ""
     return Feedback(f"{check.name}: {complaint}", hint)
+
+
+def search_hint(failure: Counterexample, own: str) -> str:
+    """What the faults in the trace point to, and then the lab's `own` hint for this part."""
+    faults = {fault for step in failure.told.steps for fault in (step.kind, step.mark)}
+    advice = next((text for fault, text in ADVICE.items() if fault in faults), "")
+    return f"{advice} {own}".strip() or GENERAL_ADVICE
 
 
 def _violation(running: Run, check: CheckResult) -> str:

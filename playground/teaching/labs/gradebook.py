@@ -19,11 +19,14 @@ from playground.io.own_files import REPORT_HEADING
 from playground.io.processes import spread
 from playground.teaching.labs import reports
 from playground.teaching.labs.archives import File, in_download
-from playground.teaching.labs.grading import Mark, grade, unearned
+from playground.teaching.labs.grading import LabError, Mark, grade, unearned
 from playground.teaching.labs.lab import Lab
 from playground.teaching.labs.layouts import read_class
 from playground.teaching.labs.submissions import Missing, Submission, copy_code
+from playground.teaching.labs.validation import validate
 
+ERROR = "error"
+"""The status of a row without a mark, because the lab or the playground has failed."""
 HANGING = re.compile("EndlessTurn|did not return within|has used up its time")
 """How the sandbox says that a turn did not end."""
 CRASH = re.compile("(?:no-crash|assertions): ")
@@ -32,7 +35,7 @@ NUMBER_OR_DATE = re.compile(r"(?![1-9]\d{0,10}$)\d[\d.,:/eE% -]*")
 
 
 class Row(NamedTuple):
-    """`status` is `graded`, `broken`, `hangs`, `missing` or `unreadable`. `report` is the name of a file."""
+    """`status` is `graded`, `broken`, `hangs`, `missing`, `unreadable` or `error`. `report` is the name of a file."""
 
     submission: Submission
     status: str
@@ -43,7 +46,7 @@ class Row(NamedTuple):
     def note(self) -> str:
         """What is wrong, unless it was graded, and what else the teacher should know."""
         failed = [each.complaint for each in self.marks if each.complaint and self.status != "graded"]
-        cause = [brief(each.partition("\n")[0], 200) for each in sorted(failed, key=lambda x: not HANGING.search(x))]
+        cause = [brief(each.partition("\n")[0], 400) for each in sorted(failed, key=lambda x: not HANGING.search(x))]
         unsafe = dict.fromkeys(f"{each.part} is unsafe" for each in self.marks if each.is_unsafe)
         undecided = dict.fromkeys(f"the search of {each.part} is undecided" for each in self.marks if each.is_undecided)
         return "; ".join((*cause[:1], *unsafe, *undecided, *self.submission.notes))
@@ -59,6 +62,7 @@ class Gradebook:
         self, lab: Lab, download: str, part: str | None, reports_folder: str, layout: str | None = None
     ) -> None:
         self._lab, self._part, self._parts = lab, part, lab.chosen(part)
+        validate(lab)
         with ExitStack() as opened:
             files = in_download(download, reports_folder, opened)
             self.layout, self.submissions = read_class(files, download, lab.skeleton.name, layout)
@@ -79,14 +83,14 @@ class Gradebook:
             for submission, path, refusal in zip(self.submissions, paths, refusals, strict=True)
             if refusal is None
         }
-        graded: dict[tuple[File, ...], list[Mark]] = {}
+        graded: dict[tuple[File, ...], tuple[str, list[Mark]]] = {}
         tasks = spread(partial(_graded, self._lab, self._part), list(ready.values()), min(jobs, len(ready) or 1))
         with closing(marks for marks in tasks) as done:
             for submission, refusal, report in zip(self.submissions, refusals, self.report_names, strict=True):
                 if refusal is None:
                     files = tuple(submission.files)
-                    marks = graded[files] = graded.get(files) or next(done)
-                    yield Row(submission, _status(marks), marks, report)
+                    status, marks = graded[files] = graded.get(files) or next(done)
+                    yield Row(submission, status, marks, report)
                 else:
                     marks = [mark for part in self._parts for mark in unearned(self._lab, part, str(refusal))]
                     yield Row(submission, "missing" if isinstance(refusal, Missing) else "unreadable", marks, report)
@@ -101,19 +105,32 @@ def _copied(submission: Submission, path: Path) -> BadInput | None:
     return None
 
 
-def _graded(lab: Lab, part: str | None, path: str) -> list[Mark]:
-    """The marks name the file as the student knows it, and not by the path of the copy."""
+def _graded(lab: Lab, part: str | None, path: str) -> tuple[str, list[Mark]]:
+    """The status and the marks. These name the file as the student knows it, and not by the path of the copy."""
 
     def plain(text: str) -> str:
         return text.replace(os.path.dirname(path) + os.sep, "")
 
-    return [
+    try:
+        marks = list(grade(lab, path, part))
+    except LabError as error:
+        return _unmarked(lab, part, plain(str(error)))
+    except BadInput:
+        raise
+    except Exception as error:  # One student's run must not cost the class its marks.
+        return _unmarked(lab, part, plain(f"no mark, because the playground failed ({type(error).__name__}: {error})"))
+    return status_of(marks), [
         each._replace(complaint=plain(each.complaint), command=plain(each.command), story=tuple(map(plain, each.story)))
-        for each in grade(lab, path, part)
+        for each in marks
     ]
 
 
-def _status(marks: Sequence[Mark]) -> str:
+def _unmarked(lab: Lab, part: str | None, cause: str) -> tuple[str, list[Mark]]:
+    return ERROR, [mark for name in lab.chosen(part) for mark in unearned(lab, name, cause)]
+
+
+def status_of(marks: Sequence[Mark]) -> str:
+    """`graded`, `broken` or `hangs`."""
     if any(HANGING.search(each.complaint) for each in marks):
         return "hangs"
     never_ran = all(each.complaint and (not each.command or CRASH.search(each.complaint)) for each in marks)
@@ -137,6 +154,8 @@ def report_of(lab: Lab, row: Row) -> str:
     """What the student would have seen of `playground grade`."""
     told = [line for at, mark in enumerate(row.marks) for line in reports.lines(mark, row.marks[:at])]
     heading = f"{REPORT_HEADING}{visible(row.submission.student)}: {lab.title}"
+    if row.status == ERROR:
+        return f"{heading}\n{row.note}\n"
     return "\n".join(filter(None, (heading, row.note, *told, reports.summary(row.marks)))) + "\n"
 
 
@@ -151,5 +170,6 @@ def as_csv(rows: Sequence[Row]) -> str:
         points = sum(each.points for each in marks), sum(each.worth for each in marks), *by_part
         name = f"'{who.student}" if NUMBER_OR_DATE.fullmatch(who.student) else who.student
         about = name, who.id, "late" if who.is_late else "", row.status
-        writer.writerow(map(as_cell, (*about, *(f"{round(each, 2):g}" for each in points), row.note, row.report)))
+        cells = ("" if row.status == ERROR else f"{round(each, 2):g}" for each in points)
+        writer.writerow(map(as_cell, (*about, *cells, row.note, row.report)))
     return text.getvalue().rstrip("\n")

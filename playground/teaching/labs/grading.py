@@ -17,6 +17,7 @@ from msgspec.structs import replace
 
 from algorithms.machine import counted
 from playground.checks.decision import decide
+from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
 from playground.io.input_file import read_text
@@ -25,12 +26,12 @@ from playground.runs.measuring import decided, evidence_of
 from playground.runs.results.run_result import LIVENESS
 from playground.runs.run import played
 from playground.runs.scenario import Scenario, load
-from playground.runs.titles import LABS
 from playground.search.own_nodes import SIZES, can_search, search_node
 from playground.session.own_code import OPTIONS, SECRET, hosting
 from playground.session.spec import Spec
-from playground.teaching.labs.feedback import Feedback, feedback
+from playground.teaching.labs.feedback import MISCONDUCT, Feedback, feedback, search_hint
 from playground.teaching.labs.lab import Lab, PartSearch
+from playground.teaching.labs.validation import validate, validate_requests
 
 POINTS = 100
 """The points of a whole lab."""
@@ -38,7 +39,7 @@ VISIBLE = (1, 2)
 HIDDEN = 2
 """How many hidden seeds each test has."""
 SAFETY = ("one-leader", "same-store", "consistency")
-"""The checks whose failure in a test makes its part unsafe. In the search, all do but that of progress."""
+"""The checks whose failure in a test makes its part unsafe, besides the lab's rules."""
 UNSAFE_SHARE = 0.4
 """What an unsafe part keeps of its points."""
 STUCK_SHARE = 0.8
@@ -47,6 +48,10 @@ PROGRAM_SLOWDOWN = 10
 """A step of a program takes about this many times as long as one of a class, so it gets fewer."""
 SEARCH = "search"
 """The name of the mark for a failure that the search has found."""
+
+
+class LabError(BadInput):
+    """Raised if a rule or the model of the lab has raised. The submission then gets no mark."""
 
 
 class Mark(NamedTuple):
@@ -90,7 +95,9 @@ def first_failure(scenario: Scenario, seeds: Sequence[int]) -> tuple[int, str] |
 class _Failure(NamedTuple):
     seed: int
     feedback: Feedback
-    is_unsafe: bool
+    unsafe: set[str]
+    """The checks of safety that have failed."""
+    checks: Sequence[CheckResult]
 
 
 def _failure(test: Scenario, seeds: Sequence[int], source: str = "") -> _Failure | None:
@@ -101,9 +108,19 @@ def _failure(test: Scenario, seeds: Sequence[int], source: str = "") -> _Failure
         checks = decided(result, evidence_of(running, result)).checks
         if failed := [check for check in checks if check.verdict != "pass"]:
             safety = (*SAFETY, *hosting().safety_rules(test.spec))
-            is_unsafe = any(check.name in safety and check.verdict == "fail" for check in failed)
-            return _Failure(seed, feedback(running, failed, safety, source), is_unsafe)
+            unsafe = {check.name for check in failed if check.name in safety and check.verdict == "fail"}
+            return _Failure(seed, feedback(running, failed, safety, source), unsafe, failed)
     return None
+
+
+def _raise_lab_errors(lab: Lab, failed: Sequence[CheckResult], where: str) -> None:
+    """An exception in a rule is the student's only if a server has crashed, or lacks a required attribute."""
+    if any(check.name in MISCONDUCT for check in failed):
+        return
+    for finding in (finding for check in failed for finding in check.findings):
+        if finding.exception and not lab.asks_for(finding.which):
+            cause = finding.sentence.partition("\n")[0]
+            raise LabError(f"no mark, because the lab's own code failed in {where}: {cause}")
 
 
 def grade(lab: Lab, submission: str | None, part: str | None = None, jobs: int = 1) -> Iterator[Mark]:
@@ -116,12 +133,13 @@ def grade(lab: Lab, submission: str | None, part: str | None = None, jobs: int =
     if submission is not None and not os.path.exists(submission):
         raise BadInput(f'there is no folder or file "{visible(submission)}"')
     path = os.path.join(submission, lab.skeleton.name) if submission and os.path.isdir(submission) else submission
+    validate(lab)
     was_unsafe = False
     # A worker would not know of `--node`, and programs that run in real time should not compete for the processor.
     for marks in spread(partial(grade_part, lab, path), parts, min(jobs, len(parts)) if path else 1):
         for mark in marks:
             # One mistake may make many tests unsafe, and only the first of them is about its rule.
-            yield mark._replace(hint="") if was_unsafe and mark.is_unsafe else mark
+            yield mark._replace(hint="") if was_unsafe and mark.is_unsafe and not mark.story else mark
             was_unsafe |= mark.is_unsafe
 
 
@@ -135,47 +153,47 @@ def grade_part(lab: Lab, path: str | None, part: str) -> list[Mark]:
             return unearned(lab, part, str(error))
         node = f" --node {as_argument(path)}" if path else ""
         tests = [replace(test, spec=admit(test.spec), typed=test.typed + node) for test in map(load, names)]
+        for test in tests:
+            validate_requests(test)
         is_searched = search.steps > 0 and can_search(tests[-1])
         marks = [
-            _graded(_passed(lab, part, test), test, _source_of(lab, name), is_searched)
-            for name, test in zip(names, tests, strict=True)
+            _graded(lab, mark, test, read_text(lab.file_of(name)), is_searched)
+            for mark, name, test in zip(_passed(lab, part, tests), names, tests, strict=True)
         ]
         # Code that passes no test has no points to lose, and the tests' hints help it more than a story.
         if is_searched and any(mark.points for mark in marks):
             given = f" {as_argument(path)}" if path else OPTIONS.get()
             command = f"playground grade {as_argument(lab.name)}{given} --part {as_argument(part)}"
-            marks = _searched(marks, tests[-1], search, command)
+            marks = _searched(lab, marks, tests[-1], search, command)
     return [mark._replace(share=UNSAFE_SHARE) for mark in marks] if any(mark.is_unsafe for mark in marks) else marks
-
-
-def _source_of(lab: Lab, test: str) -> str:
-    return read_text(LABS / f"{test}.toml" if lab.folder.parent == LABS else test)
 
 
 def unearned(lab: Lab, part: str, complaint: str) -> list[Mark]:
     """The marks of a part whose tests cannot be run."""
-    return [_passed(lab, part, load(each))._replace(complaint=complaint) for each in lab.parts()[part]]
+    return [mark._replace(complaint=complaint) for mark in _passed(lab, part, list(map(load, lab.parts()[part])))]
 
 
-def _passed(lab: Lab, part: str, test: Scenario) -> Mark:
-    worth = POINTS / sum(map(len, lab.parts().values()))
-    return Mark(part, test.name.rpartition("/")[2].lstrip("0123456789-"), test.title, worth)
+def _passed(lab: Lab, part: str, tests: Sequence[Scenario]) -> Iterator[Mark]:
+    for test, share in zip(tests, lab.marking(part).shares, strict=True):
+        yield Mark(part, test.name.rpartition("/")[2].lstrip("0123456789-"), test.title, POINTS * share)
 
 
-def _graded(mark: Mark, test: Scenario, source: str, is_searched: bool) -> Mark:
+def _graded(lab: Lab, mark: Mark, test: Scenario, source: str, is_searched: bool) -> Mark:
     seeds = (*VISIBLE, *hidden_seeds(os.environ.get(SECRET, ""), mark.name))
     # The search finds more in a second than further seeds do.
     is_brief = is_searched or hosting().is_real_time(test.spec)
     failure = _failure(test, (seeds[0], seeds[-1]) if is_brief else seeds, source)
     if failure is None:
         return mark
-    mark, complaint = mark._replace(hint=failure.feedback.hint, is_unsafe=failure.is_unsafe), failure.feedback.complaint
+    _raise_lab_errors(lab, failure.checks, f"the test {mark.part}/{mark.name}")
+    is_unsafe = bool(failure.unsafe.difference(lab.marking(mark.part).goals))
+    mark, complaint = mark._replace(hint=failure.feedback.hint, is_unsafe=is_unsafe), failure.feedback.complaint
     if failure.seed in VISIBLE or not os.environ.get(SECRET):
         return mark._replace(complaint=complaint, command=f"playground run {test.typed} --seed {failure.seed}")
     return mark._replace(complaint=f"under a hidden seed, {complaint}", command=f"playground sweep {test.typed}")
 
 
-def _searched(marks: list[Mark], test: Scenario, search: PartSearch, command: str) -> list[Mark]:
+def _searched(lab: Lab, marks: list[Mark], test: Scenario, search: PartSearch, command: str) -> list[Mark]:
     """The search's seed is no secret: its runs change with the code's behaviour, so nothing can be tuned to them."""
     part, has_passed = marks[0].part, not any(mark.complaint for mark in marks)
     steps = max(search.steps, search.full_marks_steps) if has_passed else search.steps
@@ -189,10 +207,13 @@ def _searched(marks: list[Mark], test: Scenario, search: PartSearch, command: st
         # Getting stuck has ended the search, and must not hide what costs more.
         unsafe = searching(checks_progress=False).failure
     if failure := unsafe or found.failure:
+        _raise_lab_errors(lab, [failure.result] if failure.result else [], f"the search of {part}")
+        is_unsafe = unsafe is not None and unsafe.check not in lab.marking(part).goals
         size = f"{counted(failure.steps, 'step')} on {counted(failure.servers, 'server')}"
         mark = Mark(part, SEARCH, "Short random runs break nothing", 0.0, f"{failure.check} fails in {size}")
-        mark = mark._replace(command=command, story=failure.story, is_unsafe=bool(unsafe))
-        return [tested._replace(share=STUCK_SHARE) for tested in (*marks, mark)]
+        hint = search_hint(failure, search.hint)
+        mark = mark._replace(hint=hint, command=command, story=failure.story, is_unsafe=is_unsafe)
+        return [tested._replace(share=STUCK_SHARE if has_passed else 1.0) for tested in (*marks, mark)]
     decision = decide((), found.evidence)
     is_undecided = decision.outcome == "undecided"
     if is_undecided:

@@ -1,12 +1,13 @@
 """A lab is a folder: the handout `README.md`, one Python file as the skeleton, and a folder of scenarios for each part.
 
-Parts and tests are in the order of their names, and every test is worth the same. `search.toml` may say how each part
-is searched. A `rules.py` has rules, requests and a model for all tests, or in the folder of a part for those there.
+Parts and tests are in the order of their names. `marks.toml` may say what they are worth, and `search.toml` how each
+part is searched. A `rules.py` has rules, requests and a model for all tests, or in a part's folder for those there.
 """
 
 from __future__ import annotations
 
 import os
+import re
 from pathlib import Path
 from typing import NamedTuple
 
@@ -18,7 +19,8 @@ from playground.io.ranges import Range
 from playground.io.tables import Table, read_toml
 from playground.runs.titles import HANDOUT, LABS, RULES
 
-SEARCHES = "search.toml"
+SEARCHES, MARKS = "search.toml", "marks.toml"
+WEIGHTS = Range(1, 10_000)
 SERVERS = Range(1, 9)
 
 
@@ -30,6 +32,17 @@ class PartSearch(NamedTuple):
     servers: tuple[int, ...] = ()
     full_marks_steps: int = 0
     """If more than `steps`: how long a part is searched that has passed every test."""
+    hint: str = ""
+    """Shown with a failure that the search has found."""
+
+
+class Marking(NamedTuple):
+    """How a part is marked."""
+
+    shares: tuple[float, ...]
+    """For each test: its share of the whole lab's points."""
+    goals: tuple[str, ...]
+    """The checks of the rules whose failure does not make the part unsafe."""
 
 
 class Lab(NamedTuple):
@@ -58,7 +71,7 @@ class Lab(NamedTuple):
         found: dict[str, list[str]] = {}
         for path in sorted(self.folder.glob("*/*.toml")):
             test = path.relative_to(LABS).with_suffix("").as_posix() if self.folder.parent == LABS else str(path)
-            found.setdefault(path.parent.name.lstrip("0123456789-") or path.parent.name, []).append(test)
+            found.setdefault(short_name(path.parent.name), []).append(test)
         return found
 
     def chosen(self, part: str | None) -> list[str]:
@@ -71,11 +84,39 @@ class Lab(NamedTuple):
 
     def search(self, part: str) -> PartSearch:
         """Raises BadInput if the file is wrong, for whichever part."""
-        path = self.folder / SEARCHES
-        file = read_toml(read_text(path) if path.exists() else "", visible(str(path)))
+        file = self._settings(SEARCHES)
         found = {name: _search_in(file.table(name)) for name in self.parts()}
         file.finish()
         return found[part]
+
+    def marking(self, part: str) -> Marking:
+        """A part without a weight has that of its tests together. Raises BadInput if the file is wrong."""
+        file, weights, tests = self._settings(MARKS), {}, {}
+        is_weighted = any(file.table(name).has("weight") for name in self.parts())
+        for name, paths in self.parts().items():
+            table = file.table(name)
+            own = table.table("tests")
+            tests[name] = [own.whole(short_name(self.file_of(path).stem), 1, WEIGHTS) for path in paths]
+            weights[name] = table.whole("weight", None if is_weighted else sum(tests[name]), WEIGHTS)
+            own.finish()
+            table.finish()
+        rules = "\n".join(map(read_text, (*self.folder.glob(RULES), *self.folder.glob(f"*/{RULES}"))))
+        goals = file.all_of("goals", re.findall(r"^def (\w+)", rules, re.MULTILINE), ())
+        file.finish()
+        unit = weights[part] / sum(weights.values()) / sum(tests[part])
+        return Marking(tuple(unit * weight for weight in tests[part]), tuple(goal.replace("_", "-") for goal in goals))
+
+    def _settings(self, name: str) -> Table:
+        path = self.folder / name
+        return read_toml(read_text(path) if path.exists() else "", visible(str(path)))
+
+    def file_of(self, test: str) -> Path:
+        """The file of one of the tests in `parts`."""
+        return LABS / f"{test}.toml" if self.folder.parent == LABS else Path(test)
+
+    def asks_for(self, attribute: str) -> bool:
+        """Whether students can know that their servers need this attribute."""
+        return attribute in re.findall(r"(?:`|self\.|def )(\w+)", f"{self.handout}\n{read_text(self.skeleton)}")
 
     def hand_out(self, folder: str) -> list[str]:
         """Copy the handout and the skeleton, and return their new paths. Raises BadInput if either exists."""
@@ -88,6 +129,11 @@ class Lab(NamedTuple):
         return list(copies)
 
 
+def short_name(name: str) -> str:
+    """The name of a part or a test, without the number that puts it in order."""
+    return name.lstrip("0123456789-") or name
+
+
 def _skeletons(folder: Path) -> list[Path]:
     """A lab whose only Python file is called like the rules has that as its skeleton."""
     files = list(folder.glob("*.py"))
@@ -97,8 +143,9 @@ def _skeletons(folder: Path) -> list[Path]:
 def _search_in(table: Table) -> PartSearch:
     steps, faults = table.whole("steps", PartSearch().steps, Range(0, 10**9)), table.line("faults", "")
     servers, longer = _sizes_in(table), table.whole("full_marks_steps", 0, Range(0, 10**9))
+    hint = visible(" ".join(table.text("hint", "").split()))
     table.finish()
-    return PartSearch(steps, faults or None, servers, longer)
+    return PartSearch(steps, faults or None, servers, longer, hint)
 
 
 def _sizes_in(table: Table) -> tuple[int, ...]:

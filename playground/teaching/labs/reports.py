@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Iterator, Sequence
-from itertools import groupby
+from itertools import dropwhile, groupby
 from textwrap import fill, indent, shorten
 
 from playground.debug.reports.cases import Case, Suite, junit
@@ -13,6 +13,10 @@ from playground.teaching.labs.lab import Lab
 
 WIDTH = 94
 """Columns of an explanation, which is indented by six."""
+MOST_EXPLAINED = 3
+"""Further failed tests of a part get only their titles."""
+TRACE_LINES, DETAIL_LINES = 26, 10
+"""The most lines of a trace that is the only failure of its part, and of any other trace or drawing."""
 
 
 def _score(marks: Sequence[Mark]) -> dict[str, float]:
@@ -38,20 +42,32 @@ def _explanation(mark: Mark) -> str:
     return "\n".join(filter(None, (*told, mark.command and f"see it: {mark.command}")))
 
 
-def lines(mark: Mark, earlier: Sequence[Mark]) -> Iterator[str]:
-    """What a person reads of one more test. Only the first failure of each part gets its details and its hint."""
+def lines(mark: Mark, earlier: Sequence[Mark], is_full: bool = False) -> Iterator[str]:
+    """What a person reads of one more test. Unless it `is_full`, the failures of a part are cut to fit a screen."""
     own = [each for each in earlier if each.part == mark.part]
     if not own:
         yield f"{mark.part} ({_reduction(mark)})" if mark.share < 1 else mark.part
         if mark.searched and mark.share != UNSAFE_SHARE:
             yield fill(mark.searched, WIDTH, initial_indent="  ", subsequent_indent=" " * 6)
     yield f"  {'✗' if mark.complaint else '✓'} {mark.title}"
-    if mark.story:
-        yield _explanation(mark)  # A story needs all 100 columns.
-    elif mark.complaint:
-        is_first = not any(each.complaint for each in own)
-        gist = mark._replace(complaint=mark.complaint.partition("\n")[0], hint="")
-        yield indent(_explanation(mark if is_first else gist), " " * 6)
+    failures = sum(bool(each.complaint) for each in own)
+    if is_full and mark.complaint:
+        yield indent(_explanation(mark), "" if mark.story else " " * 6)
+    elif mark.story:
+        # A trace needs all 100 columns.
+        yield _explanation(mark._replace(story=_ending(mark.story, DETAIL_LINES if failures else TRACE_LINES)))
+    elif mark.complaint and failures < MOST_EXPLAINED:
+        first, *details = mark.complaint.split("\n")
+        whole = mark._replace(complaint="\n".join((first, *_ending(details, DETAIL_LINES))))
+        yield indent(_explanation(mark._replace(complaint=first, hint="") if failures else whole), " " * 6)
+
+
+def _ending(lines: Sequence[str], most: int) -> tuple[str, ...]:
+    """The last lines, which have the conclusion. They do not begin in the middle of a step."""
+    if len(lines) <= most:
+        return tuple(lines)
+    kept = [*dropwhile(lambda line: line.startswith(" " * 8), lines[1 - most :])] or lines[1 - most :]
+    return (f"  ({len(lines) - len(kept)} earlier lines are left out; --full shows them)", *kept)
 
 
 def summary(marks: Sequence[Mark]) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 import pytest
+from helpers.lab_solutions import MISTAKES, write_solutions
 from helpers.own_nodes import subclass
 from helpers.wrong_rafts import REFERENCE, RIGHT, SOLUTIONS, WRONG, changed
 from msgspec.structs import replace
@@ -13,6 +14,7 @@ from playground.runs.scenario import load
 from playground.session.own_code import with_node
 from playground.teaching.labs.grading import VISIBLE, first_failure
 from playground.teaching.labs.lab import Lab, built_in, find
+from playground.teaching.labs.solutions import check, solutions_in
 
 
 def all_of(lab: Lab) -> list[str]:
@@ -45,6 +47,33 @@ def test_the_skeleton_runs_and_fails_the_first_test(lab: Lab) -> None:
 def test_a_wrong_raft_fails_in_its_part_under_a_visible_seed(mistake: str) -> None:
     test, *change = WRONG[mistake]
     assert failing(changed(change), [f"raft-lab/{test}"], VISIBLE)
+
+
+@pytest.mark.parametrize("lab", MISTAKES)
+def test_every_wrong_solution_is_python(lab: str, tmp_path) -> None:
+    write_solutions(lab, tmp_path)
+    found = solutions_in(tmp_path, find(lab), None)
+    assert {solution.part for solution in found} == {None, *find(lab).parts()}
+    for solution in found:
+        compile(solution.path.read_text("utf-8"), solution.name, "exec")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("lab", "part", "name"),
+    [
+        (lab, part, name)
+        for lab, parts in MISTAKES.items()
+        for part, mistakes in parts.items()
+        for name in ("correct/", *(f"{mistake} (" for mistake in mistakes))
+    ],
+    ids=lambda text: text.rstrip("/ ("),
+)
+def test_a_lab_proves_itself(lab: str, part: str, name: str, tmp_path) -> None:
+    write_solutions(lab, tmp_path)
+    chosen = [solution for solution in solutions_in(tmp_path, find(lab), part) if name in solution.name]
+    assert chosen
+    assert [outcome for outcome in check(find(lab), chosen) if not outcome.is_as_expected] == []
 
 
 def test_a_raft_cannot_leave_the_work_to_a_service() -> None:

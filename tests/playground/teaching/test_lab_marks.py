@@ -15,6 +15,7 @@ from playground.teaching.labs.lab import Lab, PartSearch, built_in, find
 from playground.teaching.labs.reports import lines
 
 LAB = find("raft-lab")
+PLAIN = (SOLUTIONS / "raft_plain.py").read_text("utf-8")
 SUBMISSIONS = SOLUTIONS.with_name("raft_submissions")
 
 
@@ -107,7 +108,7 @@ def test_only_a_part_that_passes_every_test_gets_the_long_search(monkeypatch):
         "search_node",
         lambda test, steps, *more, **named: asked.append(steps) or search(test, 500, *more, **named),
     )
-    marks_of(handed_in("plain"), "persistence")
+    marks_of(PLAIN, "persistence")
     marks_of(changed(WRONG["forgets its vote"][1:]), "persistence")
     assert asked == [LAB.search("persistence").full_marks_steps, LAB.search("persistence").steps]
 
@@ -137,7 +138,7 @@ def test_a_mistake_that_no_test_is_aimed_at_makes_its_part_unsafe(mistake):
 @pytest.mark.long
 @pytest.mark.parametrize("design", ["plain", *RIGHT])
 def test_a_correct_raft_gets_full_marks(design):
-    marks = marks_of(changed(*RIGHT[design]) if design in RIGHT else handed_in(design))
+    marks = marks_of(changed(*RIGHT[design]) if design in RIGHT else PLAIN)
     assert (points(marks), any(mark.is_undecided for mark in marks)) == (100, False)
 
 

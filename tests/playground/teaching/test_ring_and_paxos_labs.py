@@ -5,49 +5,17 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from helpers.lab_solutions import write_solutions
 from helpers.wrong_rafts import SOLUTIONS
+from msgspec.structs import replace
 
-from playground.teaching.labs.grading import POINTS, grade
+from playground.runs.scenario import load
+from playground.search.own_nodes import search_node
+from playground.session.own_code import with_node
+from playground.teaching.labs.grading import first_failure, grade
 from playground.teaching.labs.lab import find
 from playground.teaching.labs.reports import lines
 
-VOTE = 'self.send(message["src"], "accepted", ballot=message["ballot"])'
-WRONG_PAXOS = {
-    "keeps its own value": ("value", "max(earlier)[1] if earlier else ", ""),
-    "takes the lowest ballot's value": ("value", "max(earlier)", "min(earlier)"),
-    "counts old promises": ("value", 'message["ballot"] == self.ballot and not', "self.ballot and not"),
-    "accepts despite a promise": ("value", "        if self.takes(message):", "        if True:"),
-    "half is a majority": ("value", "2 * len(servers) >", "2 * len(servers) >="),
-    "invents a value": ("value", 'else self.waiting[0]["value"]', "else 0"),
-    "accepts without promising": (
-        "value",
-        'self.promised[message["slot"]] = message["ballot"]',
-        'self.promised[message["slot"]] = message["ballot"] if message["type"] == "prepare" else promised',
-    ),
-    "shares its ballots": ("value", "[self.round, self.name]", "[self.round]"),
-    "drops a slot that is decided": ("value", "self.chosen |= ", "self.accepted = {}; self.chosen |= "),
-    "forgets its promise": ("restarts", "dict(promised), dict", "{}, dict"),
-    "does not save its vote": ("restarts", "self.persist()  # The vote.", ""),
-    "votes before it saves": ("restarts", "self.persist()  # The vote.", f"{VOTE}; self.persist(); return"),
-    "claims a slot that it has lost": ("log", ' and request["value"] == self.chosen[self.slot]', ""),
-}
-WRONG_RINGS = {
-    "serves before its keys have come": ("move", "owner != self.name or self.awaited", "owner != self.name"),
-    "takes a parcel twice": (
-        "move",
-        'if message["epoch"] == self.epoch and',
-        'self.store |= message["keys"]\n        if message["epoch"] == self.epoch and',
-    ),
-    "skips ahead": ("move", "while not self.awaited and self.epoch", "while self.epoch"),
-    "does not save a write": ("crash", "self.persist()  # The write.", ""),
-    "does not save new keys": ("crash", "self.persist()  # The new keys.", ""),
-    "acknowledges before it saves": (
-        "crash",
-        "self.persist()  # The new keys.",
-        'self.send(message["src"], "received", epoch=message["epoch"]); self.persist()',
-    ),
-    "does not save its parcels": ("crash", "self.awaited, self.parcels])", "self.awaited, []])"),
-}
 HOME = 'ring[bisect_left(ring, (position(key), "")) % len(ring)][1]'
 
 
@@ -59,24 +27,41 @@ def marks(lab: str, part: str, old: str, new: str, folder: Path) -> list:
     return list(grade(find(lab), str(folder), part))
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("solution", ["paxos", "paxos_with_calls", "ring", "ring_by_pulling"])
-def test_a_right_solution_gets_all_points(solution: str) -> None:
-    found = list(grade(find(f"{solution.partition('_')[0]}-lab"), str(SOLUTIONS / f"{solution}.py")))
-    assert [(mark.name, mark.complaint) for mark in found if mark.complaint or mark.is_undecided] == []
-    assert sum(mark.points for mark in found) == pytest.approx(POINTS)
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("mistake", "test"),
+    [
+        ("counts a promise twice", "1-value/7-promise-twice"),
+        ("counts a vote twice", "1-value/7-vote-twice"),
+        ("keeps the promises of an old ballot", "1-value/6-new-count"),
+        ("chooses again after a late promise", "1-value/6-late-promise"),
+        ("uses a ballot again", "2-restarts/4-used-ballot"),
+    ],
+)
+def test_a_test_of_paxos_catches_the_mistake_that_it_names(mistake: str, test: str, tmp_path: Path) -> None:
+    write_solutions("paxos-lab", tmp_path)
+    scenario, files = load(f"paxos-lab/{test}"), list(tmp_path.glob(f"wrong/*/{mistake} *"))
+    assert len(files) >= 2
+    for file in files:
+        spec = with_node(scenario.spec, "mine.py", file.read_text("utf-8"))
+        assert "broke the rule" in first_failure(replace(scenario, spec=spec), [1])[1]
+
+
+@pytest.mark.slow
+def test_the_search_cuts_the_power_between_a_proposal_and_the_own_vote() -> None:
+    source = (SOLUTIONS / "paxos.py").read_text("utf-8").replace(", self.round])", ", 0])")
+    test = load("paxos-lab/2-restarts/5-storm")
+    test = replace(test, spec=with_node(test.spec, "mine.py", source))
+    failure = search_node(test, 15_000, "partition+network+crash", (3,), checks_progress=False).failure
+    assert failure.check in ("one-value-per-ballot", "agreement")
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("mistake", WRONG_PAXOS)
-def test_a_classic_bug_of_paxos_is_unsafe(mistake: str, tmp_path: Path) -> None:
-    assert any(mark.is_unsafe for mark in marks("paxos-lab", *WRONG_PAXOS[mistake], tmp_path))
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("mistake", WRONG_RINGS)
-def test_a_classic_bug_of_a_hand_over_is_unsafe(mistake: str, tmp_path: Path) -> None:
-    assert any(mark.is_unsafe for mark in marks("ring-lab", *WRONG_RINGS[mistake], tmp_path))
+def test_a_torn_save_has_a_short_trace_and_a_hint(tmp_path: Path) -> None:
+    write_solutions("ring-lab", tmp_path)
+    file = tmp_path / "wrong/crash/saves in several steps (ring_with_outbox).py"
+    *_, searched = grade(find("ring-lab"), str(file), "crash")
+    assert (searched.is_unsafe, len(searched.story) < 40, "one save" in searched.hint) == (True, True, True)
 
 
 @pytest.mark.long

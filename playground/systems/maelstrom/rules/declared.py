@@ -46,6 +46,8 @@ class Violation(Struct, frozen=True):
     step: int
     exception: str = ""
     """The name of the exception, if the rule itself has raised one."""
+    attribute: str = ""
+    """The name of the attribute, if the rule has raised because a server lacks it."""
 
 
 class Declared(Struct, frozen=True, omit_defaults=True):

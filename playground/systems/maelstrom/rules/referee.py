@@ -40,6 +40,8 @@ class Outcome(NamedTuple):
     why: str = ""
     exception: str = ""
     """The name of the error's exception; empty if there was no error."""
+    attribute: str = ""
+    """The name of the attribute, if the error is that a server lacks it."""
 
 
 class _Copy:
@@ -214,7 +216,8 @@ class Referee:
         except AssertionError as error:
             return Outcome(False, tuple(read), " ".join(str(error).split())[:LONGEST_VALUES])
         except BaseException as error:
-            return Outcome(False, tuple(read), rule.home.code.complaint(error), type(error).__name__)
+            lacked = error.name if isinstance(error, AttributeError) and isinstance(error.obj, _Copy) else None
+            return Outcome(False, tuple(read), rule.home.code.complaint(error), type(error).__name__, lacked or "")
 
     def _attribute(self, server: _Copy, name: str, home: Home) -> Any:
         copies, members = self._copies[server.name], self._epochs[-1]
@@ -241,7 +244,8 @@ class Referee:
         outcome = self._outcomes[statement.check]
         if outcome.exception:
             opening = f"reached a state in which {statement.title}" if node else statement.title
-            return Violation(statement.check, node, f"{opening} {outcome.why}", self._step, outcome.exception)
+            sentence = f"{opening} {outcome.why}"
+            return Violation(statement.check, node, sentence, self._step, outcome.exception, outcome.attribute)
         opening = f"broke {statement.title}" if node else f"{statement.title} does not hold in the end"
         values = self._values(outcome)
         if len(values) > LONGEST_VALUES:

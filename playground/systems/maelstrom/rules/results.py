@@ -25,15 +25,15 @@ def results_of(referee: Referee, findings: Findings, end: int | None) -> Iterato
     """A result for each of `Declared.checks`. `end` is the time, if the run is over."""
     if referee.declared.has_assertions:
         yield findings.result(ASSERTIONS, "every assert in the class holds")
-    unmet = {violation.check: violation.sentence for violation in referee.unmet()} if end is not None else {}
+    unmet = {violation.check: violation for violation in referee.unmet()} if end is not None else {}
     for rule in referee.declared.rules:
         meaning = visible(rule.meaning.removesuffix("."))
         if meaning.partition(" ")[0].istitle():  # Reports put it inside a sentence.
             meaning = meaning[0].lower() + meaning[1:]
         promise = meaning or f"{rule.title} {HOLDS[rule.when]}"
         result = findings.result(rule.check, promise)
-        if rule.check in unmet:
-            finding = Finding(unmet[rule.check], end)
+        if violation := unmet.get(rule.check):
+            finding = Finding(violation.sentence, end, which=violation.attribute, exception=violation.exception)
             result = CheckResult(rule.check, "fail", finding.sentence, (finding,), promise=promise)
         elif result.verdict == "pass" and (not referee.held[rule.check] or (rule.when == "in_the_end" and end is None)):
             result = replace(result, detail=f"{rule.title} was not seen to hold", saw_nothing=True)

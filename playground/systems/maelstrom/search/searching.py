@@ -186,6 +186,7 @@ class Findings:
             settle=self._plan.settle,
             told=lead.told,
             is_hurried=lead.is_hurried,
+            result=next((check for check in run.result().checks if check.name == lead.told.check), None),
         )
 
     @property

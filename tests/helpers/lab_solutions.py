@@ -1,0 +1,22 @@
+"""The solutions of the larger labs as a folder for `playground grade LAB FOLDER --check`."""
+
+from pathlib import Path
+
+from helpers import wrong_paxos, wrong_rafts, wrong_rings
+from helpers.wrong_rafts import SOLUTIONS, changed
+
+MISTAKES = {"raft-lab": wrong_rafts.MISTAKES, "ring-lab": wrong_rings.MISTAKES, "paxos-lab": wrong_paxos.MISTAKES}
+
+
+def write_solutions(lab: str, folder: Path) -> None:
+    """Each wrong solution is a correct one with a few words replaced."""
+    files = {}
+    for part, mistakes in MISTAKES[lab].items():
+        for mistake, styles in mistakes.items():
+            for style, texts in styles.items():
+                source = files[f"correct/{style}.py"] = (SOLUTIONS / f"{style}.py").read_text("utf-8")
+                changes = zip(texts[::2], texts[1::2], strict=True)
+                files[f"wrong/{part}/{mistake} ({style}).py"] = changed(*changes, source=source)
+    for name, source in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(source, "utf-8")
