@@ -128,7 +128,7 @@ RING = {
     "No side has the <#> nodes that a write needs": lambda f, count: all(len(each) < count for each in f.ring_sides),
     "Some nodes have yet to declare the other side dead": lambda f: len(f.ring_sides) == 2 and not are_estranged(f),
     "Some nodes have yet to declare the other sides dead": lambda f: len(f.ring_sides) > 2 and not are_estranged(f),
-    "The nodes go by different lists of members": lambda f: len({f.state(it).everyone for it in f.running}) > 1,
+    "The nodes go by different lists of members": lambda f: len({f.state(it).ring.everyone for it in f.running}) > 1,
     "(No answer crosses the split, so t|T)he sides take each other for dead": are_estranged,
     "Hints kept on each side: <*>": side_hints,
     "<n> {misses} <ns>, and keeps unconfirmed writes as hints": lambda f, name, targets: (

@@ -22,6 +22,7 @@ SERVICES = {
         kind: (kind, {})
         for kind in ("ring", "raft", "paxos", "keeper", "broker", "primary_backup", "balancer", "synod")
     },
+    "hasty operator": ("ring", {"remove_dead_after": 200 * MS, "suspicion_time": 200 * MS, "preloaded_keys": 40}),
     "hash mod n": ("ring", {"placement": "modulo"}),
     "asynchronous": ("primary_backup", {"replication": "asynchronous"}),
     "redis": ("redis_server", {"failover": True}),

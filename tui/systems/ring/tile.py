@@ -34,6 +34,7 @@ BELOW, LEAST_BELOW = 11, 8
 """Rows for the figures and the messages below the ring; and for those of a store with few keys."""
 
 MANY_TOKENS = 12
+"""The names of so many crowd a ring that shares its width with the names of keys and with the figures."""
 
 
 def draw_tile(canvas: Canvas, scene: Scene) -> None:
@@ -59,9 +60,14 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
 
 def _is_upright(canvas: Canvas, spread: Spread) -> bool:
     """Whether the ring is larger above the figures than beside them. Names of keys take much of the width."""
-    if spread.is_named and len(spread.old.bounds) >= MANY_TOKENS and not spread.is_striped:
+    if _is_small_store(spread) and len(spread.old.bounds) >= MANY_TOKENS and not spread.is_striped:
         return canvas.height >= 20 and canvas.width < 3.5 * canvas.height
     return 2 * (canvas.height - BELOW) > max(32, canvas.width - PANEL)
+
+
+def _is_small_store(spread: Spread) -> bool:
+    """Whether its figures fit into `LEAST_BELOW`, of which the headline, the heading and the strip take four rows."""
+    return spread.is_named and len(spread.stored) <= LEAST_BELOW - 4
 
 
 class _Tile:
@@ -107,7 +113,7 @@ class _Tile:
     def upright(self, canvas: Canvas) -> None:
         """From the top: the ring, the headline of a change, the figures, and a strip for the messages."""
         width, half = canvas.width, canvas.width // 2
-        ring = min(half, canvas.height - (LEAST_BELOW if self._spread.is_named else BELOW))
+        ring = min(half, canvas.height - (LEAST_BELOW if _is_small_store(self._spread) else BELOW))
         self._picture(canvas.part(0, 0, width, ring))
         draw_headline(canvas.part(0, ring, width, 1), self._spread)
         figures = canvas.part(0, ring + 1, width, canvas.height - ring - 3)
