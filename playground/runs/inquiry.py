@@ -20,7 +20,7 @@ from playground.session.language.values import Ask
 from playground.session.plugin.catalogue import all_forms, cached_per_language
 from playground.session.plugin.registry import system_of
 from playground.session.requests import comparable, reason_of
-from playground.status.state import Health
+from playground.status.values import Health
 
 if TYPE_CHECKING:
     from playground.session.plugin.forms import Question

@@ -364,13 +364,12 @@ class Script:
         """Under the rules of scripts, a `get` comes after the `put` above it. A change of members is not waited for."""
         if not (self.session.spec.script_rules and isinstance(command, Ask) and self.asked):
             return
-        row, answers, latest = request_of(type(command.request)), self.session.answers, self.now + LONGEST_WAIT
+        row, latest = request_of(type(command.request)), self.now + LONGEST_WAIT
         if row is None or row.nodes or row.picks_client:
             return
-        while self.now < latest and answers.outcome(self.asked[-1].request_id) is None:
+        while self.now < latest and self.session.answers.outcome(self.asked[-1].request_id) is None:
             yield self._next_look(latest)
-            answers = self.session.answers  # The script may have moved to another session.
-            answers.look(self.session.world)
+            self.session.answers.look(self.session.world)
 
     def _meant(self, who: Who) -> str:
         return self.session.pick(bind_node(who, self._names))

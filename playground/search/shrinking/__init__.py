@@ -2,4 +2,5 @@
 
 Start with `shrinker`, which has the loop: `edits` proposes a smaller recording, `attempt` plays it, and `best` keeps it
 if it fails in the same way. A candidate is an ordinary recording, so nothing here imports a system.
+`script_lines` is for a chaos script in which only an expectation fails.
 """
