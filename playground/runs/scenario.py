@@ -186,6 +186,7 @@ def _from_standard_input() -> Scenario:
     if programs := programs_of(found.spec):
         inform(f"stdin starts {listed(programs)}")
     if is_script(source, path):
+        found = replace(found, title="A chaos script")
         with suppress(BadInput):
             path = str(keep_new(state_folder() / "saved", "stdin", SCRIPT_SUFFIX, source.encode()))
     return replace(found, typed=as_argument(path))
