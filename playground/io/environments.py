@@ -77,14 +77,20 @@ def use_environment(script: Path, interpreter: str = "") -> None:
 def environment_of(script: Path, interpreter: str = "") -> Environment | None:
     """That of a Python named by its path, else the active one, else the nearest `.venv`. None stands for ours."""
     if os.path.dirname(interpreter):
-        return _asked(os.path.abspath(interpreter))
+        named = _asked(os.path.abspath(interpreter))
+        # `#!/usr/bin/python3` is a habit, and does not ask for the system's old libraries.
+        return named if _python_in(Path(interpreter).parent.parent) else _if_needed(script, named)
     active = _python_in(Path(os.environ["VIRTUAL_ENV"])) if os.environ.get("VIRTUAL_ENV") else None
     if active and interpreter != "uv" and (found := _asked(active)):
         return found
     nearest = next(filter(None, map(_python_in, _usual_places(script))), None)
     found = _asked(nearest) if nearest else None
     # Whoever has activated our environment, as tox does, means its versions of the libraries.
-    return None if found and active and interpreter != "uv" and not _only_there(script, found) else found
+    return _if_needed(script, found) if active and interpreter != "uv" else found
+
+
+def _if_needed(script: Path, environment: Environment | None) -> Environment | None:
+    return environment if environment and _only_there(script, environment) else None
 
 
 def _usual_places(script: Path) -> Iterator[Path]:

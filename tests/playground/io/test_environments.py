@@ -76,3 +76,11 @@ def test_another_version_of_python_matters_only_to_code_that_needs_its_libraries
     script.write_text("import only_in_the_project")
     with pytest.raises(BadInput, match=r"needs only_in_the_project.*Python 3\.99.*-m playground.*pip install"):
         use_environment(script)
+
+
+def test_the_python_of_the_system_lends_its_libraries_only_if_ours_lack_one(monkeypatch):
+    system = make_venv("system")
+    monkeypatch.setattr(environments, "_asked", lambda python: system)
+    for library, expected in (("rich", None), ("only_in_the_project", system)):
+        Path("main.py").write_text(f"import {library}")
+        assert environment_of(Path("main.py"), "usr/bin/python3") == expected

@@ -137,13 +137,13 @@ class SharedCode(Code):
                 for name, value in vars(owner).items():
                     function = value.__func__ if isinstance(value, staticmethod | classmethod) else value
                     if isinstance(function, FunctionType):
-                        yield self._state_of(function)
+                        yield from filter(None, self._state_of(function))
                     elif not (name.startswith(("__", "_abc_")) or _is_definition(value)):
                         yield name, value
 
-    def _state_of(self, function: FunctionType) -> object:
-        if not self._is_own(function.__code__.co_filename):
-            return function.__defaults__
+    def _state_of(self, function: FunctionType) -> tuple[object, ...]:
+        if function.__closure__ and not self._is_own(function.__code__.co_filename):  # As the methods of a dataclass.
+            return (function.__defaults__,)
         enclosed = [cell.cell_contents for cell in function.__closure__ or () if cell != CellType()]
         return function.__defaults__, function.__kwdefaults__, vars(function), enclosed
 
