@@ -75,7 +75,7 @@ class Membership:
         self.standing: dict[str, Status] = {}
         """The latest status of each node of which there was news. The others count as alive."""
         self.dead: dict[str, None] = {}
-        """Those of them that count as dead."""
+        """The nodes that count as dead."""
         self.news = News()
         self.order: list[str] = []
         """The nodes to probe in this round, the next one last (4.3)."""
