@@ -393,7 +393,9 @@ class Run:
             lost, stale = harm_of(service, results[name], self._healed_at)
             recovery = self.recovery[name].counts()
             figures[name] = replace(experiences[name].figures(), lost_writes=lost, stale_reads=stale, recovery=recovery)
-        return Overview(self._healed_at, spans, experiences, figures)
+        quiet = (service for service in self._services if self.scenario.spec.work(service.name) is None)
+        unloaded = {service.name: service.kind.workloads.prerequisite for service in quiet}
+        return Overview(self._healed_at, spans, experiences, figures, unloaded)
 
     @property
     def _healed_at(self) -> int:

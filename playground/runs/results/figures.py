@@ -48,7 +48,6 @@ class Experience(NamedTuple):
     attempts: Sequence[Attempt]
     outages: Sequence[range]
     patience: int
-    has_workload: bool
     was_tested: bool
     """Whether clients asked at all, and under the faults if there were any."""
 
@@ -63,7 +62,6 @@ class Experience(NamedTuple):
             attempts,
             outages_among(attempts, patience, workload),
             patience,
-            workload is not None,
             met if lasting else bool(attempts),
         )
 
@@ -90,6 +88,8 @@ class Overview(Record, frozen=True):
     faults: tuple[FaultSpan, ...]
     experiences: dict[str, Experience]
     figures: dict[str, ServiceFigures]
+    unloaded: dict[str, str]
+    """The services without a workload, each with the `prerequisite` of one."""
 
     @property
     def harmed(self) -> list[str]:

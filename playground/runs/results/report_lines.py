@@ -88,8 +88,10 @@ def idle_lines(overview: Overview) -> Iterator[str]:
     if idle := overview.idle:
         when = "under the faults" if overview.faults else "before the last step"
         yield f"idle: no client was sending to {listed(idle)} {when}."
-        if unloaded := [f"[workload.{name}]" for name in idle if not overview.experiences[name].has_workload]:
+        if unloaded := [f"[workload.{name}]" for name in idle if name in overview.unloaded]:
             yield f"  For load, add {listed(unloaded)}."
+        for name in filter(overview.unloaded.get, idle):
+            yield f"  Under [cluster.{name}], also add {overview.unloaded[name]}."
 
 
 def check_lines(check: CheckResult, verbose: bool = False) -> list[str]:

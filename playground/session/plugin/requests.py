@@ -90,6 +90,8 @@ class Workloads:
 
     default: WorkloadSpec = KvWorkload()
     """The system's workload record, with the values of an empty table [workload]. Its fields are that table's keys."""
+    prerequisite = ""
+    """The line that the settings of the service need for that workload to succeed. Reports recommend it."""
 
     def __init__(self, default: WorkloadSpec | None = None) -> None:
         self.default = default or self.default

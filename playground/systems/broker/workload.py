@@ -139,6 +139,7 @@ def _is_among(number: int, percent: int) -> bool:
 
 
 class BrokerWorkloads(Workloads):
+    prerequisite = "auto_create_topics_enable = true"
     default = BrokerWorkload()
     operations = staticmethod(BrokerOperations)
 

@@ -134,6 +134,13 @@ def test_traffic_before_the_fault_does_not_test_a_service():
     assert "[workload.raft]" in report(result)
 
 
+def test_the_load_that_a_report_recommends_is_served():
+    cluster = '[cluster]\nservices = ["raft", "broker"]\n'
+    advice = report(toml("wait 1s\n", cluster))
+    added = (*re.findall(r"\[workload\.\w+\]", advice), *re.search(r"Under (\S+), also add (.*)\.", advice).groups())
+    assert all(figures.served for figures in toml("wait 2s\n", cluster + "\n".join(added)).overview.figures.values())
+
+
 def test_an_outage_ends_when_its_last_client_is_killed():
     result = toml(ALL_DEAD + "kill c1\nwait 5s\n", TWO + "[workload.raft]\nrate = 20")
     assert result.overview.figures["raft"].longest_outage == pytest.approx(2 * SECOND, abs=SLOW)

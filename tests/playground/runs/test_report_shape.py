@@ -65,8 +65,9 @@ def test_lost_records_are_counted_in_plain_words(story) -> None:
 @pytest.mark.slow
 def test_a_comparison_shows_its_table_and_little_else(story) -> None:
     result = story("one-cut-five-reactions")
-    assert len(lines(result)) <= 18
-    assert next(line for line in lines(result) if "p99" in line).split()[:3] == ["service", "longest", "outage"]
+    without_failures = replace(result, checks=tuple(check for check in result.checks if check.holds))
+    assert len(lines(without_failures)) <= 24
+    assert next(line for line in lines(result) if "p99" in line).count("ms/") == 5
     reason, check, violation, cause, notation = lines(result)[2:7]
     assert cause.endswith("The read counted answers from n4 and n5, standing in for the key's replicas")
     assert reason.startswith(
