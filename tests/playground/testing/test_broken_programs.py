@@ -28,6 +28,13 @@ WAYS = {
     "run a program": ("run", "node_threads.py", "--with", "cas=0"),
     "maelstrom test": (*MAELSTROM, "--bin", "node_threads.py"),
 }
+WITHOUT_A_STATED_PROPERTY = WAYS.keys() - {"test a client of Redis"}
+UNDECIDED = {
+    "mute": {"test three terminals", "explore a class", "explore a program"},
+    "half-mute": WITHOUT_A_STATED_PROPERTY,
+    "never-connected": WITHOUT_A_STATED_PROPERTY,
+}
+"""In these cells no check fails, and something was never seen to work. All others must fail."""
 QUICK = ("explore a class", "run a class")
 COSTLY = {
     "test a program with threads": ("none", "crashes-in-the-background", "stalls-late"),
@@ -66,7 +73,7 @@ def marks(way, flaw):
 )
 def test_broken_code_gets_no_tick(verdict, way, flaw):
     code, report = verdict(way, flaw)
-    assert code in (1, 3), report
+    assert code == (3 if way in UNDECIDED.get(flaw, ()) else 1), report
     assert not any(line.startswith("✓") for line in report.splitlines()), report
 
 
