@@ -56,7 +56,7 @@ def _containers(kind: type) -> tuple[str, ...]:
 
 @lru_cache(maxsize=64)
 def _defined_by(kind: type, names: tuple[str, ...]) -> dict[str, Any]:
-    """Those of the names that are properties or variables of the class, with their definitions."""
+    """The definitions of the properties and variables of the class that have one of the `names`."""
     own = (name for name in names if hasattr(kind, name) and not hasattr(Node, name))
     return {name: inspect.getattr_static(kind, name) for name in own if not callable(getattr(kind, name))}
 
