@@ -105,6 +105,7 @@ nav:
       - guide/system-as-a-plug-in.md
   - Reference:
       - reference/command-line.md
+      - reference/screen.md
       - reference/commands.md
       - reference/conditions.md
       - reference/figures.md

@@ -401,4 +401,4 @@ def explain_cells(flow: Flow, terms: Terms) -> None:
         flow.line()
     flow.key("(#)", _unsaved(canvas), "not on disk yet")
     flow.key(" # ", _tinted(canvas, color), f"{terms.final}, node unaware")
-    flow.key(" # ", _filled(canvas, color), "a node lacks it")
+    flow.key(" # ", _filled(canvas, color), "not on all")

@@ -1,0 +1,35 @@
+"""A reader who presses the keys of the guide to the dashboard sees what it shows."""
+
+import re
+from pathlib import Path
+
+import pytest
+from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts
+
+GUIDE = Path(__file__).parents[3] / "docs/guide/dashboard.md"
+
+
+@pytest.mark.slow
+async def test_the_experiment_goes_as_the_guide_says():
+    logs, reactions, repair = re.findall(r"```text\n(.*?)```", GUIDE.read_text(encoding="utf-8"), re.DOTALL)
+    app = newcomer()
+    async with app.run_test(size=(120, 36)) as pilot:
+
+        async def unseen(transcript, tenths):
+            seen = shown(app)
+            for _ in range(tenths):
+                await let_pass(app, pilot, 100_000)
+                seen += shown(app)
+            return [line for line in transcript.splitlines() if line not in seen]
+
+        await press(pilot, "escape", "p", "s")
+        answer(app, "go +250ms")
+        await press(pilot, "f2")
+        assert await unseen(logs + reactions, 8) == []
+        await press(pilot, "3", "enter")
+        assert re.search(r"term +1 ", app.main.query_one("#board-node").plain)
+        await press(pilot, "escape", "escape", "H")
+        assert await unseen(f"{repair}safety checks pass", 4) == []
+        await press(pilot, "<", "<", "p", "o", "enter")
+        assert texts(app) == ["cut n3 -- n1"]
+        assert await unseen("n3 goes on leading", 1) == []
