@@ -31,14 +31,14 @@ FRAMES = 30
 def played(turns: int) -> tuple[LiveRun, float]:
     """A run of this length, and the time spent on keyframes as a share of the rest."""
     run, spent = fresh(SPEC, 1, Pace(1.0)), []
-    keep = run._keep_keyframe
+    keep = run._continue_keyframe
 
-    def timed() -> None:
+    def timed(steps: object) -> None:
         began = process_time()
-        keep()
+        keep(steps)
         spent.append(process_time() - began)
 
-    run._keep_keyframe = timed  # type: ignore[method-assign]
+    run._continue_keyframe = timed  # type: ignore[method-assign]
     began = process_time()
     while run.session.world.turns < turns:
         run.run_to(run.now + 100_000)

@@ -82,10 +82,13 @@ class ServedRun(LiveRun):
     def _next_goal(self, seconds: float) -> int | None:
         return self.horizon if self.ports.peers or self.server.is_held() else super()._next_goal(seconds)
 
-    def _keep_keyframe(self) -> None:
+    def _begin_keyframe(self) -> None:
+        """Real clients wait for all of its steps, so it is made in one go, and only while that is quick."""
         if self._keyframe_seconds < LONGEST_STALL or not self.ports.peers:
             began = perf_counter()
-            super()._keep_keyframe()
+            super()._begin_keyframe()
+            while self._keeping is not None:
+                self._continue_keyframe(self._keeping)
             self._keyframe_seconds = max(self._keyframe_seconds, perf_counter() - began)
 
     def close(self) -> None:
