@@ -18,12 +18,12 @@ TOUR = (
     ("p", "Press Enter"),
     ("Enter", "(?s)Tour, 3 of(?!.*Press Enter)"),
     ("H", "Tour, 4 of"),
-    ("n", "Tour, 5 of"),
-    ("m", "Tour, 6 of"),
-    ("f", "Tour, 8 of"),
-    ("Escape", "Tour, 9 of"),
-    ("<", "Tour, 10 of"),
-    ("Enter", "Tour, 11 of"),
+    ("n", "Tour, 6 of"),
+    ("m", "Tour, 7 of"),
+    ("f", "Tour, 9 of"),
+    ("Escape", "Tour, 10 of"),
+    ("<", "Tour, 11 of"),
+    ("Enter", "Tour, 12 of"),
     ("L", "This course"),
 )
 """Each key, and what it leads to. Time stands, and the key of the next step skips the watching."""
