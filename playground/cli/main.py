@@ -25,6 +25,7 @@ from playground.cli.contents import SHOWS_ALL, MainCommands
 from playground.cli.habits import json_option, scenarios_argument
 from playground.cli.hash_seed import restart_with_fixed_hashes
 from playground.cli.node_options import node_options
+from playground.cli.sections import Sectioned
 from playground.io.errors import BUG, DEBUG, BadInput, Recoverable, RunFailed
 from playground.io.escaping import as_command, brief, visible
 from playground.io.garbage import without_collector
@@ -124,7 +125,16 @@ def app(context: click.Context) -> int:
     return run_all(["raft-leader-crash"], Options())
 
 
-@app.command()
+RUN_SECTIONS = {
+    "Common options": "--seed --set --profile --verbose --html",
+    "Files": "--json --junit --save --history --input --force",
+    "The event log": "--events --events-to --only --around --routine --ids",
+    "For your own servers": "--node --with --real-time --lockstep",
+    "Harder tests": "--unfair --plant --verify-determinism",
+}
+
+
+@app.command(cls=Sectioned, sections=RUN_SECTIONS)
 @scenarios_argument
 @one_seed
 @settings_option
