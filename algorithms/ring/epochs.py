@@ -64,8 +64,8 @@ def _is_so(ring: Ring, change: Change) -> bool:
     match change:
         case AddNode():
             return found is not None
-        case RemoveNode():
-            return found is None
+        case RemoveNode(node):  # An evicted node would join again, unless it is also removed on request.
+            return found is None and all(member.name != node for member in ring.evicted)
         case SetWeight(_, weight):
             return found is not None and found.weight == weight
 
@@ -74,6 +74,8 @@ def _refusal(state: State, change: Change) -> str:
     """Why the change cannot be made, "" if it can."""
     names = [member.name for member in state.ring.goal]
     match change:
+        case RemoveNode(node) if node not in names:
+            return ""
         case RemoveNode(node) if len(names) == 1:
             return f"{node} is the last node of the ring and cannot be removed"
         case RemoveNode(node) if len(names) - 1 < max(state.settings.r, state.settings.w):

@@ -59,7 +59,7 @@ def resolve(ask: Ask, service: ServiceSpec, world: World) -> Ask:
     match ask.request:
         case AddNode(node) if node in _names(ring.goal):
             raise BadInput(f"{node} is already a member of {service.name}")
-        case RemoveNode(who):
+        case RemoveNode(who) if name_of(who) not in _names(ring.evicted):
             _leaves(name_of(who), ring)
         case SetWeight(who):
             _member(name_of(who), ring)

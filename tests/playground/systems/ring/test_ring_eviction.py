@@ -62,6 +62,8 @@ def outcome_of(steps):
         (f"add node n6; {MOVING}; kill n6; wait 4s; expect not moving(ring)", f"{ALL} n6", 5),
         ("kill n3; wait 1500ms; add node n6; wait 8s; expect member(n6) and not member(n3)", f"{ALL} n6", 7),
         ("kill n3; remove node n3; wait 4s; restart n3; wait 3s", "n1 n2 n4 n5", 3),
+        ("kill n3; wait 5s; remove node n3; wait 2s; restart n3; wait 3s", "n1 n2 n4 n5", 4),
+        (f"kill n3; {MOVING}; remove node n3; wait 4s; restart n3; wait 3s", "n1 n2 n4 n5", 4),
     ],
 )
 def test_the_operator_makes_only_the_changes_that_are_needed_and_loses_nothing(steps, members, epoch):
