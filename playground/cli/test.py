@@ -91,6 +91,13 @@ Its first group names the record, the lock or the term.
     metavar="PROGRAM",
     help="A program that runs on each server node: n1, n2, ... Given several times, each runs on one.",
 )
+@click.option(
+    "--write",
+    "writes",
+    multiple=True,
+    metavar="TEMPLATE",
+    help="What you type to write, with {key} and {value}: a curl line, a Python command, or a line for a prompt.",
+)
 @click.option("--client", default="", metavar="FILE", help="Defines get(key) and put(key, value) for your servers.")
 @click.option("--nodes", type=click.IntRange(1, int(NODES.most)), metavar="N", help="Server nodes; usually 3.")
 @click.option(

@@ -16,7 +16,7 @@ from playground.io.deadline import TimeIsUp, deadline, part_way
 from playground.io.errors import BadInput
 from playground.io.run_limits import OVER_LIMIT
 from playground.own_code.programs.transcript import Printed, Transcript
-from playground.runs.lives import Life, Lives
+from playground.runs.lives import Lives
 from playground.runs.results.run_result import STEPS, RunResult
 from playground.runs.run import Run
 from playground.runs.scenario import Expectations, Scenario
@@ -26,6 +26,8 @@ from playground.search.shrinking.shrinker import Shrinker
 from playground.session.plugin.catalogue import PROGRAM
 from playground.session.recording import Intervention, Recording
 from playground.session.spec import Spec
+from playground.systems.program.activity import Activity
+from playground.systems.program.pitfalls import torn_files
 
 TIME_LIMIT = "The time limit"
 
@@ -91,7 +93,7 @@ def _played(source: Scenario | Recording, seed: int | str, cause: str, expect: E
             boots.append(seen)
 
     with Run.guarded(source, seed, observers=(transcript.watch, note_boot), settle=expect.settle) as running:
-        lives = Lives[Life](running.session.world, PROGRAM)
+        lives = Lives[Activity](running.session.world, PROGRAM)
         running.session.world.add_observer(Watch(lives.observe, PROGRAM))
         running.play()
         if isinstance(source, Recording):
@@ -108,13 +110,14 @@ def _played(source: Scenario | Recording, seed: int | str, cause: str, expect: E
     return found._replace(whole=running.recording, restarted=restarted)
 
 
-def _background(lives: Lives[Life], spec: Spec) -> Background:
+def _background(lives: Lives[Activity], spec: Spec) -> Background:
     savers = {node for node, life in lives.all if life.has_saved}
+    pitfalls = (*(pitfall for _, life in lives.all for pitfall in life.pitfalls), *torn_files(lives.all))
     return Background(
         tuple((node, failure, times) for (node, failure), times in lives.crashes().most_common()),
         frozenset((node, line) for node, life in lives.all for line in life.claiming_lines),
         tuple(node for node in spec.nodes if node not in savers),
-        tuple({pitfall.kind: pitfall for _, life in lives.all for pitfall in life.pitfalls}.values()),
+        tuple({pitfall.kind: pitfall for pitfall in pitfalls}.values()),
         frozenset(line for _, life in lives.all for line in life.switches),
     )
 

@@ -57,6 +57,7 @@ class Options(Struct, frozen=True, kw_only=True):
     # Only for plain programs: their simulation.
     servers: tuple[str, ...] = ()
     client: str = ""
+    writes: tuple[str, ...] = ()
     scenario: str = ""
     profile: str | None = None
     services: tuple[str, ...] = ()

@@ -57,6 +57,8 @@ class Plan(Struct, frozen=True, kw_only=True):
     """The checks that are known to have something to look at. `coverage` adds those that the runs show."""
     evidence: Evidence = Evidence()
     """What the dry run demands of a pass, and its doubts."""
+    is_futile: bool = False
+    """Whether the dry run has shown that faults would have nothing to hit. A doubt then says why."""
 
     settings: Mapping[str, str] = {}
     """For a node: the keys and values of `--with` that we add to the user's."""

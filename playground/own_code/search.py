@@ -53,7 +53,7 @@ class Examination:
             with deadline(self._end(self.limits.total_time), self._show_progress):
                 if can_search(self.experiment.scenario):
                     self._search_schedules()
-                if not self._is_over and self._wider is None:
+                if not self._is_over and self._wider is None and not self.experiment.plan.is_futile:
                     self._sweep()
         except KeyboardInterrupt:
             self.is_interrupted = True
@@ -162,7 +162,7 @@ class Examination:
         """A doubt if neither the schedule search nor the sweep has a result, and a remark if one of them has none."""
         has_steps = self.searched is not None and self.searched.steps > 0
         is_complete = self.sweep.tried and (has_steps or self.searched is None)
-        if self.limits.total_time == math.inf or is_complete or self._is_over:
+        if self.limits.total_time == math.inf or is_complete or self._is_over or self.experiment.plan.is_futile:
             return Evidence()
         if not has_steps and not self.sweep.tried:
             return Evidence(doubts=(Remark(OUT_OF_TIME, "no run has come to its end in time"),))

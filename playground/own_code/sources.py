@@ -4,13 +4,11 @@ from __future__ import annotations
 
 import os
 import re
-import shlex
 import shutil
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Literal, NamedTuple
 
-from playground.io.environments import split_interpreter
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief, visible
 from playground.io.python_sources import MOST_FILES, own_sources
@@ -19,6 +17,7 @@ from playground.io.ranges import NODES
 from playground.own_code.options import Options
 from playground.systems.maelstrom.dry_run import mentions
 from playground.systems.maelstrom.recognition import recognise, without_comments
+from playground.systems.program.start_line import StartLine, start_line
 
 Kind = Literal["class", "machine", "python-program", "other-program", "programs"]
 """All but the last are the code of one server that speaks Maelstrom's protocol. `programs` are plain Python programs:
@@ -81,11 +80,11 @@ def _kind_of(line: str, is_node: bool) -> Kind:
 def _files_in_another_language(line: str) -> list[str] | None:
     """The program's own files; None if the line starts Python, or nothing that exists."""
     try:
-        first, *arguments = [line] if os.path.isfile(line) else shlex.split(line)
+        given = StartLine((line,)) if os.path.isfile(line) else start_line(line)
+        first, *arguments = given.words
     except ValueError:
         return None
-    interpreter, _ = split_interpreter([first, *arguments])
-    if interpreter or first.lower().endswith(".py") or os.path.basename(first).startswith("python"):
+    if given.interpreter or first.lower().endswith(".py") or os.path.basename(first).startswith("python"):
         return None
     if first in INTERPRETERS:
         return [word for word in arguments if os.path.isfile(word)]

@@ -39,6 +39,10 @@ class Life(Protocol):
     redirected: dict[str, int]
     switches: dict[str, None]
     pitfalls: list[Remark]
+    stand_ins: list[str]
+    has_prompt: bool
+    writes: int
+    write_failure: str
 
     @property
     def addresses(self) -> Sequence[Address]: ...

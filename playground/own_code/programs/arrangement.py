@@ -22,6 +22,7 @@ from playground.own_code.programs.observations import ProgramObservations
 from playground.own_code.programs.patterns import NAME
 from playground.own_code.programs.peers import as_cluster, with_leader
 from playground.own_code.programs.setup import Setup, topic_of_record
+from playground.own_code.programs.writes import with_writes
 from playground.session.plugin.catalogue import names
 from playground.session.plugin.registry import system_of
 
@@ -40,8 +41,11 @@ def observe_programs(setup: Setup) -> tuple[Plan, ProgramObservations]:
         raise BadInput(f"{brief(setup.client)} must define get(key) and put(key, value), and then come to its end")
     plan = with_leader(as_cluster(_if_started(plan, run), run.seen), run.seen)
     setup, nodes = plan.setup, {*plan.setup.program_nodes()}
-    if setup.one_host and setup.warm_up and nodes - {*setup.peers}:
+    if setup.one_host and setup.warm_up and nodes - {*setup.peers} and not (setup.writes and run.seen.prompts):
         run = DryRun(setup)  # The other programs now start when the servers are ready.
+    if setup.writes:
+        plan = with_writes(plan, run.seen)
+        run = DryRun(plan.setup)
     is_waiting = not nodes <= {*run.seen.ended} and not run.seen.has_crashed and not setup.promises.get("ends")
     if is_waiting and not setup.input and not setup.scenario and run.unwritten_topics():
         plan, run = _with_input(plan, run)
@@ -52,9 +56,9 @@ def _with_services(plan: Plan) -> tuple[Plan, DryRun]:
     stated = plan.setup
     may_move = not stated.services and not stated.scenario
     # Several programs without a service mostly meet at localhost, so that is tried first.
-    if (len(stated.lines) > 1 or stated.servers) and not stated.scenario and not stated.systems():
-        shared = plan.with_setup(one_host=True)
-        if (run := DryRun(shared.setup)).is_self_contained():
+    if (len(stated.lines) > 1 or stated.servers or stated.writes) and not stated.scenario and not stated.systems():
+        shared, run = _on_one_host(plan)
+        if run.is_self_contained():
             return shared, run
     if may_move and stated.hides_imports():
         plan = _with_used_services(plan)
@@ -67,6 +71,21 @@ def _with_services(plan: Plan) -> tuple[Plan, DryRun]:
         plan = plan.with_setup(one_host=True)
         run = DryRun(plan.setup)
     return plan, run
+
+
+def _on_one_host(plan: Plan) -> tuple[Plan, DryRun]:
+    """The programs start in turn, unless they listen at once anyway, or work better when they start together."""
+    plan = plan.with_setup(one_host=True)
+    together = DryRun(plan.setup)
+    _refuse_missing_libraries(together)
+    if not together.seen.has_joiners and not together.crashes:
+        return plan, together
+    run = DryRun(replace(plan.setup, in_turn=together.seen.programs))
+    gained = len(run.seen.listeners) - len(together.seen.listeners)
+    before, after = (sum(crash.node in run.seen.listeners for crash in tried.crashes) for tried in (together, run))
+    if (gained, before - after, run.seen.has_joiners) <= (0, 0, False):
+        return plan, together
+    return plan.with_setup(in_turn=tuple(node for node in run.seen.programs if node in run.seen.listeners)), run
 
 
 def _with_input(plan: Plan, idle: DryRun) -> tuple[Plan, DryRun]:
@@ -153,16 +172,20 @@ def _if_started(plan: Plan, run: DryRun) -> Plan:
                 remedy = run.instead(service.name, request) or _remedy(service.kind)
                 raise BadInput(f"without faults, {how} {what}; {remedy}")
             plan = plan.remarking(Remark("unserved", f"a program sends {what}, and goes on without it"))
-    for crash in run.crashes:
-        if crash.text.startswith(ModuleNotFoundError.__name__):  # Python's own form: the name, and then the message.
-            remedy = f"install its libraries beside the playground, for {sys.executable}"
-            raise BadInput(f"{crash.node} cannot start: {brief(crash.text, 200)}; {remedy}")
+    _refuse_missing_libraries(run)
     for node, count in Counter(crash.node for crash in run.crashes).items():
         last = [crash for crash in run.crashes if crash.node == node][-1]
         if count >= REPEATED and node not in run.seen.ended and run.is_recent(last.at):
             sentence = f"without faults, {node} crashes again and again ({counted(count, 'time')})"
             raise BadInput(f"{sentence}, so there is nothing to test: {brief(last.text, 300)}")
     return plan
+
+
+def _refuse_missing_libraries(run: DryRun) -> None:
+    for crash in run.crashes:
+        if crash.text.startswith(ModuleNotFoundError.__name__):  # Python's own form: the name, and then the message.
+            remedy = f"install its libraries beside the playground, for {sys.executable}"
+            raise BadInput(f"{crash.node} cannot start: {brief(crash.text, 200)}; {remedy}")
 
 
 def _remedy(system: str) -> str:

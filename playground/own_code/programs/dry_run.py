@@ -44,6 +44,7 @@ class DryRun:
         self.crashes: list[Printed] = []
         """Each time that a program has failed, with the exception as its text."""
         self._heard = Counter[str]()
+        self._start = setup.start  # It reads the sources, which is too slow for each look.
         with Run.guarded(scenario_of(setup, with_faults=False), observers=(transcript.watch,)) as self._run:
             self._world, spec = self._run.session.world, self._run.session.spec
             self._lives, self.services = Lives[Life](self._world, PROGRAM), spec.services
@@ -71,7 +72,8 @@ class DryRun:
     def _play(self, longest: int, stops_for: Sequence[str]) -> None:
         setup, seen, nodes = self._setup, self.seen, list(self._setup.program_nodes())
         must_end = setup.promises.get("ends", ())
-        end = setup.start + (longest or max(LONGEST if must_end else HORIZON, 2 * (setup.duration or 0)))
+        end_of_input = setup.window.stop + QUIET
+        end = self._start + (longest or max(LONGEST if must_end else HORIZON, 2 * (setup.duration or 0)))
         next_count = ENOUGH
         while (now := seen.now) < end or (not longest and self._is_worth_waiting()):
             self._run.play_to(now + LOOK)
@@ -84,11 +86,13 @@ class DryRun:
             is_early = setup.one_host and not setup.warm_up and seen.listeners - {crash.node for crash in self.crashes}
             if (seen.has_crashed and not is_early) or (nodes and all(node in seen.ended for node in must_end or nodes)):
                 return
-            if not must_end and (now > setup.window.stop + QUIET if setup.input else self._waits_for_input(now)):
+            if not must_end and (now > end_of_input if setup.input else self._waits_for_input(now)):
                 return
             if seen.turns > next_count and now > QUIET and not seen.has_services:
                 next_count += ENOUGH
-                if {*seen.programs} <= {*seen.listeners, *seen.ended} and (self._works() or self._is_spent):
+                if {*seen.programs} <= {*seen.listeners, *seen.ended, *seen.prompts} and (
+                    self._works() or self._is_spent
+                ):
                     return
 
     def _look(self) -> None:
@@ -102,6 +106,7 @@ class DryRun:
         for node, life in self._lives.look():
             known = sum(crash.node == node for crash in self.crashes)
             self.crashes += (Printed(now, node, failure, False) for failure in life.crashes[known:])
+        self.seen.opened_at = dict.fromkeys(sorted(self.seen.listeners), now) | self.seen.opened_at
         before, self._heard = self._heard, self._lives.heard()
         for node in self._heard - before:
             self.seen.talk.setdefault(node, []).append(now)
@@ -109,7 +114,7 @@ class DryRun:
     def _is_worth_waiting(self) -> bool:
         """Whether to go on past the horizon. Some programs have timeouts of 40 s, or jobs that are due in minutes."""
         patience = self._setup.promises.get("patience")
-        waited = self.seen.now - self._setup.start
+        waited = self.seen.now - self._start
         if waited > max(SLOWEST, read_duration(patience) if patience else 0) or (self._is_spent and not patience):
             return False
         if waited % HORIZON >= LOOK:  # This is asked at every look, so the costly part is done only once per horizon.
@@ -128,6 +133,8 @@ class DryRun:
         needs_leader = self.seen.has_elections or self._setup.promises.get("leader")
         answered = {call.f for call in self._run.operations if call.outcome == "ok"}
         is_served = not self._setup.client or answered >= {"get", "put"}
+        if (self._setup.commands or self._setup.typed) and sum(life.writes for _, life in self.seen.lives) <= STEADY:
+            return False
         is_known = any(len(times) > STEADY for times in self.seen.talk.values())
         return (
             is_known
@@ -160,8 +167,10 @@ class DryRun:
 
     def is_self_contained(self) -> bool:
         """Whether the programs need no service, and meet at localhost or else not at all."""
-        are_strangers = not self.seen.talk and len(self.seen.listeners) > 1 and not self.seen.has_crashed
-        return not self._wants_a_service() and (self.meets_at_localhost() or are_strangers)
+        are_strangers = not self.seen.talk and len(self.seen.listeners) > (0 if self._setup.writes else 1)
+        return not self._wants_a_service() and (
+            self.meets_at_localhost() or (are_strangers and not self.seen.has_crashed)
+        )
 
     def _wants_a_service(self) -> bool:
         used = [address for _, life in self.seen.lives for address in life.addresses]
@@ -171,7 +180,7 @@ class DryRun:
     def _waits_for_input(self, now: int) -> bool:
         """Whether the programs only read topics that nobody writes. If they differ, one may be a slow producer."""
         alike = len({*self._setup.programs}) == 1
-        return alike and not self._setup.scenario and now > self._setup.start + QUIET and bool(self.unwritten_topics())
+        return alike and not self._setup.scenario and now > self._start + QUIET and bool(self.unwritten_topics())
 
     def topics(self) -> list[str]:
         """The topics that exist, also because a program has asked for them."""
@@ -208,4 +217,4 @@ class DryRun:
 
     def is_recent(self, at: int) -> bool:
         """Whether the instant is in the second half of the programs' time."""
-        return 2 * (at - self._setup.start) > self._world.now - self._setup.start
+        return 2 * (at - self._start) > self._world.now - self._start

@@ -37,6 +37,8 @@ class ProgramObservations:
     ended: dict[str, int] = field(default_factory=dict)
     """By node: when its program has ended, also by failing. A run must not stop before it gets that far."""
     has_crashed: bool = False
+    opened_at: dict[str, int] = field(default_factory=dict)
+    """By node: when its program has first had an open port."""
     talk: dict[str, list[int]] = field(default_factory=dict)
     """By node: the looks before which its program was heard, or answered by a service."""
     leader: Proposal | None = None
@@ -51,6 +53,22 @@ class ProgramObservations:
     def listeners(self) -> set[str]:
         """The nodes whose programs have opened a port."""
         return {node for node, life in self.lives if any(address.is_bound for address in life.addresses)}
+
+    @property
+    def prompts(self) -> list[str]:
+        """The nodes whose programs have waited for a line from their terminals."""
+        return [node for node, life in self.lives if life.has_prompt]
+
+    @property
+    def has_joiners(self) -> bool:
+        """Whether a program has talked to another before it opened its own port."""
+        lives = (life for node, life in self.lives if node in self.listeners)
+        return any(life.heard and not life.addresses[0].is_bound for life in lives)
+
+    def ports_of(self, node: str) -> list[int]:
+        """The ports that its program has opened, in ascending order."""
+        used = (address for owner, life in self.lives if owner == node for address in life.addresses)
+        return sorted({address.port for address in used if address.is_bound})
 
     @property
     def first_talk(self) -> int | None:

@@ -40,13 +40,14 @@ def as_cluster(plan: Plan, seen: ProgramObservations) -> Plan:
         if listeners and setup.nodes not in (None, len(listeners)):
             raise BadInput(f"the servers are the {len(listeners)} programs that listen at a port; leave out --nodes")
         plan = plan.with_setup(peers=listeners)
-    if setup.one_host and seen.talk:
+    if setup.one_host and (seen.talk or (setup.writes and seen.programs[1:])):
         what = f"they meet at localhost, but each has a machine of its own: {listed(seen.programs)}"
         reason = "the programs connect to each other's ports"
         plan = plan.choosing(Choice("hosts", reason, what, "--scenario FILE", is_announced=True))
     if not plan.setup.is_cluster:
         return plan.with_setup(warm_up=SECOND) if setup.one_host else plan
     ready = max(seen.first_talk or 0, seen.leader.example.at if seen.leader else 0, seen.first_success or 0)
+    ready = max([ready, *(seen.opened_at[node] for node in setup.in_turn)])
     gaps = [max(_gaps(seen.talk[node])) for node in seen.programs if _is_steady(seen, node)]
     pace = min(max(ready, 2 * min(gaps)), 15 * min(gaps)) if gaps else ready or SECOND
     pace = max(FASTEST, pace // MS * MS)

@@ -16,6 +16,7 @@ from playground.own_code.programs.observations import ProgramObservations
 from playground.own_code.programs.patterns import job_verbs, processed_pattern
 from playground.own_code.programs.peers import more_to_check, with_lasting_progress
 from playground.own_code.programs.setup import RECORDS, Setup
+from playground.own_code.programs.writes import doubting_idleness, without_writes
 from playground.runs.run import LOOK
 from playground.session.language import write_duration
 from playground.session.plugin.registry import system_of
@@ -53,7 +54,10 @@ SUPERVISOR = Choice(
 def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
     """Complete the plan under which the programs were observed. Raises BadInput for a flag that can check nothing."""
     given, is_queue = plan.setup, _is_task_queue(plan.setup, seen)
-    plan = _doubting_one_server(_with_redirections(plan, seen), seen)
+    plan = doubting_idleness(_doubting_one_server(_with_redirections(plan, seen), seen), seen)
+    for library in dict.fromkeys(name for _, life in seen.lives for name in life.stand_ins):
+        reason, what = "the real library does its own I/O", f"the library {library} is simulated"
+        plan = plan.choosing(Choice("stand-in", reason, what, "", is_announced=True))
     if not seen.talk and (apart := pitfalls.separate_disks(seen.lives)):
         plan = plan.remarking(apart)
     if given.input:
@@ -72,6 +76,7 @@ def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
     if has_properties and (is_queue or are_services) and given.restart is None:
         plan = plan.choosing(SUPERVISOR).with_setup(restart=True)
     plan = with_lasting_progress(_with_duration(plan, seen), seen, has_properties)
+    plan = without_writes(plan, seen)
     if not has_properties and not given.names and not any(choice.narrows for choice in plan.choices):
         reason, what = "no property was stated", "no result is checked"
         plan = plan.choosing(Choice("properties", reason, what, more_to_check(given), narrows=True))

@@ -6,6 +6,7 @@ import os
 import re
 import shlex
 from collections.abc import Iterator, Mapping
+from itertools import count
 from pathlib import Path
 from typing import Any
 
@@ -14,7 +15,6 @@ import tomli_w
 from msgspec.structs import replace
 
 from algorithms.units import MS, SECOND
-from playground.io.environments import split_interpreter
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible
 from playground.io.fresh.libraries import has_unknown_imports, libraries_of
@@ -36,6 +36,8 @@ from playground.session.plugin.registry import system_of
 from playground.session.recording import cluster_table
 from playground.session.spec_tables import LONGEST_NAME
 from playground.session.timings import REAL_SETTLE, REAL_START
+from playground.systems.program.keyboard import KEY, VALUE
+from playground.systems.program.start_line import CURL, start_line
 
 OPERATOR = "admin"
 """The client that creates topics and produces the input."""
@@ -64,6 +66,7 @@ CLIENTS = ("c1", "c2", "c3")
 """The nodes that run the `client`."""
 SHARES = {"get": 4, "put": 3, "cas": 2, "append": 1}
 KEYS_OF_CLIENTS = 2
+LEAST_WRITE_TIMEOUT = 3 * SECOND
 
 
 class Setup(msgspec.Struct, frozen=True, kw_only=True):
@@ -75,6 +78,8 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     """The command line of a program that runs on every server node, or one for each."""
     client: str = ""
     """The command line of a script that defines `get` and `put`, with which clients use the servers."""
+    writes: tuple[str, ...] = ()
+    """The templates of `--write`."""
     scenario: str = ""
     """A scenario whose cluster, steps and faults take the place of the usual ones."""
     services: tuple[str, ...] = ()
@@ -111,6 +116,12 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     """Whether they do so at `localhost`."""
     peers: tuple[str, ...] = ()
     """The nodes of those `programs` that are the servers."""
+    in_turn: tuple[str, ...] = ()
+    """The nodes whose programs each start when the one before listens."""
+    commands: tuple[str, ...] = ()
+    """The `writes` that are commands, each for a client node of its own."""
+    typed: tuple[tuple[str, str], ...] = ()
+    """The other `writes`, each after the node at whose prompt it is typed."""
     pace: int = 400 * MS
     """About the election timeout of the servers."""
     warm_up: int = 0
@@ -123,9 +134,8 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def is_cluster(self) -> bool:
         """Whether the faults aim at servers that are programs, and not at the clients of some servers."""
-        has_servers = (
-            len(self.peers) > 1 or bool(self.peers and self.client) or bool(self.servers and not self.programs)
-        )
+        has_peers = len(self.peers) > 1 or bool(self.peers and (self.client or self.writes))
+        has_servers = has_peers or bool(self.servers and not self.programs)
         return has_servers and not self.scenario and not self.systems()
 
     @property
@@ -199,6 +209,9 @@ def setup_of(options: Options) -> Setup:
     record, duration = options.record or RECORD, read_duration(options.duration) if options.duration else None
     if "{id}" not in record:
         raise BadInput(f'a record needs {{id}} where its name goes, as in "order {{id}}", unlike "{brief(record)}"')
+    for template in options.writes:
+        if VALUE not in template:
+            raise BadInput(f'--write needs {VALUE}, as in "set {KEY} {VALUE}", unlike "{brief(template, 200)}"')
     if duration is not None and duration < MS:
         raise BadInput(f"--duration takes a time such as 10s, not {brief(options.duration)}")
     same = ("scenario", "services", "nodes", "topics", "input", "env", "restart", "allow", "spare", "lossy")
@@ -206,6 +219,7 @@ def setup_of(options: Options) -> Setup:
         programs=tuple(map(_command_line, options.programs)),
         servers=tuple(map(_command_line, options.servers)),
         client=_command_line(options.client),
+        writes=options.writes,
         record=record,
         duration=duration,
         promises={key: value for key in PROMISES if (value := getattr(options, key))},
@@ -233,6 +247,8 @@ def scenario_of(setup: Setup, with_faults: bool) -> Scenario:
         on_servers = dict(zip(_server_names(cluster, len(setup.servers)), setup.servers, strict=True))
     late = write_duration(setup.warm_up)
     on_clients = {node: {"program": line, "start": late} for node, line in nodes.items()}
+    writers = _writers(setup, nodes)
+    on_clients |= writers
     if setup.client:
         client = {"program": setup.client, "timeout": write_duration(setup.timeout)}
         on_clients = dict.fromkeys(CLIENTS, client) | on_clients
@@ -244,6 +260,10 @@ def scenario_of(setup: Setup, with_faults: bool) -> Scenario:
         "on": [f"{node}: {line}" for node, line in on_servers.items()],
         "client": on_clients,
         "one_host": setup.one_host,
+        "in_turn": setup.in_turn,
+        "typed": [f"{node}: {line}" for node, line in setup.typed],
+        "writers": [*writers],
+        "write_gap": write_duration(setup.pace if setup.commands else setup.pace // 2),
         "env": setup.env,
         "start": write_duration(setup.start),
         "restart": write_duration(RESTART if setup.restart else 0),
@@ -270,12 +290,32 @@ def scenario_of(setup: Setup, with_faults: bool) -> Scenario:
     try:
         scenario = read_scenario(tomli_w.dumps(tables), PROGRAM, where)
     except (TypeError, BadInput) as error:  # The line is one of a text that nobody has seen.
-        raise BadInput(re.sub(rf'^{where}(, line \d+(, column \d+)?)?: ("program": )?', "", str(error))) from None
+        raise BadInput(re.sub(rf'^{where}(, line \d+(, column \d+)?)?: ("(program|on)": )?', "", str(error))) from None
     if scenario.chaos is None or setup.scenario:
         return scenario
     # The user has stated none of these tables. But the time in which a program must end was measured with them.
     stated = ("network", "disk") if setup.promises.get("ends") else ()
     return replace(scenario, chaos=replace(scenario.chaos, stated=stated))
+
+
+def _writers(setup: Setup, clients: dict[str, str]) -> dict[str, dict[str, str]]:
+    """The tables of the client nodes that write. They take turns, so that the writes are spread evenly."""
+    taken = setup.program_nodes()
+    free = (name for number in count(1) if (name := f"writer{number}") not in taken)
+    lines = {node: clients[node] for node, _ in setup.typed if node in clients}
+    lines |= {next(free): command for command in setup.commands}
+    starts = (write_duration(setup.warm_up + number * setup.pace // len(lines)) for number in count())
+    timeout = write_duration(max(LEAST_WRITE_TIMEOUT, 4 * setup.pace))
+    return {node: {"program": line, "start": next(starts), "timeout": timeout} for node, line in lines.items()}
+
+
+def is_command(template: str) -> bool:
+    """Whether a shell would run this template of a write. Otherwise it is a line for a prompt."""
+    try:
+        line = start_line(template)
+    except ValueError:
+        return template.startswith((f"{CURL} ", "python"))
+    return bool(line.interpreter) or line.words[0] in (CURL, "-m") or line.words[0].endswith(".py")
 
 
 def _server_names(cluster: dict[str, Any], wanted: int) -> list[str]:
@@ -328,7 +368,7 @@ def _usual_tables(setup: Setup) -> dict[str, Any]:
 
 
 def _given_tables(setup: Setup) -> dict[str, Any]:
-    for option in ("services", "nodes", "topics", "input", "duration", "lossy", "client"):
+    for option in ("services", "nodes", "topics", "input", "duration", "lossy", "client", "writes"):
         if getattr(setup, option):
             raise BadInput(f"a scenario has its own cluster and steps, so it cannot be given {option} as well")
     path = setup.scenario
@@ -377,7 +417,7 @@ def _system(word: str) -> str:
 
 def _words(line: str) -> list[str]:
     try:
-        _, words = split_interpreter(shlex.split(line))
+        words = [*start_line(line).words]
     except ValueError as error:
         raise BadInput(f'"{brief(line)}" is no command line: {str(error).lower()}') from None
     if not words or words == ["-m"]:
@@ -395,7 +435,8 @@ def _script(line: str) -> str:
 
 def _told_apart(stems: list[str], lines: tuple[str, ...]) -> list[str]:
     """`raft.py 0` and `raft.py 1` become `raft0` and `raft1`, since their output will speak of 0 and 1."""
-    arguments = (_words(line)[1:] for stem, line in zip(stems, lines, strict=True) if stems.count(stem) > 1)
+    alike = (start_line(line) for stem, line in zip(stems, lines, strict=True) if stems.count(stem) > 1)
+    arguments = ((*(text.partition("=")[2] for text in line.variables), *line.words[1:]) for line in alike)
     for column in zip(*arguments, strict=False):  # The first argument that is short and differs in all of them.
         if len({*column}) == len(column) and all(re.fullmatch(r"\w{1,6}", word, re.ASCII) for word in column):
             words = iter(column)

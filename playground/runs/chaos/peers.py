@@ -67,6 +67,7 @@ class PeerSchedule:
         self._injector, self._chaos, self._servers = injector, injector.chaos, injector.spec.nodes
         self._random = Choices(RandomStream(injector.seed, "chaos", "peers"))
         self._service = program_services(injector.spec)[0]
+        self._settings = next(service.settings for service in injector.spec.services if service.name == self._service)
         self._pace = max(10 * MS, injector.chaos.gap)
         self._end = injector.chaos.start + injector.chaos.duration
         """Faults begin until then at least."""
@@ -86,6 +87,8 @@ class PeerSchedule:
         yield from injector.wait(0)
         injector.watch(Watch(self._traffic.observe, self._service, self._servers))
         yield from injector.wait(random.any((chaos.start, chaos.start, chaos.start, random.between(0, chaos.start))))
+        joiners = getattr(self._settings, "in_turn", ())
+        yield from self._wait_until(lambda: all(map(self._listens, joiners)), LONGEST)
         permitted = [aim for aim in injector.profile.targets if aim.kind in chaos.kinds]
         drawn = [aim for aim in permitted if random.sometimes(0.6)] or permitted
         rounds = random.any(injector.profile.counts)
@@ -157,6 +160,9 @@ class PeerSchedule:
         yield from injector.end()
 
     # ------------------------------------------------------------ whom
+
+    def _listens(self, node: str) -> bool:
+        return bool(getattr(self._world.view(node, self._service), "ports", ()))
 
     def _leaders(self) -> dict[str, str]:
         """By running program: the last term that it has said it leads."""
@@ -249,7 +255,7 @@ class PeerSchedule:
 
     def _time_to_recover(self) -> int:
         """The patience of the programs' checks."""
-        settings = next(service.settings for service in self._injector.spec.services if service.name == self._service)
+        settings = self._settings
         return getattr(settings, "patience", 0) or max(self._patience.patience, getattr(settings, "lasting", 0))
 
     def _is_spent(self) -> bool:

@@ -6,7 +6,18 @@ import re
 from collections import Counter
 
 from playground.checks.evidence import Remark
-from playground.systems.program.calls import NOTHING, Change, Raised, Renamed, Timeout, Used
+from playground.systems.program.calls import (
+    NOTHING,
+    Change,
+    Flushed,
+    Opened,
+    Raised,
+    Renamed,
+    Resized,
+    Timeout,
+    Used,
+    Wrote,
+)
 from playground.systems.program.tracebacks import Tracebacks
 
 MOST_PATHS = 20
@@ -44,6 +55,17 @@ class Activity:
         """As in `calls.Redirected`: the usual port by address."""
         self.created: dict[str, None] = {}
         """The paths of its first files and folders."""
+        self.written_at: dict[int, str] = {}
+        """By file: the place at which it was last opened for writing."""
+        self.unsynced: set[int] = set()
+        """The files that have changed since their last `fsync`."""
+        self.fatal_file: Opened | None = None
+        """The file after whose reading it has crashed while it started."""
+        self.has_prompt = False
+        """Whether it has waited for a line from its terminal."""
+        self.writes = 0
+        """The writes that were typed at its prompt, or whose command has ended well."""
+        self.write_failure = ""
         self.tracebacks = Tracebacks()
         self.claims = Claims(leader)
 
@@ -59,6 +81,10 @@ class Activity:
 
     def take_change(self, change: Change) -> None:
         self.has_saved = True
+        if isinstance(change, Wrote | Resized):
+            self.unsynced.add(change.file)
+        elif isinstance(change, Flushed):
+            self.unsynced.discard(change.file)
         if type(change) is Renamed and len(self.created) < MOST_PATHS:
             self.created |= {path: None for path, file in change.names if file != NOTHING}
 

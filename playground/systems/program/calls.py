@@ -23,6 +23,9 @@ WINDOW = 65_536
 TIME_WAIT = 60_000_000
 """For how long Linux remembers a connection at the end that has closed it first."""
 
+NEXT_TERMINAL = 10_000
+"""How long a person takes to start the next program."""
+
 EPOCH = 1_767_225_600_000_000
 """What a correct wall clock shows when a run begins: the start of 2026."""
 
@@ -67,17 +70,29 @@ class Launch(NamedTuple):
     """Whether the service is a `trio_program`. Its requests run under Trio, whose clock starts at 0; it starts in the
     turn of the boot; its packets wait for its disk; and other nodes reach the ports of its loopback."""
     is_piped: bool = False
-    """Whether its standard input and output are pipes to the machine, as `Piped`. Otherwise the input is empty."""
+    """Whether its standard input and output are pipes to the machine, as `Piped`."""
     compiled: Mapping[bytes, bytes] = {}
     """By the content of one of the program's files: its code as `marshal` writes it."""
     one_host: bool = False
-    """Whether all programs seem to share one computer, so that they reach each other at `localhost`. Each seems to have
-    a terminal at which nobody types, so reading the standard input waits for ever."""
+    """Whether all programs seem to share one computer, so that they reach each other at `localhost`."""
+    input: bytes = b""
+    """The content of the file after `<`."""
+    typed: tuple[str, ...] = ()
+    """The templates of the lines that are typed after that."""
+    is_writer: bool = False
+    write_gap: int = 0
+    after: tuple[str, ...] = ()
+    """The nodes before this one in the setting `in_turn`."""
     ports_of_clients: Mapping[str, int] = {}
     """By a client library: the port in `served` at which its protocol is spoken."""
     servers_have_programs: bool = False
     edition: int = 1
     """The setting `runtime_edition`."""
+
+    @property
+    def has_terminal(self) -> bool:
+        """Whether lines of the standard input arrive one by one, and it never ends."""
+        return self.one_host or bool(self.typed)
 
 
 def script_of(arguments: tuple[str, ...]) -> str:
@@ -190,7 +205,7 @@ class Sync(Message):
 
 
 class Piped(Message):
-    """The next bytes of the standard input, or of the standard output, of a program that `is_piped`."""
+    """The next bytes of the standard input, or of the standard output of a program that `is_piped`."""
 
     data: bytes
 
@@ -347,6 +362,20 @@ class StillInUse(Message):
     port: int
 
 
+class Reading(Message):
+    """The program waits for a line from its terminal."""
+
+
+class Opened(Message):
+    """The program has opened a file of its node. If it `writes`, it has a `place` like ` (server.py, line 5)`."""
+
+    file: int
+    name: str
+    place: str
+    reads: bool
+    writes: bool
+
+
 class Unread(Message):
     """The program polls, and will act on its latest input when it next wakes up."""
 
@@ -455,7 +484,7 @@ class Typed(Message):
 
 Both = Bytes | End | Room | Packet | Sync | Piped
 Report = Print | Imported | Offer | Reply | Exit | Raised | Timeout | Unread | Waiting | PassedOver | Prompt | Refuse
-Incident = Switched | Redirected | StillInUse
+Incident = Reading | Opened | Switched | Redirected | StillInUse
 Call = Both | Incident | Port | Hidden | Used | Connect | Close | SetKeepAlive | Store | StoodIn | Report
 News = (
     Both | Accepted | Connected | Broken | Host | Neighbours | TimeWait | Request | Terminated | Where | Debug | Typed

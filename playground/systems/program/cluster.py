@@ -14,16 +14,16 @@ from playground.io.fresh.libraries import HARMLESS, libraries_of, with_later_imp
 from playground.io.tables import Table
 from playground.session.plugin.registry import system_of
 from playground.session.spec import ClientSpec
-from playground.systems.program.calls import Launch
+from playground.systems.program.calls import NEXT_TERMINAL, Launch
 from playground.systems.program.settings import ClientSettings, ServerSettings, is_module_or_command, programs, scripts
+from playground.systems.program.start_line import CURL, start_line
 
 if TYPE_CHECKING:
     from playground.session.plugin.adapter import Adapter
     from playground.session.spec import ServiceSpec, Spec
 
 ADMIN = "admin"
-NEXT_TERMINAL = 10_000
-"""Microseconds."""
+CURL_MODULE = "playground.systems.program.curl"
 ALSO_AT = {6379: (26379,)}
 """Further ports that lead to a service. At that of Sentinel, Redis can then say that there is none."""
 
@@ -52,7 +52,13 @@ def complete(table: Table, service: ServiceSpec, spec: Spec) -> Spec:
         if not all(alias := _alias(each)) or alias[1] not in (*spec.nodes, *spec.clients):
             sentence = f'each of "hosts" is a name and its node, like "db: {spec.nodes[0]}", not "{brief(each)}"'
             raise table.table(service.name).wrong("hosts", sentence)
-    table.table(service.name).all_of("ends", (*spec.nodes, *spec.clients), ())
+    for key in ("ends", "in_turn"):
+        table.table(service.name).all_of(key, (*spec.nodes, *spec.clients), ())
+    table.table(service.name).all_of("writers", spec.clients, ())
+    for each in service.settings.typed:
+        if _alias(each)[0] not in (*spec.nodes, *spec.clients):
+            sentence = f'each of "typed" is a node and a line, like "{spec.nodes[0]}: set x 1", not "{brief(each)}"'
+            raise table.table(service.name).wrong("typed", sentence)
     running = [each for each in spec.clients if getattr(service.client_settings(each), "program", "")]
     if set(running) <= set(spec.gateways) or not any(system_of(each.kind).adapter for each in spec.services):
         return spec
@@ -110,6 +116,10 @@ def situated(launch: Launch, service: ServiceSpec, spec: Spec, seed: str) -> Lau
         real_connections=settings.real_connections,
         compute_limit=settings.compute_limit,
         one_host=settings.one_host,
+        typed=tuple(line for node, line in map(_alias, settings.typed) if node == launch.node),
+        is_writer=launch.node in settings.writers,
+        write_gap=settings.write_gap,
+        after=settings.in_turn[: settings.in_turn.index(launch.node)] if launch.node in settings.in_turn else (),
         ports_of_clients=_ports_of_clients(spec, ports),
         servers_have_programs=bool(settings.program or settings.on),
         edition=settings.runtime_edition,
@@ -144,11 +154,14 @@ def _variables(node: str, spec: Spec, ports: dict[int, tuple[str, Adapter]]) -> 
 
 def _libraries(service: ServiceSpec) -> tuple[str, ...]:
     """The libraries of all its programs, which then share one warm parent."""
-    lines = [each.split() for each in programs(service)]
+    lines = [start_line(each).words for each in programs(service)]
     modules = [words[1] if words[0] == "-m" else words[0] for words in lines if is_module_or_command(words[0])]
     imported = (name for each in dict.fromkeys(scripts(service)) for name in libraries_of(str(each)))
-    return with_later_imports({*imported, *(each for each in modules if each in HARMLESS)})
+    ours = [CURL_MODULE] if CURL in modules else []
+    return with_later_imports({*imported, *ours, *(each for each in modules if each in HARMLESS)})
 
 
 def _command(word: str) -> tuple[str, str, str] | None:
+    if word == CURL:
+        return CURL_MODULE, "main", ""
     return None if word == "-m" else command_called(word)

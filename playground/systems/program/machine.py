@@ -35,9 +35,11 @@ from playground.io.run_limits import OVER_LIMIT
 from playground.session.debugging import passed_over
 from playground.systems.program import calls, pitfalls
 from playground.systems.program.activity import Activity
-from playground.systems.program.calls import EPOCH, Launch, News, script_of
+from playground.systems.program.calls import EPOCH, NEXT_TERMINAL, Launch, News, script_of
+from playground.systems.program.crash_loop import CrashLoop
 from playground.systems.program.disk import WRITEBACK_DELAY, Journal
 from playground.systems.program.failures import exception_of
+from playground.systems.program.keyboard import Keyboard
 from playground.systems.program.network import Network
 from playground.systems.program.packets import Datagram, Directory, Segment
 from playground.systems.program.process import Process
@@ -49,7 +51,11 @@ if TYPE_CHECKING:
 
 SLEEP, RETRANSMIT, START, WRITEBACK, REQUEST = "sleep", "retransmit", "start", "writeback", "request "
 """The timers. That of a request ends with its id."""
+TYPE, INTERRUPT = "type", "interrupt"
+"""The timers of the person at the terminal."""
 KEPT_LINES = 40
+LONGEST_TURN = 5_000_000
+"""Microseconds. With `in_turn`, a program waits no longer for each one before it."""
 
 
 class Durable(Record, frozen=True):
@@ -77,6 +83,12 @@ class ProgramMachine(WallClock):
         self._timers: dict[str, int] = {}
         self._process: Process | None = None
         self._starts = 0
+        self._keyboard, self._crash_loop = Keyboard(launch), CrashLoop()
+        self._is_at_prompt = False
+        self._arguments = launch.arguments
+        """Those of the current start, which for a writer have a new key and value."""
+        self._awaited = ""
+        """The node whose program has to listen before this one starts."""
         self._due: int | None = None
         """When the program's next timeout runs out."""
         self._neighbours: list[News] = []
@@ -115,7 +127,10 @@ class ProgramMachine(WallClock):
         self._effects += [Save("life", Life(life)), *self._journal.recover()]
         if not self._launch.arguments:
             return
-        if now < self._launch.start:
+        if self._launch.after and not now:
+            self._awaited = self._launch.after[-1]
+            self._set(START, self._launch.start + len(self._launch.after) * LONGEST_TURN)
+        elif now < self._launch.start:
             self._set(START, self._launch.start - now)
         elif self._launch.is_for_trio:
             self._start()
@@ -123,7 +138,12 @@ class ProgramMachine(WallClock):
             self._effects.append(Send(self._launch.node, Durable(0, 0)))
 
     def _start(self) -> None:
-        self._starts += 1
+        self._starts, self._awaited = self._starts + 1, ""
+        self._keyboard.rewind()
+        self._crash_loop.start()
+        if self._launch.is_writer:
+            self._arguments = self._keyboard.filled(self._launch.arguments, self._wall - EPOCH)
+            self._enter(f"$ {shlex.join(self._arguments)}")
         self._process = self._new_process(f"{self._seed} {self._starts}")
         self._role, self._due = "running", self._now
         self._news += [*self._neighbours, *self._network.busy_ports]
@@ -132,7 +152,7 @@ class ProgramMachine(WallClock):
             self._pass_on(request_id, command)
 
     def _new_process(self, seed: str) -> Process:
-        return Process(self._launch, seed, self._journal.files())
+        return Process(self._launch._replace(arguments=self._arguments), seed, self._journal.files())
 
     def _receive(self, source: str, message: Record) -> None:
         if isinstance(message, Segment):
@@ -142,6 +162,9 @@ class ProgramMachine(WallClock):
         elif type(message) is Directory:
             self._neighbours = [calls.Neighbours(message.ports)]
             self._news += self._neighbours
+            if any(node == self._awaited for *_, node in message.ports):
+                self._awaited = ""
+                self._set(START, max(self._launch.start, self._now + NEXT_TERMINAL))
         elif type(message) is not Durable:
             self._network.hear(message, self._now)
         elif not message.start:
@@ -155,6 +178,10 @@ class ProgramMachine(WallClock):
             self._network.check_timeouts(self._now)
         elif name == START:
             self._start()
+        elif name == TYPE:
+            self._type()
+        elif name == INTERRUPT:
+            self._end("no answer in time")
         elif name == WRITEBACK:
             self._effects.append(self._journal.write_back())
         elif name != SLEEP:
@@ -181,6 +208,38 @@ class ProgramMachine(WallClock):
         else:
             self._news.append(calls.Request(request_id, FUNCTIONS[type(command)], astuple(command)))
 
+    # ------------------------------------------------------------ the terminal
+
+    def _on_prompt(self) -> None:
+        """A program that has not used the network yet is asking how to start, and gets its answer at once."""
+        self.activity.has_prompt = True
+        if self._keyboard.is_in_file and not self.activity.addresses:
+            self._type()
+        elif self._keyboard.has_more:
+            self._set(INTERRUPT, None)
+            self._set(TYPE, self._now + self._launch.write_gap)
+
+    def _type(self) -> None:
+        self.activity.writes += not self._keyboard.is_in_file
+        line = self._keyboard.next_line(self._wall - EPOCH)
+        self._news.append(calls.Piped(line + b"\n"))
+        self._enter(f"typed: {'; '.join(line.decode(errors='replace').splitlines())}")
+
+    def _enter(self, note: str) -> None:
+        self._effects.append(Note(note))
+        if self._launch.is_writer:
+            self._set(INTERRUPT, self._now + self._launch.timeout)
+
+    def _end_write(self, failure: str) -> None:
+        """A writer is not under test. A person whose client fails or hangs just runs it again."""
+        if failure:
+            self.activity.write_failure = failure = failure.removeprefix("SystemExit: curl: ")
+            self._effects.append(Note(f"the write has failed: {failure}"))
+        elif self.activity.has_tried:
+            self.activity.writes += 1
+        self._set(INTERRUPT, None)
+        self._set(START, self._now + self._launch.write_gap)
+
     # ------------------------------------------------------------ the program
 
     def _run(self) -> None:
@@ -199,6 +258,7 @@ class ProgramMachine(WallClock):
 
     def _exchange(self, process: Process) -> None:
         self._due, made = process.ask((self._now, self._wall, self._news))
+        self._crash_loop.take(self._news, made)
         self._news.clear()
         self._network.now = self._now
         for call in made:
@@ -206,11 +266,18 @@ class ProgramMachine(WallClock):
                 handler(self._network, call)
             else:
                 self._carry_out(process, call)
+        if self._is_at_prompt and self._process is not None:  # Only now, since a later call may have opened a port.
+            self._on_prompt()
+        self._is_at_prompt = False
         if self._journal.has_news:
             self._effects.append(self._journal.write(sync=False))
 
     def _carry_out(self, process: Process, call: calls.Call) -> None:
         match call:
+            case calls.Print(calls.STDERR) | calls.Raised() | calls.Timeout() if self._launch.is_writer:
+                pass  # `_end_write` reports its failure in one line.
+            case calls.Reading():
+                self._is_at_prompt = True
             case calls.Print(rule, line):
                 self._effects.append(Note(line, rule=rule))
                 self.printed.append(line)
@@ -245,6 +312,8 @@ class ProgramMachine(WallClock):
                 self.activity.imported.append(library)
             case calls.StoodIn(library):
                 self.activity.stand_ins.append(library)
+            case calls.Opened(writes=True):
+                self.activity.written_at[call.file] = call.place
             case calls.Switched():
                 self.activity.switches[call.sentence] = None
                 self._effects.append(Note(call.sentence))
@@ -263,20 +332,27 @@ class ProgramMachine(WallClock):
                 self._effects.append(Note(f"a {what} has died: {failure}"))
 
     def _end(self, failure: str) -> None:
-        """A supervisor makes up for a crash, but not for an exceeded limit, or for an `assert`, which is a check.
+        """A supervisor makes up for a crash, but not for a `CrashLoop`, an exceeded limit or an `assert`.
 
         Many programs answer SIGTERM with an exit code such as 143, which is no crash.
         """
+        self._process, self._due = None, None
+        self._network.close_all()
+        self._set(TYPE, None)
+        if self._launch.is_writer:
+            self._end_write(failure)
+            return
         is_stopped = any(type(command) is Terminate for command in self._asked.values())
         exception = exception_of(failure)
         failure = "" if is_stopped and exception == SystemExit.__name__ else failure
         self.activity.crashes += filter(None, [failure])
-        self._process, self._due = None, None
+        self.activity.fatal_file = self._crash_loop.end(failure if self._launch.edition > 1 else "")
         self._role = "failed" if failure else "ended"
-        self._network.close_all()
         self._effects.append(Note(f"the program has failed: {failure}" if failure else "the program has ended"))
         if not self._launch.restart or exception in (AssertionError.__name__, *OVER_LIMIT):
             self.failure = failure
+        elif self._crash_loop.is_certain:
+            self.failure = f"{failure}, again after each restart"
         elif failure and not is_stopped:
             self._set(START, self._now + self._launch.restart)
         for request_id, command in list(self._asked.items()):
@@ -299,8 +375,9 @@ class ProgramMachine(WallClock):
 
     @property
     def is_starting(self) -> bool:
-        """Whether it has a program that has not run yet."""
-        return self._role == "running" and self._process is None
+        """Whether it has a program that has not run yet, or of which the next restart will show whether it can."""
+        is_due = self._role == "running" or (self._crash_loop.is_suspected and START in self._timers)
+        return is_due and self._process is None and not self._launch.is_writer
 
     def waiting(self) -> tuple[str, ...]:
         """Where its threads and tasks wait, as in `server.py, line 5`."""

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from playground.checks.evidence import Remark
 from playground.io.escaping import brief
 from playground.io.wording import listed
 from playground.runs.lives import Life
+from playground.systems.program.activity import Activity
 
 
 def time_wait(node: str, port: int) -> Remark:
@@ -23,6 +24,21 @@ def partial_read(node: str, sender: str) -> Remark:
 def loading(node: str) -> Remark:
     fact = f"Redis answered the program on {node} with LOADING while it read its data after a restart"
     return Remark("loading", fact, "retry, as after a lost connection")
+
+
+def torn_files(lives: Sequence[tuple[str, Activity]]) -> Iterator[Remark]:
+    """For each program that crashes on a file which an earlier life has changed, and has not synced."""
+    unsynced: dict[tuple[str, int], str] = {}
+    for node, life in lives:
+        if (read := life.fatal_file) and (node, read.file) in unsynced:
+            fact = f"{node} cannot start after reading {brief(read.name, 100)}, which it had written without fsync"
+            cure = "a crash can tear such a file, so write a new one, fsync it, and move it with os.replace"
+            yield Remark("torn-file", f"{fact}{unsynced[node, read.file]}", cure)
+        for file, place in life.written_at.items():
+            if file in life.unsynced:
+                unsynced[node, file] = place
+            elif not read:
+                unsynced.pop((node, file), None)
 
 
 def separate_disks(lives: Sequence[tuple[str, Life]]) -> Remark | None:

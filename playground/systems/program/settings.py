@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import os
 import re
-import shlex
 from collections.abc import Iterator
 from functools import lru_cache
 from pathlib import Path
@@ -16,17 +15,18 @@ from msgspec.structs import replace
 
 from algorithms.machine import Microseconds, Record
 from playground.io.browser import IN_BROWSER
-from playground.io.environments import split_interpreter, use_environment
+from playground.io.environments import use_environment
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief
 from playground.io.fresh.commands import command_called
-from playground.io.input_file import MB, read_bytes
+from playground.io.input_file import MB, read_bytes, read_text
 from playground.io.python_sources import own_sources
 from playground.io.ranges import TIME, Range
 from playground.io.tables import Table
 from playground.session import editions
 from playground.session.own_code import ONLY_READING, RUN_PROGRAMS
 from playground.systems.program.checks.settings import PromiseSettings, check_promises
+from playground.systems.program.start_line import CURL, StartLine, start_line
 
 if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec
@@ -36,7 +36,7 @@ CONSENT = RUN_PROGRAMS
 APPROVED = "PLAYGROUND_APPROVED_PROGRAMS"
 """The command lines that were read in scenarios, where a person can see them. In the environment they reach workers."""
 MOST_APPROVED = 200
-
+GIVE_START_LINES = 'give the line that starts each server, as in "ID=1 python node.py" "ID=2 python node.py"'
 
 MODULE = re.compile(r"[A-Za-z_]\w*(\.[A-Za-z_]\w*)*")
 
@@ -66,13 +66,24 @@ class ServerSettings(PromiseSettings, frozen=True):
     """The real processor time for which a program may run without waiting."""
     one_host: bool = False
     """Whether the programs reach each other at `localhost`, as if they were started in terminals of one computer."""
+    in_turn: tuple[str, ...] = ()
+    """With `one_host`: nodes whose programs each start when the one before listens, or 5 s later at most."""
+    typed: tuple[str, ...] = ()
+    """Lines that are typed again and again at a node's prompt, as in `n1: set {key} {value}`."""
+    writers: tuple[str, ...] = ()
+    """Clients whose programs are run again and again, with a new `{key}` and `{value}`, and may fail."""
+    write_gap: Microseconds = 200_000
+    """The pause before each line that is typed, and between two runs of a writer."""
     runtime_edition: int = editions.LATEST_RUNTIME
     """The edition of the runtime for Python programs. A run that was saved before 0.6.0 keeps edition 1."""
 
-    def words(self, node: str) -> list[str]:
+    def line(self, node: str) -> StartLine:
         """The command line of this node; empty if it runs nothing."""
         own = (each.partition(":")[2] for each in self.on if each.partition(":")[0] == node)
-        return shlex.split(next(own, self.program))
+        return start_line(next(own, self.program))
+
+    def words(self, node: str) -> list[str]:
+        return [*self.line(node).words]
 
 
 class ClientSettings(Record, frozen=True):
@@ -92,6 +103,7 @@ class ClientSettings(Record, frozen=True):
 
 RANGES = {
     "runtime_edition": Range(editions.FIRST, editions.LATEST_RUNTIME),
+    "write_gap": Range(1_000, TIME.most),
     "compute_limit": Range(100_000, 3_600_000_000),
     **dict.fromkeys(("start", "restart", "run_time", "patience", "lasting"), Range(0, TIME.most)),
 }
@@ -120,7 +132,7 @@ def locate(table: Table, settings: Record, nodes: tuple[str, ...]) -> Record:
         settings = replace(settings, on=tuple(_exception(table, each, nodes) for each in settings.on))
     settings = replace(settings, program=_located(table, "program", settings.program))
     lines = (settings.program, *(each.partition(": ")[2] for each in getattr(settings, "on", ())))
-    if table.source and any(is_module_or_command(shlex.split(each)[0]) for each in lines if each):
+    if table.source and any(is_module_or_command(start_line(each).words[0]) for each in lines if each):
         beside = Path(table.where).parent / settings.path
         settings = replace(settings, path=beside.as_posix() if beside.is_dir() else settings.path)
     return settings
@@ -148,12 +160,11 @@ def _located(table: Table, key: str, line: str) -> str:
             raise table.wrong(key, f'its program "{brief(script, 1_000)}" is missing from the working folder')
         raise table.wrong(key, f'it runs the program "{brief(line, 1_000)}"; if you trust that, set {CONSENT}=1')
     try:
-        words = _checked(shlex.split(line), Path(table.where).parent if table.source else Path())
+        line = str(_checked(start_line(line), Path(table.where).parent if table.source else Path()))
     except SyntaxError as error:
         raise table.wrong(key, f"{error.filename}, line {error.lineno}: {error.msg}") from None
     except (ValueError, BadInput) as error:
         raise table.wrong(key, f'"{key}": {error}') from None
-    line = shlex.join(words)
     forms = dict.fromkeys((portable_line(line), line))
     os.environ[APPROVED] = json.dumps([*(each for each in approved if each not in forms), *forms][-MOST_APPROVED:])
     return line
@@ -161,19 +172,38 @@ def _located(table: Table, key: str, line: str) -> str:
 
 def portable_line(line: str, is_path: bool = False) -> str:
     """A command line or a path, with the script's path relative to the working folder if it was absolute."""
-    script, *arguments = [line] if is_path else shlex.split(line) or [""]
-    if not os.path.isabs(script):
-        return line
+    if is_path or not line:
+        return _relative(line)
+    given = start_line(line)
+    return str(given._replace(words=(_relative(given.words[0]), *given.words[1:]), input=_relative(given.input)))
+
+
+def _relative(path: str) -> str:
     try:
-        script = Path(os.path.relpath(script)).as_posix()
+        return Path(os.path.relpath(path)).as_posix() if os.path.isabs(path) else path
     except ValueError:  # It is on another drive.
-        script = os.path.basename(script)
-    return script if is_path else shlex.join([script, *arguments])
+        return os.path.basename(path)
 
 
-def _checked(words: list[str], folder: Path) -> list[str]:
-    """The words of a command line, with the path of its script. Raises BadInput or SyntaxError."""
-    interpreter, words = split_interpreter(words)
+def input_of(line: StartLine) -> bytes:
+    """The text of the file after `<`. Raises BadInput."""
+    return read_text(line.input).encode() if line.input not in ("", "/dev/null") else b""
+
+
+def _checked(line: StartLine, folder: Path) -> StartLine:
+    """The line with the paths of its script and its input. Raises BadInput, ValueError or SyntaxError."""
+    if os.path.isfile(folder / line.input):
+        line = line._replace(input=(folder / line.input).as_posix())
+    input_of(line)
+    if line.words[0] == CURL:
+        from playground.systems.program import curl  # It loads `http.client`.
+
+        curl.parse(line.words[1:])
+        return line
+    return line._replace(words=tuple(_checked_words([*line.words], line.interpreter, folder)))
+
+
+def _checked_words(words: list[str], interpreter: str, folder: Path) -> list[str]:
     if os.path.dirname(interpreter):
         interpreter = _script(interpreter, folder)
     use_environment(folder / (words[:2][-1] if words[0] == "-m" else words[0].partition("::")[0]), interpreter)
@@ -187,7 +217,12 @@ def _checked(words: list[str], folder: Path) -> list[str]:
     found = _script(script, folder)
     if colons and function not in compiled(found).co_names:
         raise BadInput(f'{script} has no function "{brief(function)}"')
-    compiled(found)
+    try:
+        compiled(found)
+    except SyntaxError:
+        if Path(found).suffix.lower() in (".py", ".pyw"):
+            raise
+        raise BadInput(f"{script} is not a Python program; {GIVE_START_LINES}") from None
     return [f"{found}{colons}{function}", *words[1:]]
 
 
@@ -221,7 +256,7 @@ def is_module_or_command(word: str) -> bool:
 
 def scripts(service: ServiceSpec) -> Iterator[Path]:
     """The files with which the service's programs begin. A module or a command may name one, as in `app:app`."""
-    for words, path in ((shlex.split(line), path) for line, path in _lines(service)):
+    for words, path in ((start_line(line).words, path) for line, path in _lines(service)):
         if words and is_module_or_command(words[0]):
             names = (each.partition(":")[0] for each in words[1:])
             bases = [Path(path, *each.split(".")) for each in names if MODULE.fullmatch(each)]

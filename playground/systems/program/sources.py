@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import hashlib
 import re
-import shlex
 import sys
 from collections.abc import Iterable
 from importlib import metadata
@@ -15,6 +14,7 @@ from msgspec.structs import replace
 from playground.io.environments import borrowed_folders
 from playground.io.python_sources import own_sources
 from playground.systems.program.settings import ClientSettings, ServerSettings, portable_line, programs, scripts
+from playground.systems.program.start_line import start_line
 
 if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec
@@ -27,7 +27,7 @@ def fingerprint(service: ServiceSpec) -> tuple[dict[str, str], dict[str, str]]:
     sources = own_sources(scripts(service))
     hashes = {portable_line(each.path.as_posix(), is_path=True): _hash(each.content) for each in sources}
     modules = {name for each in sources for name in each.libraries}
-    modules |= {word for line in programs(service) for word in shlex.split(line)[:2]}
+    modules |= {word for line in programs(service) for word in start_line(line).words[:2]}
     by_module = metadata.packages_distributions()
     wanted = [name for module in sorted(modules) for name in by_module.get(module.partition(".")[0], ())]
     return hashes, dict(sorted(_versions(wanted).items()))

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 from functools import partial
@@ -37,8 +36,17 @@ from playground.systems.program.cluster import complete, situated
 from playground.systems.program.machine import ProgramMachine
 from playground.systems.program.no_crash import NO_CRASH, NoCrash, Settling
 from playground.systems.program.packets import PACKETS
-from playground.systems.program.settings import RANGES, ClientSettings, ServerSettings, files, locate, programs
+from playground.systems.program.settings import (
+    RANGES,
+    ClientSettings,
+    ServerSettings,
+    files,
+    input_of,
+    locate,
+    programs,
+)
 from playground.systems.program.sources import fingerprint, portable
+from playground.systems.program.start_line import StartLine, start_line
 from playground.systems.program.state import ProgramNarrator, ProgramState
 from playground.systems.program.switchboard import connect
 from playground.systems.program.views import FUNCTIONS, ProgramView
@@ -55,8 +63,11 @@ MOST_CRASHES = 3
 """How many different ones a report shows."""
 
 
-def _launch(name: str, nodes: tuple[str, ...], words: list[str]) -> Launch:
-    return Launch(name, tuple(each.replace("{node}", name).replace("{nodes}", ",".join(nodes)) for each in words))
+def _launch(name: str, nodes: tuple[str, ...], line: StartLine) -> Launch:
+    def filled(words: tuple[str, ...]) -> tuple[str, ...]:
+        return tuple(word.replace("{node}", name).replace("{nodes}", ",".join(nodes)) for word in words)
+
+    return Launch(name, filled(line.words), variables=filled(line.variables), input=input_of(line))
 
 
 class ProgramMachines(Machines):
@@ -65,14 +76,13 @@ class ProgramMachines(Machines):
     ranges, client_ranges = RANGES, {"start": RANGES["start"]}
 
     def server(self, name: str, nodes: tuple[str, ...], settings: ServerSettings) -> Factory:
-        launch = _launch(name, nodes, settings.words(name) if name in nodes else [])
+        launch = _launch(name, nodes, settings.line(name) if name in nodes else StartLine())
         return partial(ProgramMachine, launch._replace(folder=settings.path))
 
     def client(self, name: str, nodes: tuple[str, ...], settings: ClientSettings) -> Factory:
-        launch = _launch(name, nodes, shlex.split(settings.program))
-        own = launch._replace(
-            timeout=settings.timeout, variables=settings.env, folder=settings.path, start=settings.start
-        )
+        launch = _launch(name, nodes, start_line(settings.program))
+        variables = *settings.env, *launch.variables
+        own = launch._replace(timeout=settings.timeout, variables=variables, folder=settings.path, start=settings.start)
         return partial(ProgramMachine, own)
 
     def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:

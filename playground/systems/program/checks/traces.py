@@ -35,6 +35,7 @@ def evidence_in(lives: Sequence[tuple[str, Activity]], must_talk: bool, may_talk
     arrived = sum(life.heard.total() for life in activities)
     seen = [
         Seen(PEER_MESSAGE, "messages between programs", arrived, if_never=unheard if may_talk else None),
+        Seen("write", "writes sent", sum(life.writes for life in activities)),
         Seen("crash", "crashes", sum(len(life.crashes) for life in activities)),
         Seen("lost-thread", "threads and tasks that died", sum(len(life.raised) for life in activities)),
         Seen("traceback", "logged tracebacks", sum(map(_logged, activities))),

@@ -18,7 +18,7 @@ from os import open as real_os_open
 from typing import Any
 from weakref import WeakValueDictionary
 
-from playground.systems.program.calls import FOLDER, NOTHING, Resized, Wrote
+from playground.systems.program.calls import FOLDER, NOTHING, Opened, Resized, Wrote
 from playground.systems.program.runtime import descriptors
 from playground.systems.program.runtime.descriptors import (
     FIRST,
@@ -29,8 +29,9 @@ from playground.systems.program.runtime.descriptors import (
     for_descriptors,
 )
 from playground.systems.program.runtime.edition import EDITION
-from playground.systems.program.runtime.ending import refuse
+from playground.systems.program.runtime.ending import here, refuse
 from playground.systems.program.runtime.output import Null
+from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.stand_ins import failure, remove, replace
 from playground.systems.program.runtime.switches import at_io
 from playground.systems.program.runtime.tree import REAL_FILE, REAL_FOLDER, TREE
@@ -154,6 +155,8 @@ def _os_open(path: Any, flags: int, mode: int = 0o777, *, dir_fd: int | None = N
         file = TREE.own(full)
     if flags & os.O_TRUNC and TREE.contents[file]:
         TREE.change(Resized(file, 0))
+    reads, writes = not flags & (os.O_WRONLY | os.O_TRUNC), bool(flags & WRITING)
+    SCHEDULER.calls.append(Opened(file, os.path.basename(full), here() if writes else "", reads, writes))
     return descriptors.add(OpenFile(file, flags))
 
 

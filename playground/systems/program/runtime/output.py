@@ -25,16 +25,16 @@ COLOUR = re.compile(r"\x1b\[[\d;]*m")
 
 
 class Null(Description):
-    """`/dev/null`, and the standard input."""
+    """`/dev/null`, and a standard input that ends after its `content`."""
 
     kind = stat.S_IFCHR
 
-    def __init__(self) -> None:
+    def __init__(self, content: bytes = b"") -> None:
         super().__init__()
-        self.events = READABLE | WRITABLE
+        self.events, self._content = READABLE | WRITABLE, io.BytesIO(content)
 
     def read(self, size: int) -> bytes:
-        return b""
+        return self._content.read(size)
 
     def write(self, data: bytes) -> int:
         return len(data)

@@ -1,4 +1,4 @@
-"""Standard input and output as pipes to the machine, for a program that gets and sends its messages as lines."""
+"""Standard input as a terminal, a file or a pipe, and the output of a program whose messages are lines."""
 
 from __future__ import annotations
 
@@ -7,10 +7,10 @@ import io
 import sys
 from typing import Any
 
-from playground.systems.program.calls import Launch, Piped, Unread
+from playground.systems.program.calls import Launch, Piped, Reading, Unread
 from playground.systems.program.runtime.descriptors import READABLE, TABLE, WRITABLE, Description
 from playground.systems.program.runtime.edition import EDITION
-from playground.systems.program.runtime.output import Raw
+from playground.systems.program.runtime.output import Null, Raw
 from playground.systems.program.runtime.scheduler import SCHEDULER
 
 SHORT_WAIT, IDLE_WAKE_UPS = 20_000, 8
@@ -43,6 +43,23 @@ class Incoming(Description):
         del self.unread[:size]
         self.events = READABLE if self.unread else 0
         return data
+
+
+class Terminal(Incoming):
+    """Tells the machine when the program wants a line. Both `read` and `select` look at `events` for that."""
+
+    _events, _has_asked = 0, False
+
+    @property
+    def events(self) -> int:
+        if not self._events and not self._has_asked:
+            self._has_asked = True
+            SCHEDULER.calls.append(Reading())
+        return self._events
+
+    @events.setter
+    def events(self, events: int) -> None:
+        self._events, self._has_asked = events, False
 
 
 class Outgoing(Description):
@@ -91,9 +108,13 @@ class Pace:
 
 
 def begin(launch: Launch) -> None:
-    incoming, outgoing = Incoming(), Outgoing()
-    if launch.is_piped or launch.one_host:
+    incoming, outgoing = Terminal() if launch.has_terminal else Incoming(), Outgoing()
+    if launch.is_piped or launch.has_terminal:
         TABLE[0], incoming.references = incoming, 1
+        SCHEDULER.handlers[Piped] = incoming.take
+    elif launch.input:
+        TABLE[0] = Null(launch.input)
+        TABLE[0].references = 1
     elif EDITION.is_first:
         return
     # The buffer in C holds a real lock while it reads. A second thread would block on it, and keep the baton.
@@ -101,5 +122,4 @@ def begin(launch: Launch) -> None:
     sys.stdin = io.TextIOWrapper(buffer, "utf-8", "surrogateescape", "\n")
     if launch.is_piped:
         TABLE[1], outgoing.references = outgoing, 1
-        SCHEDULER.handlers[Piped] = incoming.take
         SCHEDULER.next_turn, SCHEDULER.spinning_steps = Pace(incoming, outgoing).next_turn, SPINNING_STEPS

@@ -32,7 +32,7 @@ class Requests:
         self._waiting: deque[Request] = deque()
         self._is_dispatching = False
         SCHEDULER.handlers[Request] = self._on_request
-        if launch.timeout:
+        if launch.timeout and not launch.is_writer:
             SCHEDULER.before_rest.append(self.offer)
 
     def _function(self, name: str) -> Any:

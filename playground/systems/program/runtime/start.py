@@ -119,7 +119,8 @@ def _expanded(text: str) -> str:
 
 def _run_and_stay(launch: Launch, requests: Requests) -> None:
     _run(launch, requests)
-    requests.stay()
+    if not launch.is_writer:
+        requests.stay()
 
 
 def _run(launch: Launch, requests: Requests) -> None:
@@ -131,6 +132,8 @@ def _run(launch: Launch, requests: Requests) -> None:
         os.path.abspath(launch.folder) if is_module or launch.command else os.path.dirname(os.path.realpath(target))
     )
     target = script_path or target
+    if not EDITION.is_first and any(variable.startswith("PYTHONPATH=") for variable in launch.variables):
+        sys.path[:0] = map(os.path.abspath, os.environ["PYTHONPATH"].split(os.pathsep))
     sys.path.insert(0, folder)
     if os.path.isdir(sources := os.path.abspath(os.path.join(launch.folder, "src"))):
         sys.path.append(sources)  # A project with this layout need not be installed.

@@ -1,0 +1,80 @@
+"""The plan for `--write`: where each template goes, and what to say when the programs wait for somebody."""
+
+from __future__ import annotations
+
+import re
+
+from msgspec.structs import replace
+
+from playground.checks.evidence import Remark
+from playground.io.errors import BadInput
+from playground.io.escaping import brief
+from playground.io.wording import listed
+from playground.own_code.plan import Choice, Plan
+from playground.own_code.programs.observations import ProgramObservations
+from playground.own_code.programs.setup import is_command
+from playground.systems.program.start_line import start_line
+
+PORT = re.compile(r"(?<![\w.])[0-9]{4,5}(?![\w.])")
+AT_A_PROMPT = "--write 'set {key} {value}'"
+BY_A_COMMAND = "--write 'client.py set {key} {value}', or --write with your curl line"
+
+
+def with_writes(plan: Plan, seen: ProgramObservations) -> Plan:
+    """The plan that sends the user's writes. `seen` is from a run without them. Raises BadInput."""
+    setup = plan.setup
+    servers = setup.peers or seen.servers
+    templates = [*dict.fromkeys(text for given in setup.writes for text in _for_each_server(given, servers, seen))]
+    commands = tuple(filter(is_command, templates))
+    lines = [text.replace(r"\n", "\n") for text in templates if text not in commands]
+    # A server's own prompt may only wait for Enter to quit, so a client's is preferred.
+    prompts = [node for node in seen.prompts if node not in servers] or seen.prompts
+    if lines and not prompts and not seen.has_crashed:
+        sentence = f'--write "{brief(lines[0])}" is no curl line and no Python command, and no program reads its input'
+        raise BadInput(f"{sentence}; if it is for your client's prompt, name that client as a further program")
+    ways = [f"run {brief(text, 100)}" for text in commands[:1]]
+    ways += [f'type "{brief(text)}" at {listed(prompts)}' for text in lines[:1]]
+    ports = ", with the port of each server" if len(templates) > len(setup.writes) else ""
+    what = f"we {' and '.join(ways)} again and again{ports}"
+    plan = plan.choosing(Choice("writes", "there is a template", what, "--write TEMPLATE", is_announced=True))
+    return plan.with_setup(commands=commands, typed=tuple((node, text) for node in prompts for text in lines))
+
+
+def _for_each_server(template: str, servers: tuple[str, ...], seen: ProgramObservations) -> list[str]:
+    """A template that names the port of one server is also sent to the others, since any of them may lead."""
+    ports = [[str(port) for port in seen.ports_of(node)] for node in servers]
+    named = [(own, port) for own in ports for port in own if port in PORT.findall(template)]
+    if len(named) != 1:
+        return [template]
+    own, port = named[0]
+    alike = (other[own.index(port)] for other in ports if len(other) == len(own))
+    return [template, *(re.sub(rf"\b{port}\b", other, template) for other in alike)]
+
+
+def without_writes(plan: Plan, seen: ProgramObservations) -> Plan:
+    """Say how to send writes to a cluster that elects a leader, and gets no request."""
+    setup = plan.setup
+    has_clients = setup.client or setup.writes or {*seen.programs} - {*setup.peers, *seen.servers} - {*seen.prompts}
+    if not setup.is_cluster or not seen.leader or has_clients or any(start_line(line).input for line in setup.lines):
+        return plan
+    flag = AT_A_PROMPT if seen.prompts else BY_A_COMMAND
+    return plan.choosing(Choice("writes", "no client writes", "only elections were tested", flag, narrows=True))
+
+
+def doubting_idleness(plan: Plan, seen: ProgramObservations) -> Plan:
+    """Forbid a pass if the writes do not work, or if the programs do nothing until somebody asks them."""
+    setup, lives = plan.setup, [life for _, life in seen.lives]
+    has_work = setup.client or setup.writes or setup.states_more or seen.has_called()
+    if seen.has_crashed:
+        return plan
+    if setup.writes and not any(life.writes for life in lives):
+        why = next((life.write_failure for life in lives if life.write_failure), "no program has taken it")
+        fact, advice = f"without faults, no write works ({brief(why, 200)})", "compare --write with what you would type"
+    elif has_work or not setup.is_cluster or len(seen.listeners) < 2 or any(life.has_tried for life in lives):
+        return plan
+    elif seen.prompts:
+        fact = f"{listed(seen.prompts)} {'wait' if seen.prompts[1:] else 'waits'} for input"
+        advice = f'end the start line with "< FILE" to type that file, or add {AT_A_PROMPT}'
+    else:
+        fact, advice = "the programs wait for requests, and send nothing by themselves", f"add {BY_A_COMMAND}"
+    return replace(plan, is_futile=True).remarking(Remark("waiting", fact, advice), forbids_a_pass=True)
