@@ -114,7 +114,7 @@ class Copier:
         return found
 
 
-def _fingerprint(value: object) -> object:
+def _fingerprint(value: Any) -> object:
     """Far quicker to make than a copy, and most turns leave a long log as it is. None if the value has none."""
     if type(value) in SCALARS:
         return type(value), value

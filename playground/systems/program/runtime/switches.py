@@ -13,8 +13,8 @@ import threading
 from functools import cache, partial
 from types import CodeType, FrameType
 
+from playground.io.python_sources import is_own
 from playground.systems.program.calls import Switched
-from playground.systems.program.failures import is_own
 from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.scheduler import PREEMPTION, SCHEDULER, Strand, always, never
 
