@@ -72,6 +72,7 @@ nav:
       - course.md
       - guide/lessons.md
       - guide/labs.md
+      - guide/write-a-lab.md
       - teaching.md
   - Chaos testing:
       - guide/fault-injection.md

@@ -21,7 +21,7 @@ def blocks(kind: str, text: str) -> list[str]:
 
 def files(text: str) -> dict[str, str]:
     """The blocks that follow "`NAME.EXTENSION`:", by that name."""
-    found = re.findall(r"`([\w-]+\.\w+)`:\n\n(`{3,})\w+\n(.*?)^\2$", text, re.DOTALL | re.MULTILINE)
+    found = re.findall(r"`((?:[\w-]+/)*[\w-]+\.\w+)`:\n\n(`{3,})\w+\n(.*?)^\2$", text, re.DOTALL | re.MULTILINE)
     return {name: content for name, _, content in found}
 
 
