@@ -35,7 +35,7 @@ from test import support
 from test.support import os_helper
 
 support.use_resources, support.verbose = [], 0
-BLOCKS_IN_C = "CSimpleQueueTest.test_(order|many_threads|many_threads_timeout)$"  # Each would take two minutes.
+BLOCKS_IN_C = "CSimpleQueueTest.test_(order|many_threads(_timeout)?)$|SetAsyncExc"  # Each would take two minutes.
 os_helper._can_symlink = False  # Trying it out would end the run.
 vars(socket).pop("IOCTL_VM_SOCKETS_GET_LOCAL_CID", None)  # With it, importing test_socket opens the real /dev/vsock.
 

@@ -30,11 +30,7 @@ DIFFERENCES = (
     ),
     Difference("`os.listdir` is sorted.", REPEATABLE, ("listdir_is_sorted",)),
     Difference("There is no limit on open descriptors.", REPEATABLE, ("descriptor_limit",)),
-    Difference(
-        "A real file keeps its real time, which may lie in the simulated future. A real folder's time never changes.",
-        "The simulated calendar always starts on the same day.",
-        ("real_file_is_in_the_past",),
-    ),
+    Difference("`os.stat` gives real files and folders the time at which the run began.", REPEATABLE),
     Difference(
         "Permissions are kept but not enforced, as for root. The umask is 022, `chown` does nothing, and a file has "
         "one time and one link.",

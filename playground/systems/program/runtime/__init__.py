@@ -6,5 +6,5 @@ never removed. So nothing outside a program's process may import this package's 
 
 `start` is the entry point, and `scheduler` is the heart: it decides which thread runs, and talks to the machine.
 `pipes` is for programs that speak on their standard streams. `uncaught`, `waits` and `breakpoints` let the machine see
-into a program, and change nothing in its run.
+into a program, and change nothing in its run. `edition` explains why old behaviour stays beside the new.
 """

@@ -11,7 +11,7 @@ from itertools import count
 from typing import Any
 
 from playground.systems.program.runtime.edition import EDITION
-from playground.systems.program.runtime.scheduler import SCHEDULER
+from playground.systems.program.runtime.scheduler import SCHEDULER, Strand
 from playground.systems.program.runtime.stand_ins import failure, remove, replace, would_block
 from playground.systems.program.runtime.switches import at_io
 
@@ -34,6 +34,7 @@ class Description:
         self.events = 0
         self.references = 0
         self.is_blocking = True
+        self.closed_by: Strand | None = None
 
     def read(self, size: int) -> bytes:
         raise failure(errno.EBADF)
@@ -67,15 +68,26 @@ class Description:
         if EDITION.is_first:
             is_ready = SCHEDULER.wait(lambda: self.events & events or not self.references, timeout)
         else:
-            self.references += 1  # On Linux a call keeps its socket open, so another thread's `close` does not wake it.
-            try:
-                is_ready = SCHEDULER.wait(lambda: self.events & events, timeout)
-            finally:
-                self.drop()
+            is_ready = self._wait_keeping_open(events, timeout)
         if not self.references:
             raise failure(errno.EBADF)
         if not is_ready:
             raise TimeoutError("timed out")
+
+    def _wait_keeping_open(self, events: int, timeout: float | None) -> int:
+        """On Linux a call keeps its socket open, so another thread's `close` does not wake it.
+
+        A signal does interrupt the call. If the handler closes the socket, Python's next attempt gets EBADF.
+        """
+        me, self.closed_by = SCHEDULER.current, None
+        self.references += 1
+        try:
+            is_ready = SCHEDULER.wait(lambda: self.events & events or self.closed_by is me, timeout)
+        finally:
+            self.drop()
+        if self.closed_by is me:
+            raise failure(errno.EBADF)
+        return is_ready
 
 
 def status(mode: int, number: int, size: int, changed_at: int) -> os.stat_result:
@@ -112,6 +124,8 @@ def find(number: int) -> Description:
 def close(number: int) -> None:
     description = find(number)
     del TABLE[number]
+    if description.references > 1 and description not in TABLE.values():  # A call still waits on it.
+        description.closed_by = SCHEDULER.current
     description.drop()
 
 

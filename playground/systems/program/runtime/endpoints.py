@@ -98,6 +98,8 @@ class Endpoint(Description):
         """Its key in `_bound`, once it has one."""
         self.is_exposed = False
         """Whether the machine has opened its port to other nodes."""
+        self._lingers = False
+        """Whether the connections that it accepts keep its port in use after their end."""
 
     def bind(self, address: Any) -> None:
         if self._place:
@@ -117,6 +119,8 @@ class Endpoint(Description):
             raise failure(errno.EADDRINUSE)
         self.local, self._place = address, place
         _bound.setdefault((self.type, place), []).insert(0, self)
+        if self.type == SOCK_STREAM and self.family == AF_INET and not EDITION.is_first:
+            self._lingers = not (self.is_set(SO_REUSEADDR) or self.is_set(SO_REUSEPORT))
 
     def is_set(self, option: int) -> bool:
         value = self.options.get((SOL_SOCKET, option), 0)
@@ -132,12 +136,6 @@ class Endpoint(Description):
             return True
         options = (SO_REUSEPORT, SO_REUSEADDR) if self.type == SOCK_DGRAM else (SO_REUSEPORT,)
         return any(self.is_set(option) and other.is_set(option) for option in options)
-
-    @property
-    def _lingers(self) -> bool:
-        """Whether the connections that it accepts keep its port in use after their end."""
-        is_tcp = self.type == SOCK_STREAM and self.family == AF_INET
-        return is_tcp and not (EDITION.is_first or self.is_set(SO_REUSEADDR) or self.is_set(SO_REUSEPORT))
 
     def until(self, events: int, timeout: float | None) -> None:
         """Without a timeout of Python's, those of the kernel count: `O_NONBLOCK`, `SO_RCVTIMEO` and `SO_SNDTIMEO`."""

@@ -13,7 +13,7 @@ from os import readlink as real_readlink
 from os import stat as real_stat
 from typing import Any, Self
 
-from playground.systems.program.calls import FOLDER, NOTHING, Resized
+from playground.systems.program.calls import EPOCH, FOLDER, NOTHING, Resized
 from playground.systems.program.runtime.descriptors import TABLE
 from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.ending import refuse
@@ -21,15 +21,25 @@ from playground.systems.program.runtime.files import OpenFile, located
 from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.stand_ins import failure, remove, replace
 from playground.systems.program.runtime.switches import at_io
-from playground.systems.program.runtime.tree import REAL_FOLDER, TREE
+from playground.systems.program.runtime.tree import REAL_FOLDER, TREE, UMASK
 
 
 def _stat(path: Any, *, dir_fd: int | None = None, follow_symlinks: bool = True) -> os.stat_result:
     if isinstance(path, int):
         return os.fstat(path)
     if TREE.is_real(full := located(path, dir_fd)):
-        return real_stat(path if dir_fd is None and TREE.is_as_given(path) else full, follow_symlinks=follow_symlinks)
+        real = real_stat(path if dir_fd is None and TREE.is_as_given(path) else full, follow_symlinks=follow_symlinks)
+        return real if EDITION.is_first else _as_everywhere(real)
     return TREE.status(full if (file := TREE.existing(full)) == FOLDER else file)
+
+
+def _as_everywhere(real: os.stat_result) -> os.stat_result:
+    """Without what differs between two checkouts. A copy would carry that to the node's disk, and into the digest."""
+    reduced: Any = real.__reduce__()
+    fields, more = reduced[1]
+    for name in ("st_atime", "st_mtime", "st_ctime"):
+        more |= {name: EPOCH / 1e6, f"{name}_ns": EPOCH * 1_000}
+    return os.stat_result((real.st_mode & ~UMASK, *fields[1:7], *[EPOCH // 1_000_000] * 3), more)
 
 
 def _access(path: Any, mode: int, *, dir_fd: int | None = None, **options: bool) -> bool:

@@ -252,7 +252,8 @@ class Socket:
     def recv(self, size: int, flags: int = 0) -> bytes:
         if flags or self._type != SOCK_STREAM or size < 0:
             return Socket.recvfrom(self, size, flags)[0]
-        data: bytes = self._completing(self._end.receive, size, self._timeout)
+        end = self._end
+        data: bytes = end.receive(size, 0) if end.unread else self._completing(end.receive, size, self._timeout)
         return data
 
     def recvfrom(self, size: int, flags: int = 0) -> tuple[bytes, Any]:
@@ -302,7 +303,7 @@ class Socket:
 
     def _send_rest(self, data: Any, sent: int) -> int:
         """A blocking `send` returns early only after an error, with the count so far."""
-        with suppress(OSError), memoryview(data) as view:
+        with suppress(ConnectionError, BlockingIOError), memoryview(data) as view:
             while sent < view.nbytes:
                 sent += self._end.send(view.cast("B")[sent:], None)
         return sent
@@ -321,7 +322,7 @@ class Socket:
         return sent
 
     def sendmsg(self, parts: Any, ancillary: Any = (), flags: int = 0, address: Any = None) -> int:
-        if ancillary and not EDITION.is_first:
+        if list(ancillary) and not EDITION.is_first:
             raise unsupported(errno.EOPNOTSUPP, "sends ancillary data, such as a descriptor")
         data = b"".join(parts)
         return Socket.send(self, data, flags) if address is None else Socket.sendto(self, data, address)

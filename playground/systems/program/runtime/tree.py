@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import errno
 import os
+import re
 import stat
 from itertools import count
 from os import listdir as real_listdir
@@ -30,6 +31,7 @@ from playground.systems.program.calls import (
 )
 from playground.systems.program.runtime.descriptors import status
 from playground.systems.program.runtime.edition import EDITION
+from playground.systems.program.runtime.ending import refuse
 from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.stand_ins import failure
 
@@ -42,6 +44,7 @@ REAL_FILE, REAL_FOLDER = -2, -3
 FIRST_FOLDER = 1 << 32
 """The inode of `DATA`. Those of other folders follow it, and those of files are their numbers."""
 UMASK = 0o022
+UNDECODABLE = re.compile(r"[\udc80-\udcff]")
 
 _real_open = open
 
@@ -114,7 +117,9 @@ class Tree:
 
     def _stored(self, path: str) -> str:
         """The digest must not depend on where the project lies."""
-        return path.removeprefix(os.path.join(self._start, ""))
+        if UNDECODABLE.search(stored := path.removeprefix(os.path.join(self._start, ""))):
+            refuse("makes a file whose name is not UTF-8")
+        return stored
 
     # ------------------------------------------------------------ inodes
     # Their `subject` is the number of a file of the node, or the path of one of its folders.

@@ -1,5 +1,6 @@
 """What the second edition of the runtime does across nodes and restarts, and that stored runs keep the first."""
 
+import os
 from pathlib import Path
 
 import pytest
@@ -46,6 +47,16 @@ def test_times_and_identities_of_files_survive_a_restart():
     steps = "at 5s restart n1\nat 6s restart n1\nwait 1s"
     assert printed(server, steps=steps) == ["2 False"] * 2
     assert printed(server, steps=steps, settings=FIRST) == ["0 True"] * 2
+
+
+def test_a_run_does_not_depend_on_the_time_or_the_umask_of_a_checkout():
+    digests = set()
+    for changed_at, mode in (1_000, 0o644), (2_000, 0o664):
+        Path("data").touch()
+        os.utime("data", (changed_at, changed_at))
+        os.chmod("data", mode)
+        digests.add(played(scenario("import shutil; shutil.copy2('data', 'copy')"))[0].digest)
+    assert len(digests) == 1
 
 
 @pytest.mark.slow

@@ -600,6 +600,14 @@ def close_under_accept_with_timeout():
 
 
 @probe
+def signal_handler_closes_the_listener():
+    door = listener()
+    signal.signal(signal.SIGALRM, lambda *_: door.close())
+    signal.setitimer(signal.ITIMER_REAL, 0.05)
+    return tried(door.accept)
+
+
+@probe
 def shutdown_under_accept():
     s = listener()
     out = behind(s.accept)

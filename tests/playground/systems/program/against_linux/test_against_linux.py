@@ -15,7 +15,7 @@ from playground.systems.program.differences import DIFFERENCES
 
 pytestmark = needs_linux
 PROBES = Path(__file__).with_name("probes.py")
-DEPEND_ON_THE_COMPUTER = {"listdir_is_sorted", "real_file_is_in_the_past"}
+DEPEND_ON_THE_COMPUTER = {"listdir_is_sorted"}
 
 
 def by_name(lines):
