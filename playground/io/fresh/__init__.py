@@ -114,6 +114,9 @@ class Child:
         self.most_memory = 0
         """Bytes; 0 for any amount. Only Linux enforces it."""
         self._next_look, self._is_too_large = monotonic() + LOOK, False
+        if sys.platform == "linux":
+            self._answer = select.poll()
+            self._answer.register(line.reading, select.POLLIN)
         _children.add(self)
 
     def ask(self, question: object) -> Any:
@@ -148,8 +151,6 @@ class Child:
         """Wait for the answer. A limit on the address space would count the untouched stack of every thread."""
         if sys.platform != "linux":
             return
-        answer = select.poll()
-        answer.register(self._line.reading, select.POLLIN)
         while True:
             if (now := monotonic()) >= self._next_look:
                 self._next_look = now + LOOK
@@ -157,7 +158,7 @@ class Child:
                     self._is_too_large = True
                     self._interrupt()
                     return
-            if answer.poll(LOOK * 1_000):
+            if self._answer.poll(LOOK * 1_000):
                 return
 
     def _interrupt(self) -> None:

@@ -22,6 +22,8 @@ class Flood:
 
     def failure_after(self, now: int, news: Sequence[News], calls: Sequence[Call]) -> str:
         """Take a turn. The result is empty unless the program must end."""
+        if len(news) == len(calls) == 1 and type(news[0]) is type(calls[0]):
+            return ""  # Most turns answer one message with one.
         received = sum(isinstance(piece, (Bytes, Packet)) for piece in news)
         if not received:
             return ""
