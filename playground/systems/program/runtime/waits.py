@@ -11,6 +11,7 @@ from typing import Any
 
 from playground.io.python_sources import is_own
 from playground.systems.program.calls import Timeout, Waiting, Where
+from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.ending import here
 from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.uncaught import OWN_TASKS
@@ -24,6 +25,8 @@ def _tell_timeout(duration: int) -> None:
         if package != "playground" and package not in sys.stdlib_module_names:
             chooser = frame.f_code.co_filename
             break
+    if not EDITION.is_first:  # What remains until a deadline lacks a microsecond for each reading of the clock.
+        duration = round(duration, -3) or duration
     SCHEDULER.calls.append(Timeout(duration, here(), is_own(chooser)))
 
 
