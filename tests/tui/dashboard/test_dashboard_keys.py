@@ -60,11 +60,11 @@ async def test_the_tour_takes_one_key_a_step_and_waits_for_each_outcome():
             assert asked in line.plain
             commands = texts(app) if key == "<" else commands
             await press(pilot, key)
-            assert ("Press" in line.plain) == (key in ("p", "escape", "<") or asked == "Press enter"), (
+            assert ("Press" in line.plain) == (key in ("p", "o", "escape", "<") or asked == "Press enter"), (
                 "After a fault there is something to watch."
             )
         assert [each.split(": ")[-1].split()[0] for each in commands if "reassign" not in each] == [
-            "kill", "restart", "partition", "heal", "add", "consume", "kill", "put",
+            "kill", "restart", "partition", "heal", "cut", "heal", "add", "consume", "kill", "put",
         ]  # fmt: skip
         assert app.main.run.is_past
         await press(pilot, "L")
