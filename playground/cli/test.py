@@ -120,6 +120,7 @@ Its first group names the record, the lock or the term.
 @click.option("--acquired", metavar=PATTERN, help="Says that the program holds a lock, so no other may.")
 @click.option("--released", metavar=PATTERN, help="Says that it no longer does.")
 @click.option("--leader", metavar=PATTERN, help="Says that the program leads a term, so no other may.")
+@click.option("--variables", metavar="NAME", help="The class, module or global dict with a server's state, or none.")
 @click.option("--never", multiple=True, metavar=PATTERN, help="Must not be printed.")
 @click.option("--eventually", multiple=True, metavar=PATTERN, help="Must be printed in every run.")
 @click.option("--sometimes", multiple=True, metavar=PATTERN, help="Must be printed in some run.")

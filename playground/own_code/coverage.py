@@ -14,6 +14,7 @@ from playground.systems.maelstrom.specs import settings_of
 OF_CONDUCT = {
     "no-crash": "no crash",
     "one-leader": "one leader per term",
+    "one-vote": "one vote per term",
     "one-holder": "one holder per lock",
     "progress": "progress",
     "liveness": "progress",
@@ -33,6 +34,7 @@ OF_DATA = {
     "lock": "mutual exclusion",
     "own": "answers that fit your model",
     "linearizable": "linearizability",
+    "same-commits": "no committed entry lost or changed",
     "same-store": "equal stores",
     "at-least-once": "no lost record",
     "at-most-once": "no duplicate record",

@@ -81,6 +81,7 @@ class Options(Struct, frozen=True, kw_only=True):
     acquired: str = ""
     released: str = ""
     leader: str = ""
+    variables: str = ""
     never: tuple[str, ...] = ()
     eventually: tuple[str, ...] = ()
     sometimes: tuple[str, ...] = ()

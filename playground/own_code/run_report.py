@@ -23,6 +23,7 @@ from playground.own_code.programs.transcript import Printed
 from playground.own_code.sweep import DEADLINES, SeedSweep
 from playground.session.plugin.catalogue import PROGRAM
 from playground.session.recording import Intervention
+from playground.systems.variables.safety import OF_LOGS
 
 BEFORE, AFTER = 3, 2
 """Lines of output that are shown around each fault and around the violation."""
@@ -116,7 +117,7 @@ def _proof_rows(failure: FailedRun) -> Iterator[Row]:
 
 
 def _forgetting_rows(failure: FailedRun) -> Iterator[Row]:
-    if failure.check.name not in (LINEARIZABLE, "one-leader") or not failure.check.findings:
+    if failure.check.name not in (LINEARIZABLE, "one-leader", *OF_LOGS) or not failure.check.findings:
         return
     if forgetful := [node for node in failure.background.forgetful if node in failure.restarted]:
         options = " ".join(f"--spare {node}" for node in failure.run.spec.nodes)

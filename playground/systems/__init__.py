@@ -2,6 +2,6 @@
 
 A package joins an algorithm to the playground: its settings, requests, questions, checks, faults and wording. Start
 with `system.py` of `primary_backup`, the smallest. Systems do not import each other. What several need is in
-`replicated` (logs), `store` (keys and values), `servers` (shutting down) and `program` (users' programs, and TCP).
-Nothing here knows the screen.
+`replicated` (logs), `store` (keys and values), `servers` (shutting down), `program` (users' programs, and TCP) and
+`variables` (what users' servers hold). Nothing here knows the screen.
 """

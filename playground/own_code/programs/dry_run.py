@@ -6,7 +6,10 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import Any
 
+from msgspec.structs import replace
+
 from algorithms.units import SECOND
+from nodes.observation import Watch
 from playground.own_code.programs.elections import Proposal, leader_pattern
 from playground.own_code.programs.observations import STEADY, ProgramObservations
 from playground.own_code.programs.setup import CLIENTS, Setup, scenario_of
@@ -17,6 +20,8 @@ from playground.runs.run import LOOK, Run
 from playground.serving.gateway import Gateway
 from playground.session.language import read_duration
 from playground.session.plugin.catalogue import PROGRAM
+from playground.systems.program.checks.variables import Steps
+from playground.systems.variables.names import AUTO
 
 HORIZON = 30 * SECOND
 """A program that has not ended by then is taken for a service, which runs until it is stopped."""
@@ -45,6 +50,8 @@ class DryRun:
         """Each time that a program has failed, with the exception as its text."""
         self._heard = Counter[str]()
         self._start = setup.start  # It reads the sources, which is too slow for each look.
+        if not setup.systems():
+            setup = replace(setup, promises={"variables": AUTO, **setup.promises})
         with Run.guarded(scenario_of(setup, with_faults=False), observers=(transcript.watch,)) as self._run:
             self._world, spec = self._run.session.world, self._run.session.spec
             self._lives, self.services = Lives[Life](self._world, PROGRAM), spec.services
@@ -57,6 +64,7 @@ class DryRun:
                 lines=transcript.lines,
                 lives=self._lives.all,
             )
+            self._world.add_observer(Watch(Steps(self._world, self.seen.steps.append).observe, PROGRAM))
             self._play(longest, stops_for)
         self._finish()
 
@@ -130,7 +138,7 @@ class DryRun:
     def _works(self) -> bool:
         """Whether a cluster has done all that can be expected of it."""
         self._look_for_a_leader()
-        needs_leader = self.seen.has_elections or self._setup.promises.get("leader")
+        needs_leader = self.seen.has_roles or self.seen.has_elections or self._setup.promises.get("leader")
         answered = {call.f for call in self._run.operations if call.outcome == "ok"}
         is_served = not self._setup.client or answered >= {"get", "put"}
         if (self._setup.commands or self._setup.typed) and sum(life.writes for _, life in self.seen.lives) <= STEADY:
@@ -139,7 +147,7 @@ class DryRun:
         return (
             is_known
             and is_served
-            and not (needs_leader and self.seen.leader is None)
+            and not (needs_leader and self.seen.first_election is None)
             and not self.seen.silent_patterns(self._setup)
         )
 
@@ -150,7 +158,7 @@ class DryRun:
             claims = (text for _, life in self.seen.lives for text in life.claiming_lines)
             first = next(claims, None)
             self.seen.leader = next((Proposal(pattern, line) for line in self.seen.lines if line.text == first), None)
-        else:
+        elif not any(step.is_elected for step in self.seen.raft_steps):
             self.seen.leader = leader_pattern(self.seen.lines)
 
     def meets_at_localhost(self) -> bool:

@@ -10,6 +10,7 @@ from playground.own_code.programs.elections import Proposal
 from playground.own_code.programs.setup import CLIENTS, Setup
 from playground.own_code.programs.transcript import Printed
 from playground.runs.lives import Life
+from playground.systems.variables.safety import Step
 
 STEADY = 4
 """A program that was heard so often, and until the end, is expected to go on."""
@@ -48,6 +49,24 @@ class ProgramObservations:
     """The requests for which the `client` has functions."""
     unreal_timeouts: tuple[str, ...] = ()
     """As `Gateway.unreal_timeouts`, for all programs."""
+    steps: list[Step] = field(default_factory=list)
+    """Each change of a program's variables."""
+
+    @property
+    def raft_steps(self) -> list[Step]:
+        return [step for step in self.steps if step.reading.meanings and step.node in self.programs]
+
+    @property
+    def has_roles(self) -> bool:
+        """Whether the variables say who leads, so that the output need not."""
+        return any(step.reading.role for step in self.raft_steps)
+
+    @property
+    def first_election(self) -> int | None:
+        """When a program has first become leader."""
+        if self.leader:
+            return self.leader.example.at
+        return next((step.at for step in self.raft_steps if step.reading.leads), None)
 
     @property
     def listeners(self) -> set[str]:

@@ -46,7 +46,7 @@ def as_cluster(plan: Plan, seen: ProgramObservations) -> Plan:
         plan = plan.choosing(Choice("hosts", reason, what, "--scenario FILE", is_announced=True))
     if not plan.setup.is_cluster:
         return plan.with_setup(warm_up=SECOND) if setup.one_host else plan
-    ready = max(seen.first_talk or 0, seen.leader.example.at if seen.leader else 0, seen.first_success or 0)
+    ready = max(seen.first_talk or 0, seen.first_election or 0, seen.first_success or 0)
     ready = max([ready, *(seen.opened_at[node] for node in setup.in_turn)])
     gaps = [max(_gaps(seen.talk[node])) for node in seen.programs if _is_steady(seen, node)]
     pace = min(max(ready, 2 * min(gaps)), 15 * min(gaps)) if gaps else ready or SECOND
@@ -62,7 +62,7 @@ def with_leader(plan: Plan, seen: ProgramObservations) -> Plan:
     if setup.promises.get("leader") or not setup.is_cluster:
         return plan
     if seen.leader is None:
-        if seen.has_elections and seen.first_talk is not None:
+        if seen.has_elections and not seen.has_roles and seen.first_talk is not None:
             fact = "the programs seem to elect a leader, but no line says who leads which term"
             advice = r"""print "became leader in term 3", or add --leader 'PATTERN (\d+)'"""
             plan = plan.remarking(

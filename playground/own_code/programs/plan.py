@@ -16,6 +16,7 @@ from playground.own_code.programs.observations import ProgramObservations
 from playground.own_code.programs.patterns import job_verbs, processed_pattern
 from playground.own_code.programs.peers import more_to_check, with_lasting_progress
 from playground.own_code.programs.setup import RECORDS, Setup
+from playground.own_code.programs.variables import with_variables
 from playground.own_code.programs.writes import doubting_idleness, without_writes
 from playground.runs.run import LOOK
 from playground.session.language import write_duration
@@ -23,7 +24,7 @@ from playground.session.plugin.registry import system_of
 from playground.systems.program import pitfalls
 
 OF_RECORDS = ("at-least-once", "at-most-once", "in-order")
-NO_PROPERTIES = ("ends", "patience")
+NO_PROPERTIES = ("ends", "patience", "variables")
 SWITCHED_ON_BY = {
     "always": ("never", "always"),
     "eventually": ("eventually",),
@@ -67,6 +68,7 @@ def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
     if not seen.has_crashed:
         _refuse_silent_patterns(given, seen)
         plan = _with_incomplete_properties(plan, seen)
+    plan = with_variables(plan, seen)
     if given.client:
         plan = plan.choosing(CLIENT)
     is_stated = any(value for key, value in plan.setup.promises.items() if key not in NO_PROPERTIES)

@@ -57,7 +57,7 @@ LOSSES = ("lost-write",)
 RESTART = 1 * SECOND
 PROMISES = (
     "acknowledged", "processed", "exactly_once", "in_order", "acquired", "released", "never", "eventually", "sometimes",
-    "progress", "patience", "leader",
+    "progress", "patience", "leader", "variables",
 )  # fmt: skip
 """The settings of the programs' service that a user can state."""
 TEST = "test"
@@ -141,7 +141,7 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def states_more(self) -> bool:
         """Whether the user has stated a property."""
-        return any(self.promises.get(key) for key in PROMISES if key != "patience")
+        return any(self.promises.get(key) for key in PROMISES if key not in ("patience", "variables"))
 
     def sources(self) -> list[bytes]:
         """The content of the programs' own files."""

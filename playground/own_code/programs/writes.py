@@ -55,7 +55,8 @@ def without_writes(plan: Plan, seen: ProgramObservations) -> Plan:
     """Say how to send writes to a cluster that elects a leader, and gets no request."""
     setup = plan.setup
     has_clients = setup.client or setup.writes or {*seen.programs} - {*setup.peers, *seen.servers} - {*seen.prompts}
-    if not setup.is_cluster or not seen.leader or has_clients or any(start_line(line).input for line in setup.lines):
+    has_data = setup.promises.get("commit_index") or any(start_line(line).input for line in setup.lines)
+    if not setup.is_cluster or seen.first_election is None or has_clients or has_data:
         return plan
     flag = AT_A_PROMPT if seen.prompts else BY_A_COMMAND
     return plan.choosing(Choice("writes", "no client writes", "only elections were tested", flag, narrows=True))

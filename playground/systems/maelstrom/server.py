@@ -53,7 +53,6 @@ from playground.io.deadline import check_time
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible, visible_lines
 from playground.systems.maelstrom.delivery import Delivery
-from playground.systems.maelstrom.guests.attributes import value_of
 from playground.systems.maelstrom.guests.guest import ADMITTED, LONGEST_LOG_LINE, MOST_LOG_LINES, Guest, Input, Output
 from playground.systems.maelstrom.guests.python_class import ClassGuest
 from playground.systems.maelstrom.guests.transcript import Transcript, known, next_key
@@ -61,6 +60,7 @@ from playground.systems.maelstrom.local_services import Disk, Status, Timers, co
 from playground.systems.maelstrom.rules.declared import ASSERTIONS, Violation
 from playground.systems.maelstrom.settings import REPEATABLE, Setup
 from playground.systems.maelstrom.shared import MembersChanged, Shared
+from playground.systems.variables.copies import value_of
 
 NO_CRASH, PROTOCOL = "no-crash", "protocol"
 POLL, HANDSHAKE, WAKE, NEWS = "(poll)", "(handshake)", "(wake)", "(members)"

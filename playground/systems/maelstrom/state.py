@@ -19,10 +19,11 @@ from playground.status.state import Leader, Member, ServiceState
 from playground.status.story import Narrator
 from playground.status.values import Health, Status
 from playground.status.words import lasting
-from playground.systems.maelstrom.guests.attributes import attributes_of, value_of
+from playground.systems.maelstrom.guests.attributes import attributes_of
 from playground.systems.maelstrom.guests.python_class import ClassGuest
 from playground.systems.maelstrom.portrait import REQUESTS, LogTail, Portrait, portrait_of
 from playground.systems.maelstrom.server import DIES, LEADS, REPORTS, RESIGNS, Server
+from playground.systems.variables.copies import value_of
 
 ELECTION = "election"
 MOST_CAMPAIGNS = 3

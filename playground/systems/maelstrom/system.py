@@ -42,7 +42,6 @@ from playground.session.plugin.system import (
 )
 from playground.systems.maelstrom.checks import GUARANTEES, Answers, Conduct
 from playground.systems.maelstrom.client import ENDED, Call, ClientLives, FinalRead, WindDown
-from playground.systems.maelstrom.guests.attributes import copy_of
 from playground.systems.maelstrom.guests.guest import ADMITTED, INHERITED
 from playground.systems.maelstrom.guests.transcript import known, packed
 from playground.systems.maelstrom.members import ADD, REMOVE, change, must_be_possible
@@ -62,6 +61,7 @@ from playground.systems.maelstrom.settling import Settling, repair_time
 from playground.systems.maelstrom.shared import MembersChanged
 from playground.systems.maelstrom.state import MaelstromNarrator, MaelstromState
 from playground.systems.maelstrom.workloads import Draws, MaelstromReading
+from playground.systems.variables.copies import copy_of
 
 if TYPE_CHECKING:
     from playground.session.plugin.running import Running

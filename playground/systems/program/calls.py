@@ -88,6 +88,10 @@ class Launch(NamedTuple):
     servers_have_programs: bool = False
     edition: int = 1
     """The setting `runtime_edition`."""
+    holder: str = ""
+    """What has the variables that the program reports, as in the setting `variables`; empty if it reports none."""
+    wanted: tuple[str, ...] = ()
+    """The names of the variables that it reports besides Raft's."""
 
     @property
     def has_terminal(self) -> bool:
@@ -349,6 +353,20 @@ class Switched(Message):
         return f"thread switch {where} of {self.file}: {self.thread} is interrupted"
 
 
+class Located(Message):
+    """Where the program's variables are, as in `variables.reading`."""
+
+    holder: str
+    meanings: dict[str, str]
+
+
+class Changed(Message):
+    """The variables that have changed, for `Reading.after`."""
+
+    copies: list[tuple[str, str]]
+    is_midway: bool
+
+
 class Redirected(Message):
     """Nothing listens at an `address` like `kafka:29092`, so it leads to the simulated system of this usual `port`."""
 
@@ -484,7 +502,7 @@ class Typed(Message):
 
 Both = Bytes | End | Room | Packet | Sync | Piped
 Report = Print | Imported | Offer | Reply | Exit | Raised | Timeout | Unread | Waiting | PassedOver | Prompt | Refuse
-Incident = Reading | Opened | Switched | Redirected | StillInUse
+Incident = Located | Changed | Reading | Opened | Switched | Redirected | StillInUse
 Call = Both | Incident | Port | Hidden | Used | Connect | Close | SetKeepAlive | Store | StoodIn | Report
 News = (
     Both | Accepted | Connected | Broken | Host | Neighbours | TimeWait | Request | Terminated | Where | Debug | Typed

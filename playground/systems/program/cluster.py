@@ -123,6 +123,7 @@ def situated(launch: Launch, service: ServiceSpec, spec: Spec, seed: str) -> Lau
         ports_of_clients=_ports_of_clients(spec, ports),
         servers_have_programs=bool(settings.program or settings.on),
         edition=settings.runtime_edition,
+        holder=settings.holder,
     )
 
 

@@ -45,6 +45,7 @@ from playground.systems.program.packets import Datagram, Directory, Segment
 from playground.systems.program.process import Process
 from playground.systems.program.transport import Transport
 from playground.systems.program.views import FUNCTIONS, ClientView, Flush, ProgramView
+from playground.systems.variables.reading import Reading
 
 if TYPE_CHECKING:
     from playground.systems.program.trio_sockets import Interface
@@ -75,6 +76,8 @@ class ProgramMachine(WallClock):
         """What has ended the program, if that was an exception or an exit code other than 0."""
         self.printed = deque[str](maxlen=KEPT_LINES)
         """The program's last lines, for the screen."""
+        self.reading = Reading()
+        """The variables of the program, while it runs."""
         self._launch = launch
         self._role = "running" if launch.arguments else "idle"
         self._uptime, self._now, self._wall = Uptime(), 0, EPOCH
@@ -82,7 +85,7 @@ class ProgramMachine(WallClock):
         self._effects: list[Effect] = []
         self._timers: dict[str, int] = {}
         self._process: Process | None = None
-        self._starts = 0
+        self.starts = 0
         self._keyboard, self._crash_loop = Keyboard(launch), CrashLoop()
         self._is_at_prompt = False
         self._arguments = launch.arguments
@@ -138,13 +141,13 @@ class ProgramMachine(WallClock):
             self._effects.append(Send(self._launch.node, Durable(0, 0)))
 
     def _start(self) -> None:
-        self._starts, self._awaited = self._starts + 1, ""
+        self.starts, self._awaited = self.starts + 1, ""
         self._keyboard.rewind()
         self._crash_loop.start()
         if self._launch.is_writer:
             self._arguments = self._keyboard.filled(self._launch.arguments, self._wall - EPOCH)
             self._enter(f"$ {shlex.join(self._arguments)}")
-        self._process = self._new_process(f"{self._seed} {self._starts}")
+        self._process = self._new_process(f"{self._seed} {self.starts}")
         self._role, self._due = "running", self._now
         self._news += [*self._neighbours, *self._network.busy_ports]
         self._exchange(self._process)  # The script defines its functions before it is asked for any.
@@ -169,7 +172,7 @@ class ProgramMachine(WallClock):
             self._network.hear(message, self._now)
         elif not message.start:
             self._start()
-        elif message.start == self._starts:
+        elif message.start == self.starts:
             self._news.append(calls.Sync(message.number))
 
     def _on_timer(self, name: str) -> None:
@@ -290,7 +293,7 @@ class ProgramMachine(WallClock):
             case calls.Sync(number):
                 self._effects += [
                     self._journal.write(sync=True),
-                    Send(self._launch.node, Durable(self._starts, number)),
+                    Send(self._launch.node, Durable(self.starts, number)),
                 ]
             case calls.SetKeepAlive():
                 self._network.set_keep_alive(call, self._now)
@@ -308,6 +311,10 @@ class ProgramMachine(WallClock):
 
     def _note(self, call: calls.Call) -> None:
         match call:
+            case calls.Located(holder, meanings):
+                self.reading = self.reading._replace(holder=holder, meanings=meanings)
+            case calls.Changed(copies, is_midway) if self._process is not None:
+                self.reading = self.reading.after(copies, is_midway)
             case calls.Imported(library):
                 self.activity.imported.append(library)
             case calls.StoodIn(library):
@@ -336,7 +343,7 @@ class ProgramMachine(WallClock):
 
         Many programs answer SIGTERM with an exit code such as 143, which is no crash.
         """
-        self._process, self._due = None, None
+        self._process, self._due, self.reading = None, None, Reading()
         self._network.close_all()
         self._set(TYPE, None)
         if self._launch.is_writer:
@@ -405,6 +412,7 @@ class ProgramMachine(WallClock):
         if not launch.arguments:
             return ProgramView(self._role, self._network.count, ports)
         leads, crashes = self.activity.claims.own if self._role == "running" else "", self.activity.crashes
+        leads = leads or (str(self.reading.term) if self.reading.leads else "")
         script, crash = script_of(launch.arguments), crashes[-1] if crashes else ""
         facts = self._role, self._network.count, ports, script, self.failure, leads, crash
         if not launch.timeout:

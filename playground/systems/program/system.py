@@ -146,7 +146,7 @@ class ProgramInspection(Inspection):
 
 
 class ProgramChecking(Checking):
-    names = (NO_CRASH, LINEARIZABLE, *checks.NAMES)
+    names = (NO_CRASH, LINEARIZABLE, *checks.NAMES, *checks.ON_REQUEST)
     watcher = staticmethod(NoCrash)
 
     def checkers(

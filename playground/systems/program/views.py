@@ -22,7 +22,7 @@ class ProgramView(Record, frozen=True):
     program: str = ""
     failure: str = ""
     leads: str = ""
-    """The last term that the program has said it leads. It does not say when it steps down."""
+    """The last term that the program has said it leads, or else the one that it leads by its variables."""
     crash: str = ""
     """What has last ended it. That is no `failure` if a supervisor starts it again."""
 

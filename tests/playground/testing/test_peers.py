@@ -122,14 +122,14 @@ def test_a_pattern_is_proposed_only_for_a_line_that_the_leader_alone_prints(line
 def test_a_correct_raft_passes_with_what_was_seen(command):
     code, report = command(*RAFTS, *CLIENT, seeds=3)
     assert code == 0, report
-    assert all(seen in report for seen in (r"--leader 'became leader for term (\d+)'", "terms with a leader", "put "))
+    assert all(seen in report for seen in ("in the Raft object", "entries committed", "terms with a leader", "put "))
     assert len(report.splitlines()) <= 8
 
 
 @pytest.mark.slow
 def test_two_leaders_are_shown_with_their_lines_and_the_saved_run_fails_too(command):
     plant("self.vote in (None, peer) and ", "")
-    code, report = command(*RAFTS)
+    code, report = command(*RAFTS, "--variables", "none")
     assert (code, report.count('printed "Node'), "breaks one-leader" in report) == (1, 2, True), report
     assert _main(["run", "raft-failure.toml"]) == 1
 
@@ -169,7 +169,7 @@ BUGS = {
         1,
         "a thread of raft.py",
     ),
-    "never elects": ('self.send(peer, "vote")', "pass", (), 3, "no line says who leads"),
+    "never elects": ('self.send(peer, "vote")', "pass", (), 3, "no server ever became leader"),
     "never connected": (
         '("localhost", PORTS[peer])',
         '("localhost", PORTS[peer] + 10)',

@@ -53,7 +53,7 @@ class Output(NamedTuple):
     remarks: tuple[Remark, ...] = ()
     """What the code did that its author should hear of, such as a message without a handler."""
     attributes: tuple[tuple[str, str], ...] = ()
-    """The attributes that have changed, each with its copy from `attributes.py`; an empty one if it was deleted."""
+    """The attributes that have changed, each with its copy from `variables.copies`; an empty one if it was deleted."""
     is_assertion: bool = False
     """Whether `end` is a failed `assert`."""
     exception: str = ""

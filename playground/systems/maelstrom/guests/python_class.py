@@ -31,13 +31,14 @@ from playground.io.errors import BadInput
 from playground.io.python_sources import Source, is_own, own_sources
 from playground.io.run_limits import OverLimit
 from playground.session.debugging import DEBUGGING
-from playground.systems.maelstrom.guests.attributes import Copier, attributes_of
+from playground.systems.maelstrom.guests.attributes import attributes_of, with_properties
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output, log_lines
 from playground.systems.maelstrom.guests.machine import MachineNode
 from playground.systems.maelstrom.guests.own_modules import Folder, OwnModules
 from playground.systems.maelstrom.guests.real_io import RealIO, Untestable
 from playground.systems.maelstrom.guests.supervision import SUPERVISOR, TURN_LIMIT, supervised
 from playground.systems.maelstrom.guests.surroundings import Misuse, Surroundings
+from playground.systems.variables.copies import Copier
 
 T = TypeVar("T")
 
@@ -218,7 +219,7 @@ class ClassGuest(Guest):
             written = (*lines, *self._report())
             if not given.wants_attributes:
                 return Output(written)
-            return Output(written, attributes=tuple(self._copier.changes(self.subject(), given.named)))
+            return Output(written, attributes=tuple(self._copier.changes(with_properties(self.subject(), given.named))))
 
     def _boot(self, remarks: list[Remark]) -> Node | MachineNode:
         if not isinstance(code := self._code, Code):
@@ -229,7 +230,7 @@ class ClassGuest(Guest):
 
     def copies(self) -> dict[str, str]:
         """The copies of all attributes as they are now. Use it only if no turn `wants_attributes`."""
-        self._copier.changes(self.subject())
+        self._copier.changes(attributes_of(self.subject()))
         return dict(self._copier.copies)
 
     def subject(self) -> object:

@@ -11,7 +11,6 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
 from copy import deepcopy
-from enum import Enum
 from typing import Any, NamedTuple
 
 from msgspec.structs import replace
@@ -19,16 +18,16 @@ from msgspec.structs import replace
 from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import Body
 from playground.io.errors import nearest
-from playground.systems.maelstrom.guests.attributes import Unreadable, copy_of, value_of
 from playground.systems.maelstrom.guests.supervision import supervised
 from playground.systems.maelstrom.rules.declared import Declared, Violation, declared_in
 from playground.systems.maelstrom.rules.rulebook import Home, Rule, rulebook
 from playground.systems.maelstrom.settings import MaelstromSettings
+from playground.systems.variables.copies import LONGEST_VALUE, Unreadable, copy_of, shortened, value_of, written
 
 MEMBERS, REQUESTS = "(members)", "(requests)"
 """These stand among the names of the attributes that a rule has read."""
-LONGEST_VALUE, LONGEST_VALUES = 120, 700
-"""Characters in a failure's sentence: of one value, and of all."""
+LONGEST_VALUES = 700
+"""Characters of all values in a failure's sentence."""
 
 
 class Outcome(NamedTuple):
@@ -259,25 +258,7 @@ class Referee:
         for node, name in sorted(outcome.read, key=lambda pair: list(self._copies).index(pair[0])):
             if name in self._copies[node] or name == "now":
                 copy = self._copies[node].get(name)
-                text = _written(value_of(copy) if copy else self._lives[node][name])
+                text = written(value_of(copy) if copy else self._lives[node][name])
                 if len(text) <= LONGEST_VALUE or not outcome.why:
-                    by_server.setdefault(node, []).append(f"{name}={_shortened(text)}")
+                    by_server.setdefault(node, []).append(f"{name}={shortened(text)}")
         return "; ".join(f"{node} has {', '.join(values)}" for node, values in by_server.items())
-
-
-def _written(value: Any) -> str:
-    """As Python writes it, except that a set has the same order in every process."""
-    if isinstance(value, set | frozenset):
-        return f"{{{', '.join(sorted(map(_written, value)))}}}"
-    if isinstance(value, Mapping):
-        return f"{{{', '.join(f'{_written(key)}: {_written(item)}' for key, item in value.items())}}}"
-    if isinstance(value, list | tuple):
-        return ("[{}]" if isinstance(value, list) else "({})").format(", ".join(map(_written, value)))
-    if hasattr(value, "__dict__") and not isinstance(value, Enum):
-        return f"({', '.join(f'{name}={_written(item)}' for name, item in vars(value).items())})"
-    return repr(value)
-
-
-def _shortened(text: str) -> str:
-    half = LONGEST_VALUE // 2
-    return text if len(text) <= LONGEST_VALUE else f"{text[:half]}…{text[-half:]}"

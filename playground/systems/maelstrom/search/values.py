@@ -11,8 +11,9 @@ from typing import Any
 
 from algorithms.maelstrom.protocol import ADDRESSING, OWN, Rpc
 from playground.checks.histories.history import Operation
-from playground.systems.maelstrom.guests.attributes import attributes_of, fields_of
+from playground.systems.maelstrom.guests.attributes import attributes_of
 from playground.systems.maelstrom.workloads import json_of
+from playground.systems.variables.copies import fields_of
 
 DEEPEST, MOST_ITEMS = 7, 200
 LONGEST = 76

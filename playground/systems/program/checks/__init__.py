@@ -5,6 +5,8 @@ Start with `checker`. `statements` turns a line into what it states. `records`, 
 they have had to recover, and `settling` waits for that.
 """
 
+from playground.systems.variables import safety
+
 GUARANTEES = {
     "no-crash": "no program, and no thread or task of its own, ends with an exception or an exit code other than 0",
     "linearizable": "the results of the clients' functions could all have come from a single copy of the data",
@@ -15,8 +17,12 @@ GUARANTEES = {
     "at-most-once": "with `exactly_once`, no record is processed twice",
     "in-order": "with `in_order`, the records of a key are first processed in the order of their acknowledgement",
     "one-holder": "a lock has one holder at a time, or its holders have different fencing tokens",
-    "one-leader": "no two programs say that they lead the same term",
+    "one-leader": "no two programs lead the same term, by their variables or by what they print",
 }
 NAMES = tuple(GUARANTEES)[2:]
 """The checks of the promises. The first two have checkers of their own."""
 ALWAYS, EVENTUALLY, PROGRESS, AT_LEAST_ONCE, AT_MOST_ONCE, IN_ORDER, ONE_HOLDER, ONE_LEADER = NAMES
+
+ON_REQUEST = safety.GUARANTEES
+"""The checks that a run has only if a setting asks for them."""
+GUARANTEES |= ON_REQUEST

@@ -38,8 +38,10 @@ from playground.systems.program.checks.settings import PromiseSettings
 from playground.systems.program.checks.signs import ANSWER, LINE, MESSAGE, Sign, Signs
 from playground.systems.program.checks.statements import LineReader, Report, Statement
 from playground.systems.program.checks.traces import evidence_in
+from playground.systems.program.checks.variables import RaftChecks, Steps
 from playground.systems.program.no_crash import NoCrash
 from playground.systems.program.tracebacks import Tracebacks
+from playground.systems.variables.safety import Step
 
 INPUT_NAME = re.compile(r"record-[0-9]+")
 """A record of the `input` goes by this part of its value, or else by its whole value."""
@@ -62,8 +64,6 @@ class Debt(NamedTuple):
 class PromiseChecker:
     """The `Checker` of the promises. `clients` are the client nodes."""
 
-    names = NAMES
-
     def __init__(self, world: World, service: str, settings: PromiseSettings, clients: tuple[str, ...]) -> None:
         self._world, self._service, self._settings = world, service, settings
         self._reader, self._findings = LineReader(settings), Findings(world)
@@ -71,6 +71,8 @@ class PromiseChecker:
         self._locks = Locks(self._findings, lines_repeat=bool(settings.acquired))
         self._leaders, self.lives, self._calls = Leaders(self._findings), Lives[Activity](world, service), Requests()
         self._faults = Disturbances()
+        self._steps, self._raft = Steps(world, self._take_step), RaftChecks(self._findings, settings)
+        self.names = (*NAMES, *self._raft.names)
         programs = [node for node in world.names if self._view(node, "program")]
         servers = [node for node in world.names if node not in clients]
         self._peers = tuple(node for node in servers if node in programs)
@@ -138,6 +140,7 @@ class PromiseChecker:
 
     def observe(self, seen: Observation) -> None:
         if type(seen) is Turn:
+            self._steps.observe(seen)
             self._take_turn(seen)
             return
         self._faults.observe(seen)
@@ -163,6 +166,12 @@ class PromiseChecker:
         for function in self._calls.succeeded_in(turn) if node in self._clients else ():
             if self._settings.lasting:
                 self._signs.give(Sign(ANSWER, function), Report(node, turn.at))
+
+    def _take_step(self, step: Step) -> None:
+        if self._settings.raft and step.node in self._peers:
+            self._raft.take(step)
+            if step.is_elected and not self._settings.leader:
+                self._leaders.claim(Claim(str(step.reading.term), step.node, Report(step.node, step.at)))
 
     def _end(self, node: str) -> None:
         self._locks.end(node)
@@ -285,9 +294,11 @@ class PromiseChecker:
     def _leader_owed(self) -> Debt | None:
         if self._leaders.lost is None or self._has_broken_up:
             return None
+        if not self._settings.leader and any(self._view(node, "leads") for node in self._peers):
+            return None  # Its variables may be in the middle of an update whenever they are read.
         claim, at = self._leaders.lost
         sentence = f"no program has become leader since {claim.leader}, which led term {claim.term}, went down"
-        return Debt(PROGRESS, f"{sentence} at {at / 1e6:.3f} s", (), at, "no leader", (claim.report.lead,))
+        return Debt(PROGRESS, f"{sentence} at {at / 1e6:.3f} s", (), at, "no leader", (claim.lead,))
 
     def unfinished(self) -> Iterator[Debt]:
         """The programs that must end, and have not."""
@@ -329,7 +340,7 @@ class PromiseChecker:
             late.add(debt.check, sentence, debt.nodes, cause, at, lasting, debt.leads, debt.which)
         books = (late if name in (EVENTUALLY, AT_LEAST_ONCE) else self._findings for name in NAMES)
         first, *others = (book.result(name, GUARANTEES[name]) for name, book in zip(NAMES, books, strict=True))
-        return replace(first, seen=self._evidence()), *others
+        return replace(first, seen=self._evidence()), *others, *self._raft.results()
 
     def _evidence(self) -> Evidence:
         """A pattern that never matches has checked nothing."""
@@ -351,7 +362,7 @@ class PromiseChecker:
         has_work = any(part.times for part in seen)
         are_alone = all(len(node.factories) == 1 for node in self._world.nodes.values())
         traces = evidence_in(self.lives.all, len(self._peers) > 1, are_alone, has_work)
-        return Evidence(seen=seen).plus(traces)
+        return Evidence(seen=seen).plus(self._raft.evidence()).plus(traces)
 
     def summary(self) -> str:
         """What the programs have stated, so that a reader sees whether the checks had anything to check."""
@@ -388,7 +399,6 @@ LOOK = 100_000
 class ProgramWatcher:
     """Shows a violation on the screen at once. The input and the clients' timeouts pass through other services."""
 
-    rules = NoCrash.rules + len(NAMES)
     sees_all = True
 
     def __init__(self, world: World, service: str, settings: PromiseSettings, clients: tuple[str, ...]) -> None:
@@ -397,6 +407,7 @@ class ProgramWatcher:
             NoCrash(world, service, bool(getattr(settings, "restart", 0))),
             PromiseChecker(world, service, settings, clients),
         )
+        self.rules = NoCrash.rules + len(self._promises.names)
         self._looked_at = 0
 
     @property

@@ -5,17 +5,23 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from playground.checks.findings import Findings
+from playground.checks.verdict import Lead
 from playground.io.escaping import brief
 from playground.systems.program.checks import ONE_LEADER
 from playground.systems.program.checks.statements import Report
 
 
 class Claim(NamedTuple):
-    """`leader` is the node that has printed the line, unless the line names another."""
+    """`leader` is the node that has printed the line, unless the line names another. Variables have no line."""
 
     term: str
     leader: str
     report: Report
+
+    @property
+    def lead(self) -> Lead:
+        node, at, line = self.report
+        return self.report.lead if line else Lead(at, node, f"became leader of term {self.term}")
 
     @property
     def rank(self) -> tuple[int, str]:
@@ -42,7 +48,7 @@ class Leaders:
         if (old := self.terms.setdefault(new.term, new)).leader != new.leader:
             sentence = f"term {brief(new.term)} has two leaders, {brief(old.leader)} and {brief(new.leader)}"
             nodes = tuple(dict.fromkeys((new.report.node, old.report.node)))
-            self._findings.add(ONE_LEADER, sentence, nodes, leads=(new.report.lead, old.report.lead))
+            self._findings.add(ONE_LEADER, sentence, nodes, leads=(new.lead, old.lead))
 
     def end(self, node: str, at: int) -> None:
         """The node's program no longer runs.

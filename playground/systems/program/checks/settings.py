@@ -8,6 +8,8 @@ from typing import Literal
 from algorithms.machine import Microseconds, Record
 from playground.io.escaping import brief
 from playground.io.tables import Table
+from playground.systems.variables.names import AUTO, NOWHERE
+from playground.systems.variables.safety import Counting
 
 
 class PromiseSettings(Record, frozen=True, kw_only=True):
@@ -55,6 +57,17 @@ class PromiseSettings(Record, frozen=True, kw_only=True):
     """Which of the programs that never end must keep talking, to another program or to a server."""
     patience: Microseconds = 0
     """How long programs may take to recover. By default a little more than the longest timeout of their clients."""
+    variables: str = ""
+    """The class, module or global variable that holds the servers' state. `auto` looks for it, and `none` does not."""
+    raft: bool = False
+    """Whether leaders and votes are checked on those variables."""
+    commit_index: Counting = ""
+    """With `raft`, checks the logs too: it is the `position` of the last committed entry in the list, or a `length`."""
+
+    @property
+    def holder(self) -> str:
+        """As in `Launch`."""
+        return "" if self.variables == NOWHERE else self.variables or (AUTO if self.raft else "")
 
 
 def check_promises(table: Table, settings: PromiseSettings) -> None:

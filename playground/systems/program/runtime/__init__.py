@@ -5,6 +5,6 @@ queues and every library on top of them run their own code. They are installed o
 never removed. So nothing outside a program's process may import this package's modules, and they know no world.
 
 `start` is the entry point, and `scheduler` is the heart: it decides which thread runs, and talks to the machine.
-`pipes` is for programs that speak on their standard streams. `uncaught`, `waits` and `breakpoints` let the machine see
-into a program, and change nothing in its run. `edition` explains why old behaviour stays beside the new.
+`pipes` is for programs that speak on their standard streams. `uncaught`, `waits`, `variables` and `breakpoints` let the
+machine see into a program, and change nothing in its run. `edition` explains why old behaviour stays beside the new.
 """

@@ -42,6 +42,7 @@ from playground.systems.program.runtime import (
     stand_ins,
     threads,
     uncaught,
+    variables,
     waits,
 )
 from playground.systems.program.runtime.edition import EDITION
@@ -95,6 +96,7 @@ def main(argument: tuple[Launch, str, Files], line: Line) -> None:
     compiled.begin(launch)
     pipes.begin(launch)
     uncaught.begin()
+    variables.begin(launch)
     output.begin()
     failure = _guarded(lambda: _run_and_stay(launch, requests)) or _guarded(threads.join_all)
     atexit._run_exitfuncs()

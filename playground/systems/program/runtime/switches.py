@@ -25,12 +25,12 @@ UNINTERRUPTED = ("traceback.py", "promises.py")
 """The checks need tracebacks in one piece, and a promise writes nothing outside a simulation."""
 
 _is_own = cache(is_own)
-_next_stall = 0
+_next_stall = _stalled = 0
 
 
 def at_io() -> None:
     """Perhaps let other threads run. The caller must hold no real lock, such as that of a buffer in C."""
-    global _next_stall
+    global _next_stall, _stalled
     if len(SCHEDULER.strands) == 1 or EDITION.is_first or not SCHEDULER.may_switch:
         return
     if SCHEDULER.rng.random() >= PREEMPTION or (frame := _own_frame(sys._getframe())) is None:
@@ -40,7 +40,16 @@ def at_io() -> None:
         SCHEDULER.wait(always)
     else:
         _next_stall = SCHEDULER.now + BETWEEN_STALLS
-        SCHEDULER.wait(never, SCHEDULER.rng.randint(1, LONGEST_STALL) / 1e6, is_noted=True)
+        _stalled += 1
+        try:
+            SCHEDULER.wait(never, SCHEDULER.rng.randint(1, LONGEST_STALL) / 1e6, is_noted=True)
+        finally:
+            _stalled -= 1
+
+
+def is_stalled() -> bool:
+    """Whether a thread is held up at a place where its code does not wait."""
+    return _stalled > 0
 
 
 def _own_frame(frame: FrameType | None) -> FrameType | None:

@@ -61,7 +61,7 @@ class Tree:
         """By the number of a file, or the path of a folder as it is stored."""
         self._folder_numbers = count(FIRST_FOLDER + 1)
         self._booted_at = SCHEDULER.wall
-        self._numbers, self._syncs, self._synced = count(1), count(1), 0
+        self._numbers, self._syncs, self._synced = count(1), 0, 0
 
     def begin(self, files: Files, folder: str) -> None:
         """Start in `folder`, with the files of earlier lives."""
@@ -238,9 +238,13 @@ class Tree:
 
     def sync(self, *files: int, alone: bool = False) -> None:
         """Wait until the disk has the contents of these files, and all names. `alone` stops the other threads too."""
-        number = next(self._syncs)
+        number = self._syncs = self._syncs + 1
         SCHEDULER.calls += [*(Store(Flushed(each)) for each in files), Sync(number)]
         (SCHEDULER.wait_alone if alone else SCHEDULER.wait)(lambda: self._synced >= number)
+
+    @property
+    def is_syncing(self) -> bool:
+        return self._synced < self._syncs
 
     def _on_sync(self, news: Sync) -> None:
         self._synced = news.number

@@ -17,7 +17,7 @@ from nodes.observation import Turn
 from playground.cli.main import _main
 from playground.runs.measuring import run_scenario as run
 from playground.runs.run import Run
-from playground.systems.maelstrom.guests.attributes import LEFT_OUT, Copier, Fields, copy_of, value_of
+from playground.systems.variables.copies import LEFT_OUT, Copier, Fields, copy_of, value_of
 
 
 def echo(body: str, imports: str = "", more: str = "") -> str:
@@ -143,20 +143,20 @@ def test_a_copy_does_not_follow_an_object_of_the_library() -> None:
 
 def test_a_change_deep_within_an_object_is_noticed() -> None:
     subject, copier = Fields(ring=Fields(points={(1, 2): deque()})), Copier()
-    copier.changes(subject)
-    assert copier.changes(subject) == []
+    copier.changes(vars(subject))
+    assert copier.changes(vars(subject)) == []
     subject.ring.points[1, 2].append(2**200)
-    assert [name for name, _ in copier.changes(subject)] == ["ring"]
+    assert [name for name, _ in copier.changes(vars(subject))] == ["ring"]
 
 
 def test_only_changed_attributes_are_copied_again() -> None:
     subject, copier = Fields(log=[1], term=1, gone=0), Copier()
     subject.circle = [subject.log, subject.log]
     subject.circle.append(subject.circle)
-    assert value_of(dict(copier.changes(subject))["circle"]) == [[1], [1], LEFT_OUT]
+    assert value_of(dict(copier.changes(vars(subject)))["circle"]) == [[1], [1], LEFT_OUT]
     subject.term = 2
     del subject.gone
-    assert copier.changes(subject) == [("gone", ""), ("term", "2")]
+    assert copier.changes(vars(subject)) == [("gone", ""), ("term", "2")]
 
 
 def test_a_change_is_noticed_although_json_would_not_show_it() -> None:
@@ -165,9 +165,9 @@ def test_a_change_is_noticed_although_json_would_not_show_it() -> None:
         owner: str
 
     subject, copier = Fields(account=Account("a"), votes=[1], limits=[None], keys={1: 0}), Copier()
-    copier.changes(subject)
+    copier.changes(vars(subject))
     subject.account.balance, subject.votes, subject.limits, subject.keys = 1, {1}, [float("inf")], {"1": 0}
-    assert list(dict(copier.changes(subject))) == ["account", "votes", "limits", "keys"]
+    assert list(dict(copier.changes(vars(subject)))) == ["account", "votes", "limits", "keys"]
 
 
 @pytest.mark.parametrize(

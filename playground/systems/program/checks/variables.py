@@ -1,0 +1,70 @@
+"""Follows the variables of all servers, and checks Raft's guarantees on them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+
+from msgspec.structs import replace
+
+from nodes.observation import Observation, Turn
+from nodes.world import World
+from playground.checks.evidence import Evidence, Remark, Seen
+from playground.checks.findings import Findings
+from playground.checks.verdict import CheckResult
+from playground.runs.lives import machine_on
+from playground.systems.program.checks.settings import PromiseSettings
+from playground.systems.program.machine import ProgramMachine
+from playground.systems.variables.reading import Reading
+from playground.systems.variables.safety import GUARANTEES, OF_LOGS, ONE_VOTE, SAME_COMMITS, Logs, Step, Votes
+
+COMPACTED = Remark(
+    "snapshot",
+    "a log seems to be cut by snapshots, so each run's logs were checked only until the first one",
+    "to check the rest, add --applied PATTERN",
+)
+
+
+class Steps:
+    """Calls `take` after each turn that has changed a program's variables."""
+
+    def __init__(self, world: World, take: Callable[[Step], object]) -> None:
+        self._world, self._take = world, take
+        self._latest: dict[str, Reading] = {}
+        self._settled: dict[tuple[str, int, int], Reading] = {}
+        """By node, its life and the start of its program in that life."""
+
+    def observe(self, seen: Observation) -> None:
+        if type(seen) is not Turn:
+            return
+        node, machine = seen.node, machine_on(self._world, seen.node, seen.service)
+        if not isinstance(machine, ProgramMachine) or not machine.reading.copies:
+            return
+        if (reading := machine.reading) is not self._latest.get(node):
+            self._latest[node], process = reading, (node, self._world.node(node).life, machine.starts)
+            self._take(Step(seen.at, node, reading, self._settled.get(process, Reading())))
+            if not reading.is_midway:
+                self._settled[process] = reading
+
+
+class RaftChecks:
+    """The checks that the settings `raft` and `commit_index` switch on. Leaders are compared in `leaders`."""
+
+    def __init__(self, findings: Findings, settings: PromiseSettings) -> None:
+        self._findings, self._has_logs = findings, bool(settings.commit_index)
+        self._votes, self._logs = Votes(), Logs(settings.commit_index)
+        self.names = (ONE_VOTE, *OF_LOGS * self._has_logs) if settings.raft else ()
+
+    def take(self, step: Step) -> None:
+        for check, finding in (*self._votes.take(step), *(self._logs.take(step) if self._has_logs else ())):
+            if check == ONE_VOTE or not any(map(self._findings.count, OF_LOGS)):  # The first one causes the others.
+                self._findings.add(check, finding.sentence, finding.nodes, leads=finding.leads)
+
+    def results(self) -> Iterator[CheckResult]:
+        for name in self.names:
+            result = self._findings.result(name, GUARANTEES[name])
+            count = self._votes.count if name == ONE_VOTE else self._logs.count
+            yield replace(result, saw_nothing=not count and not result.findings)
+
+    def evidence(self) -> Evidence:
+        seen = Seen(ONE_VOTE, "votes", self._votes.count), Seen(SAME_COMMITS, "entries committed", self._logs.count)
+        return Evidence(seen=seen if self.names else (), remarks=(COMPACTED,) * self._logs.is_compacted)

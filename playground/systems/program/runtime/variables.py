@@ -1,0 +1,109 @@
+"""Tells the machine how the program's variables have changed, whenever all its threads wait."""
+
+from __future__ import annotations
+
+import asyncio
+import gc
+import os
+import sys
+import threading
+import weakref
+from collections.abc import Callable, Iterator
+from types import ModuleType
+from typing import Any
+
+from playground.systems.program.calls import Changed, Launch, Located
+from playground.systems.program.runtime import switches
+from playground.systems.program.runtime.scheduler import SCHEDULER
+from playground.systems.program.runtime.threads import Lock, RLock
+from playground.systems.program.runtime.tree import TREE
+from playground.systems.variables.names import AUTO, ESSENTIAL, role_called
+from playground.systems.variables.reader import Reader, fields_in, is_own_class, is_own_module, role_constants
+
+MOST_OF_A_CLASS = 10
+"""A class with more objects is one of entries or messages."""
+
+
+class Watcher:
+    """`name` is that of the class, module or global variable that holds the variables, or `AUTO`."""
+
+    def __init__(self, name: str, wanted: tuple[str, ...]) -> None:
+        self._name, self._wanted = name, wanted
+        self._reader = Reader({})
+        self._holder: Callable[[], object] = lambda: None
+        self._title = ""
+        self._locks: list[Any] = []
+        self._rests = self._size = 0
+        self._is_midway = False
+
+    def look(self) -> None:
+        self._rests += 1
+        is_due = self._rests.bit_count() == 1  # A search is costly, and most programs are complete at their first rest.
+        if self._holder() is None and (is_due or self._size):
+            self._search()
+        if (holder := self._holder()) is None:
+            return
+        if len(fields_in(holder)) != self._size or is_due:
+            self._locate(holder)
+        changes = self._reader.changes(holder)
+        if changes or self._is_midway:
+            was_midway = self._is_midway
+            self._is_midway = TREE.is_syncing or switches.is_stalled() or any(lock.locked() for lock in self._locks)
+            if changes or self._is_midway != was_midway:
+                SCHEDULER.calls.append(Changed(changes, self._is_midway))
+
+    def _search(self) -> None:
+        """Choose the holder with the most variables. Two that are alike may be shards, so neither is chosen."""
+        modules = [*{id(module): module for module in sys.modules.values() if is_own_module(module)}.values()]
+        constants, self._size = role_constants(modules), 0
+        found = []
+        for title, holder in self._candidates(modules):
+            reader = Reader(constants, self._wanted).locate(holder)
+            paths = [path for meaning, path in reader.meanings.items() if meaning in ESSENTIAL and reader.is_raft]
+            if paths := [*paths, *reader.others.values()]:
+                found.append(((-len(paths), sum(map(len, paths))), title, holder, reader))
+        found.sort(key=lambda candidate: candidate[:2])
+        if found and not any(other[:2] == found[0][:2] for other in found[1:]):
+            _, self._title, best, self._reader = found[0]
+            self._holder = weakref.ref(best) if type(best).__weakrefoffset__ else lambda: best
+
+    def _candidates(self, modules: list[ModuleType]) -> Iterator[tuple[str, object]]:
+        for module in modules:
+            file = os.path.basename(module.__file__ or "")
+            if self._name in (AUTO, file, file.removesuffix(".py")):
+                yield f"the globals of {file}", module
+            if self._name != AUTO and not callable(value := vars(module).get(self._name, callable)):
+                yield f"{self._name} in {file}", value
+        by_class: dict[type, list[object]] = {}
+        for value in gc.get_objects():
+            by_class.setdefault(type(value), []).append(value)
+        for kind, objects in by_class.items():
+            # An object of a class such as `Follower` is replaced when the role changes, so its owner is the holder.
+            if is_own_class(kind) and self._name in (AUTO, kind.__name__) and not role_called(kind.__name__):
+                yield from ((f"the {kind.__name__} object", value) for value in objects[:MOST_OF_A_CLASS])
+
+    def _locate(self, holder: object) -> None:
+        fields, reader = fields_in(holder), self._reader.locate(holder)
+        self._size = len(fields)
+        module = sys.modules.get(type(holder).__module__)
+        self._locks = [lock for value in (*fields.values(), *fields_in(module).values()) if (lock := _lock_in(value))]
+        meanings = {meaning: ".".join(path) for meaning, path in reader.meanings.items() if reader.is_raft}
+        SCHEDULER.calls.append(Located(self._title, meanings))
+
+
+def _lock_in(value: Any) -> Any:
+    """The plain lock behind a value; None if it is no kind of lock."""
+    if type(value) in (threading.Condition, asyncio.Condition):
+        return _lock_in(value._lock)
+    return value._block if type(value) is RLock else value if type(value) in (Lock, asyncio.Lock) else None
+
+
+def begin(launch: Launch) -> None:
+    if launch.holder:
+        earlier, watcher = SCHEDULER.at_each_rest, Watcher(launch.holder, launch.wanted)
+
+        def at_rest() -> None:
+            earlier()
+            watcher.look()
+
+        SCHEDULER.at_each_rest = at_rest

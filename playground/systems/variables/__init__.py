@@ -1,0 +1,5 @@
+"""Reads the variables of a user's server, whether that is a class, a Maelstrom program or a plain program.
+
+`names` is the table of what people call Raft's variables. `reader` finds them in live objects, and runs in the server's
+process. It passes on `copies`, which add up to a `reading`. `safety` checks Raft's guarantees on the readings.
+"""

@@ -1,0 +1,53 @@
+"""What people call the variables of Raft. Names are compared in their `normal` form, and an earlier one wins."""
+
+from __future__ import annotations
+
+import re
+from functools import lru_cache
+
+AUTO, NOWHERE = "auto", "none"
+"""In place of the name of the class, module or dict that has the variables: look for it, or read nothing."""
+
+TERM, ROLE, VOTE, LOG, COMMIT, APPLIED = "term", "role", "vote", "log", "commit index", "last applied"
+BASE, VOTES = "snapshot index", "votes"
+NAMES = {
+    TERM: ("currentterm", "term", "curterm", "currterm", "termnumber", "termnum", "termid", "electionterm"),
+    ROLE: ("role", "currentrole", "state", "currentstate", "status", "type", "mode", "isleader", "leading", "leader"),
+    VOTE: ("votedfor", "votefor", "votedforid", "votedfornode", "votedid", "votedto", "vote", "voted", "hasvoted"),
+    LOG: ("log", "logs", "logentries", "entries", "logtable", "loglist"),
+    COMMIT: (
+        "commitindex", "commitidx", "commitlength", "commitlen", "committedindex", "commitedindex", "lastcommitindex",
+        "lastcommittedindex", "commit", "committed", "lastcommitted",
+    ),
+    APPLIED: ("lastapplied", "lastappliedindex", "appliedindex", "applied"),
+    BASE: (
+        "base", "logbase", "baseindex", "snapshotindex", "lastincludedindex", "lastsnapshotindex", "snapshotlastindex",
+        "snapindex", "logoffset", "offset", "logstart", "firstindex", "startindex",
+    ),
+    VOTES: ("votes", "votesreceived", "votesgranted", "receivedvotes", "grantedvotes", "voters", "votecount"),
+    "next index": ("nextindex", "sentlength"),
+    "match index": ("matchindex", "ackedlength"),
+}  # fmt: skip
+"""By meaning. The last three are only shown."""
+ESSENTIAL = (TERM, ROLE, VOTE, LOG, COMMIT)
+
+LEADER, CANDIDATE, FOLLOWER = "leader", "candidate", "follower"
+ROLES = (LEADER, CANDIDATE, FOLLOWER, "precandidate")
+ROLE_WORD = "(role)"
+"""Stands among the names of the variables, for the role as one of `ROLES`."""
+
+BOOKKEEPING = re.compile(r"^(is|num)?(ack|commit|appl|replica|vote|count|status|state)|time|edat$")
+"""The fields of a log's entry that may differ between servers that have the same entry."""
+
+
+@lru_cache(maxsize=4_096)
+def normal(name: str) -> str:
+    """`_Node__current_term`, `currentTerm` and `my_current_term` all become `currentterm`."""
+    return re.sub(r"^(my|raft|node|server)(?=.)", "", name.rpartition("__")[2].replace("_", "").lower())
+
+
+@lru_cache(maxsize=4_096)
+def role_called(word: str) -> str:
+    """The role for a word such as `LEADER`, `STATE_LEADER` or `LeaderState`; empty for any other word."""
+    role = re.sub(r"state|role|status|[\W_]", "", normal(word))
+    return role if role in ROLES else ""

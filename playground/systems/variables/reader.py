@@ -1,0 +1,175 @@
+"""Finds a server's variables among live objects, and follows them.
+
+Reading must not change the run, so it runs none of the user's code: no property, no `__getattr__` and no `__eq__`.
+That is why this module asks for `type(value)`: `isinstance` would read the `__class__` of a proxy.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections import deque
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
+from enum import Enum
+from functools import lru_cache
+from types import MemberDescriptorType, ModuleType, SimpleNamespace
+from typing import Any
+
+from playground.io.python_sources import is_own
+from playground.systems.variables import names
+from playground.systems.variables.copies import LEFT_OUT, SCALARS, Copier, Fields
+from playground.systems.variables.names import LOG, NAMES, ROLE, ROLES, TERM, normal, role_called
+
+Path = tuple[str, ...]
+"""The attributes or keys that lead from the holder to a variable."""
+
+DEEPEST_PATH, DEEPEST_VALUE = 3, 8
+LARGEST_RECORD = 60
+"""A dict with more keys is data, and is not searched for variables."""
+MEANINGS = {name: (meaning, rank) for meaning, known in NAMES.items() for rank, name in enumerate(known)}
+NUMBERS = (TERM, names.COMMIT, names.APPLIED, names.BASE)
+INITIALS = {role[0]: role for role in ROLES}
+
+
+def is_own_module(module: object) -> bool:
+    return type(module) is ModuleType and is_own(vars(module).get("__file__") or "<built in>")
+
+
+@lru_cache(maxsize=4_096)
+def is_own_class(kind: type) -> bool:
+    return not issubclass(kind, Enum) and is_own_module(sys.modules.get(str(kind.__module__)))
+
+
+def fields_in(value: Any) -> Mapping[Any, Any]:
+    """What a dict, a module, a class or an object of the user's holds; nothing for any other value."""
+    kind: type = type(value)
+    if issubclass(kind, dict):
+        return value if kind is dict else dict(dict.items(value))
+    if kind in (ModuleType, SimpleNamespace, type):
+        return vars(value)  # type: ignore[no-any-return]
+    if not is_own_class(kind):
+        return {}
+    if kind.__dictoffset__:
+        return object.__getattribute__(value, "__dict__")  # type: ignore[no-any-return]
+    slots = {}
+    for name, slot in (item for base in kind.__mro__ for item in vars(base).items()):
+        if type(slot) is MemberDescriptorType:
+            with suppress(AttributeError):
+                slots[name] = slot.__get__(value)
+    return slots
+
+
+def role_constants(modules: Iterable[ModuleType]) -> dict[object, str]:
+    """The roles by their values, from lines such as `LEADER = 2` in these modules and in their classes."""
+    scopes: list[Mapping[str, Any]] = [vars(module) for module in modules]
+    scopes += [vars(kind) for scope in scopes for kind in scope.values() if type(kind) is type and is_own_class(kind)]
+    for scope in scopes:
+        roles = {
+            value: role for name, value in scope.items() if type(value) in (int, str) and (role := role_called(name))
+        }
+        if {names.LEADER, names.FOLLOWER} <= {*roles.values()} and len({*roles.values()}) == len(roles):
+            return roles
+    return {}
+
+
+class Reader:
+    """Follows the variables of one holder: Raft's, and those that are `wanted` by their exact names."""
+
+    def __init__(self, constants: Mapping[object, str], wanted: tuple[str, ...] = ()) -> None:
+        self._constants, self._wanted = constants, wanted
+        self.meanings: dict[str, Path] = {}
+        self.others: dict[str, Path] = {}
+        self._paths: dict[str, Path] = {}
+        """Both together, by their dotted names."""
+        self._copier = Copier(_as_data)
+
+    def locate(self, holder: object) -> Reader:
+        """Look for the variables that are still missing. The nearest of several wins. Returns itself."""
+        ranked = []
+        for path, value in _variables(holder):
+            if path[-1] in self._wanted:
+                self.others.setdefault(path[-1], path)
+            meaning, rank = MEANINGS.get(normal(path[-1]), ("", 0))
+            if meaning and self._fits(meaning, path[-1], value):
+                ranked.append((len(path), rank, meaning, path))
+        for _, _, meaning, path in sorted(ranked):
+            self.meanings.setdefault(meaning, path)
+        self._paths = {".".join(path): path for path in (*self.meanings.values(), *self.others.values())}
+        return self
+
+    def _fits(self, meaning: str, name: str, value: object) -> bool:
+        if meaning == ROLE:
+            return bool(self._role_in(name, value))
+        if meaning == LOG:
+            is_numbered = type(value) is dict and all(type(key) in SCALARS and str(key).isdigit() for key in value)
+            return is_numbered or issubclass(type(value), list | deque)
+        return type(value) is int if meaning in NUMBERS else not callable(value)
+
+    def _role_in(self, name: str, value: Any) -> str:
+        kind = type(value)
+        if "lead" in name.lower():
+            return "" if kind is not bool else names.LEADER if value else names.FOLLOWER
+        if kind is str:
+            return role_called(value) or self._constants.get(value) or INITIALS.get(value.lower(), "")
+        if kind is int:
+            return self._constants.get(value, "")
+        return role_called(value._name_ or "" if issubclass(kind, Enum) else kind.__name__)
+
+    @property
+    def is_raft(self) -> bool:
+        """A term and a role alone could belong to another algorithm, which may allow two leaders."""
+        found = self.meanings.keys()
+        return TERM in found and len(found & {*names.ESSENTIAL}) >= 3
+
+    def changes(self, holder: object) -> list[tuple[str, str]]:
+        """As `Copier.changes`, by dotted name. The role comes as `ROLE_WORD`, however the server writes it."""
+        values, top, role = {}, fields_in(holder), self.meanings.get(ROLE)
+        for name, path in self._paths.items():
+            fields = top
+            for step in path[:-1]:
+                fields = fields_in(fields.get(step))
+            if path[-1] in fields:
+                value = fields[path[-1]]
+                if path == role:
+                    values[names.ROLE_WORD] = self._role_in(path[-1], value)
+                if path != role or path[-1] in self.others:
+                    values[name] = value
+        return self._copier.changes(values)
+
+
+def _variables(holder: object) -> Iterator[tuple[Path, object]]:
+    """The holder's own variables, and then those of the objects and dicts in them."""
+    waiting, seen = deque[tuple[Path, object]]([((), holder)]), {id(holder)}
+    while waiting:
+        path, owner = waiting.popleft()
+        fields = fields_in(owner)
+        if type(owner) is dict and len(fields) > LARGEST_RECORD:
+            continue
+        for name, value in fields.items():
+            if type(name) is not str or name.startswith("__") or type(value) is ModuleType or callable(value):
+                continue
+            yield (*path, name), value
+            if len(path) + 1 < DEEPEST_PATH and type(value) not in SCALARS and id(value) not in seen:
+                seen.add(id(value))
+                waiting.append(((*path, name), value))
+
+
+def _as_data(value: Any, outer: tuple[int, ...] = ()) -> Any:
+    """The value in built-in types, which are safe to copy. `outer` identifies the values that contain it."""
+    kind: Any = type(value)
+    if kind in SCALARS or kind is bytes or issubclass(kind, Enum):
+        return value
+    if len(outer) > DEEPEST_VALUE or id(value) in outer or callable(value) or kind is ModuleType:
+        return LEFT_OUT
+    outer = (*outer, id(value))
+    if issubclass(kind, dict):
+        return {_as_data(key, outer): _as_data(item, outer) for key, item in dict.items(value)}
+    for base in (list, tuple, set, frozenset, deque):
+        if issubclass(kind, base):
+            items = [_as_data(item, outer) for item in base.__iter__(value)]
+            return tuple.__new__(kind, items) if base is tuple and hasattr(kind, "_fields") else base(items)
+    if hasattr(kind, "ListFields"):  # A message of protobuf.
+        fields: Mapping[str, Any] = {field.name: getattr(value, field.name) for field in kind.DESCRIPTOR.fields}
+    else:
+        fields = fields_in(value)
+    return Fields(**{name: _as_data(item, outer) for name, item in fields.items()}) if fields else LEFT_OUT
