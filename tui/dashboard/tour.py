@@ -98,14 +98,14 @@ class Situation(NamedTuple):
         return running[0] if running[1:] else ""
 
     @property
-    def ring(self) -> str:
+    def growing(self) -> str:
         """The name of the service that takes in new nodes."""
         return next(name for name, display in self.run.log.displays.items() if "grow" in display.actions)
 
     @property
     def evicted(self) -> list[str]:
         """The items of `nodes` that the ring has removed because they were dead."""
-        return [name for name in self.nodes if name in getattr(self.run.session.state(self.ring), "evicted", ())]
+        return [name for name in self.nodes if name in getattr(self.run.session.state(self.growing), "evicted", ())]
 
     @property
     def has_leftovers(self) -> bool:
@@ -176,7 +176,7 @@ def _after_election(now: Situation) -> Words | None:
     names = listed(now.servers)
     if now.evicted:
         return Words(f"Watch the ring rebalance: the others take over the keys of {listed(now.evicted)}.", GROWING)
-    if now.run.monitor.status(now.ring).episode == "countdown":
+    if now.run.monitor.status(now.growing).episode == "countdown":
         text = f"The ring keeps hints for {names}, but removes a node that stays dead. Watch the countdown."
         return Words(text, GROWING, ("thing", "hints"))
     if now.old_leader in now.nodes and now.run.now - now.state.timeline.seat.since >= AT_LEAST:
@@ -458,7 +458,7 @@ class Tour:
         _, part, thing = self._words(run, "")
         services = {
             ELECTING: self._service,
-            GROWING: self._situation(run).ring,
+            GROWING: self._situation(run).growing,
             CONSUMED: next((consumer.service for consumer in consumers(run.session)), ""),
         }
         return Spotlight(services.get(part, ""), thing)

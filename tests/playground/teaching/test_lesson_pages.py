@@ -52,7 +52,13 @@ def test_a_typed_answer_is_called_right_or_wrong_and_an_empty_one_neither(tmp_pa
     ask = "```predict\nHow many?\nanswer {count(follower(raft))}\ntolerance 25%\n```\n```run\nkill n1\nwait 1ms\n```\n"
     file = tmp_path / "lesson.html"
     file.write_text(web_page(lesson(ask)), encoding="utf-8")
-    verdicts = {"4.9": "As you expected: 4", "<b>6": "Wrong. You answered: <b>6", "": "What happened: 4"}
+    verdicts = {
+        "4": "As you expected: 4",
+        "4.9": "Close: you said 4.9, and the answer is 4.",
+        "3": "Close: you said 3, and the answer is 4.",
+        "<b>6": "Wrong. You answered: <b>6",
+        "": "What happened: 4",
+    }
     with chromium(tmp_path / "profile") as browser:
         browser.open(file.as_uri(), 390, 800)
         browser.until(lambda: browser.texts(".player .timeline"))
