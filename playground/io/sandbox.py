@@ -25,7 +25,7 @@ SECONDS, MEMORY = 10, 512 * 2**20
 """The processor time and the bytes of one life of one server."""
 LIMITS: dict[int, int] = {}
 """As `setrlimit` takes them, without the processor time."""
-if sys.platform != "win32":
+if sys.platform != "win32" and sys.platform != "emscripten":  # The browser version imports the lists of events.
     from resource import RLIMIT_AS, RLIMIT_CORE, RLIMIT_CPU, RLIMIT_FSIZE, setrlimit
 
     LIMITS = {RLIMIT_AS: MEMORY, RLIMIT_FSIZE: 0, RLIMIT_CORE: 0}
