@@ -30,6 +30,7 @@ BENCHES = (
     "seeds.py",
     "hunting.py",
     "own_raft.py",
+    "own_cluster.py",
     "shrinking.py",
     "branching.py",
     "shares.py",

@@ -21,6 +21,8 @@ FASTEST = 100 * MS
 """The least pace. The dry run looks no more often."""
 WATCHED = 2_000
 """For so many turns a busy cluster is watched after it has recovered, but for at least one election timeout."""
+LONG_EVERY = 6
+"""A broken election or log shows at once, so only one seed in so many needs to wait for a lack of progress."""
 ELECTIONS = 4
 """A cluster may need so many times as long to recover as it has needed to start."""
 FIRST_EPHEMERAL = 32_768
@@ -89,6 +91,8 @@ def with_lasting_progress(plan: Plan, seen: ProgramObservations, has_properties:
     if setup.is_cluster:
         busy_time = seen.now - (seen.first_talk or 0)
         lasting = max(setup.pace, min(max(lasting, 2 * setup.warm_up), WATCHED * busy_time // max(1, seen.turns)))
+        if seen.first_election is not None:
+            plan = plan.demanding(long_every=LONG_EVERY)
         if (needed := ELECTIONS * setup.warm_up) > LEAST_PATIENCE:  # A program that polls its clock shows no timeouts.
             patience = write_duration(max(needed, ClientTimeouts.MOST_PATIENCE))
             plan = plan.demanding(patience=setup.promises.get("patience", patience))

@@ -72,6 +72,10 @@ class PeerSchedule:
         self._end = injector.chaos.start + injector.chaos.duration
         """Faults begin until then at least."""
         self._traffic = Traffic(self._servers, 2 * self._pace)
+        self._is_long = not hasattr(self._settings, "is_long") or self._settings.is_long(injector.seed)
+        """Other runs spend their time on more faults, and end each soon after the programs have reacted."""
+        self._longest_wait = 8 if self._is_long else 2
+        """In multiples of the pace."""
         self._may_forget = self._random.sometimes(FORGETFUL_RUNS)
         self._savers: set[str] = set()
         self._timeouts: set[int] = set()
@@ -91,13 +95,15 @@ class PeerSchedule:
         yield from self._wait_until(lambda: all(map(self._listens, joiners)), LONGEST)
         permitted = [aim for aim in injector.profile.targets if aim.kind in chaos.kinds]
         drawn = [aim for aim in permitted if random.sometimes(0.6)] or permitted
-        rounds = random.any(injector.profile.counts)
+        rounds = random.any(injector.profile.counts) * (1 if self._is_long else 2)
         while (rounds > 0 and not self._is_spent()) or injector.now < self._end:
             rounds -= 1
             yield from self._linger(self._time(1 / 50, 2))
             self._look_at_programs()
             victims = {aim: self._victims(aim) for aim in drawn}
             possible = [aim for aim in drawn if victims[aim] for _ in range(aim.weight)]
+            if rounds > 0 and not self._is_long:  # The crash of a program that cannot return ends the run.
+                possible = [aim for aim in possible if not _is_crash(aim) or self._may_return(victims[aim])]
             if not possible:
                 yield from injector.end()
                 continue
@@ -127,15 +133,16 @@ class PeerSchedule:
         choice = random.between(0, 7)
         if choice == 0:
             yield from injector.wait(self._time(1 / 8, 1))
-        elif choice <= 2 and (timeout := self._a_timeout()):
+        elif choice <= 2 and self._is_long and (timeout := self._a_timeout()):
             yield from injector.wait(timeout + timeout * random.between(0, 49) // 100 + self._time(1 / 8, 1))
         elif aim.hits == "servers" and aim.kind in ("lose", "slow-link"):
-            yield from self._linger(self._time(1, 8))
+            yield from self._linger(self._time(1, self._longest_wait))
         else:
-            limit = max(3 * self._pace, 2 * self._chaos.start, min(self._cheap_time(), LONGEST) if choice == 3 else 0)
+            rare_limit = min(self._cheap_time(), LONGEST) if choice == 3 and self._is_long else 0
+            limit = max(3 * self._pace, 2 * self._chaos.start, rare_limit)
             awaits_leader = bool(leaders) and random.sometimes(0.7)
             yield from self._wait_until(has_new_leader if awaits_leader else lambda: self._traffic.fresh > fresh, limit)
-            yield from self._linger(random.any((self._time(1 / 50, 1), self._time(1, 8))))
+            yield from self._linger(random.any((self._time(1 / 50, 1), self._time(1, self._longest_wait))))
 
     def _restart_between_rivals(self, voter: Names) -> Lines:
         """The others time out apart. The voter hears one half, restarts and hears the other: it must know its vote."""
@@ -166,8 +173,8 @@ class PeerSchedule:
 
     def _leaders(self) -> dict[str, str]:
         """By running program: the last term that it has said it leads."""
-        views = ((node, self._world.view(node, self._service)) for node in self._servers)
-        return {node: term for node, view in views if (term := getattr(view, "leads", ""))}
+        machines = ((node, self._world.machine(node, self._service)) for node in self._servers)
+        return {node: term for node, machine in machines if (term := getattr(machine, "leads", ""))}
 
     def _sees_new_leader(self) -> Callable[[], bool]:
         """A condition that holds once a program claims a term that it has not claimed until now."""
@@ -194,6 +201,8 @@ class PeerSchedule:
         }.get(aim.hits, ranked)
         if KINDS[aim.kind].hits != "server" or aim.kind == "isolate":
             return victims if len(ranked) > 1 or aim.hits != "servers" else ()  # A lone server is cut from its clients.
+        if _is_crash(aim) and aim.hits == "servers":
+            victims = tuple(node for node in victims if node not in self._chaos.spare)
         are_running = all(getattr(world.view(node, self._service), "role", "") == "running" for node in victims)
         if not are_running or any(world.node(node).paused for node in victims):
             return ()

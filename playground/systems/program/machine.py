@@ -135,6 +135,8 @@ class ProgramMachine(WallClock):
             self._set(START, self._launch.start + len(self._launch.after) * LONGEST_TURN)
         elif now < self._launch.start:
             self._set(START, self._launch.start - now)
+        elif self._launch.is_writer and now:  # Each value belongs to one gap, which its last life may have used.
+            self._set(START, self._launch.write_gap)
         elif self._launch.is_for_trio:
             self._start()
         else:  # Checkers are appointed after the first boot, and must see all of its output.
@@ -386,6 +388,12 @@ class ProgramMachine(WallClock):
         is_due = self._role == "running" or (self._crash_loop.is_suspected and START in self._timers)
         return is_due and self._process is None and not self._launch.is_writer
 
+    @property
+    def leads(self) -> str:
+        """As in its view, which takes far longer to make."""
+        claimed = self.activity.claims.own if self._role == "running" else ""
+        return claimed or (str(self.reading.term) if self.reading.leads else "")
+
     def waiting(self) -> tuple[str, ...]:
         """Where its threads and tasks wait, as in `server.py, line 5`."""
         return () if self._process is None else self._process.where()
@@ -411,10 +419,9 @@ class ProgramMachine(WallClock):
         ports = (*(f"tcp/{each}" for each in transport.backlogs), *(f"udp/{each}" for each in transport.mailboxes))
         if not launch.arguments:
             return ProgramView(self._role, self._network.count, ports)
-        leads, crashes = self.activity.claims.own if self._role == "running" else "", self.activity.crashes
-        leads = leads or (str(self.reading.term) if self.reading.leads else "")
+        crashes = self.activity.crashes
         script, crash = script_of(launch.arguments), crashes[-1] if crashes else ""
-        facts = self._role, self._network.count, ports, script, self.failure, leads, crash
+        facts = self._role, self._network.count, ports, script, self.failure, self.leads, crash
         if not launch.timeout:
             return ProgramView(*facts)
         ended = self._outcomes

@@ -119,7 +119,7 @@ class PromiseChecker:
     def lasting(self) -> int:
         """For how long progress has to go on (us); 0 if none is expected, or a check has already failed."""
         is_expected = not self._findings.sentences() and any(self._signs_owed(self._world.now + 1))
-        return self._settings.lasting if is_expected else 0
+        return self._settings.lasting if is_expected and self._settings.is_long(self._world.seed) else 0
 
     @property
     def longest_wait(self) -> int:

@@ -53,6 +53,8 @@ class PromiseSettings(Record, frozen=True, kw_only=True):
     lasting: Microseconds = 0
     """For how long progress must go on after it has returned. It then includes the answers to clients, and `patience`
     follows the programs' own timeouts too."""
+    long_every: int = 1
+    """Only one seed in so many, counted from 1, has the quiet ending of `lasting`, and the long faults of `peers`."""
     talking: Literal["", "some", "all"] = ""
     """Which of the programs that never end must keep talking, to another program or to a server."""
     patience: Microseconds = 0
@@ -68,6 +70,9 @@ class PromiseSettings(Record, frozen=True, kw_only=True):
     def holder(self) -> str:
         """As in `Launch`."""
         return "" if self.variables == NOWHERE else self.variables or (AUTO if self.raft else "")
+
+    def is_long(self, seed: int | str) -> bool:
+        return not str(seed).isdecimal() or (int(seed) - 1) % self.long_every == 0
 
 
 def check_promises(table: Table, settings: PromiseSettings) -> None:

@@ -1,0 +1,232 @@
+"""Programs are started, and get their writes, with what their author would type."""
+
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+import threading
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
+
+import pytest
+
+from playground.cli.main import _main
+from playground.own_code.failed_run import failure_of
+from playground.own_code.options import Options
+from playground.own_code.preparation import prepare
+from playground.own_code.programs.transcript import Transcript
+from playground.runs.run import Run
+from playground.runs.scenario import read_scenario
+from playground.systems.program import curl
+from playground.systems.program.start_line import StartLine, start_line
+
+PROMPTS = ("prompt_node.py 0", "prompt_node.py 1")
+STORES = ("store.py 7001", "store.py 7002")
+STORE = """
+import sys
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+class Handler(BaseHTTPRequestHandler):
+    def do_PUT(self):
+        print("stored", self.path, self.rfile.read(int(self.headers["Content-Length"])).decode())
+        self.send_response(200)
+        self.end_headers()
+
+HTTPServer(("localhost", int(sys.argv[1])), Handler).serve_forever(60)
+"""
+
+
+@pytest.fixture(autouse=True)
+def command(tmp_path, monkeypatch, capsys):
+    shutil.copytree(Path(__file__).parent / "terminals", tmp_path, dirs_exist_ok=True)
+    monkeypatch.chdir(tmp_path)
+    Path("store.py").write_text(STORE)
+
+    def run(*arguments):
+        return _main(["test", "--jobs", "1", "--seeds", "1", *arguments]), "".join(capsys.readouterr())
+
+    return run
+
+
+def scenario(source, settings, steps="wait 1s"):
+    Path("app.py").write_text(f"import asyncio, json, os, socket, sys, time\n{source}")
+    cluster = f"[cluster]\nnodes = 1\nservices = ['program']\n[cluster.program]\n{settings}"
+    return read_scenario(f"title = 't'\nsteps = '''{steps}'''\n{cluster}", "s", "s.toml")
+
+
+def printed(played, until=990_000):
+    transcript = Transcript()
+    Run.of(played, observers=(transcript.watch,)).play_to(until)
+    return [line for line in transcript.lines if line.by_program]
+
+
+@pytest.mark.parametrize(
+    ("line", "expected"),
+    [
+        ("ID=1 python3 -u node.py", StartLine(("node.py",), ("ID=1",), "", "python3")),
+        ("env A='b c' B= node.py x=1", StartLine(("node.py", "x=1"), ("A=b c", "B="))),
+        ("nohup node.py 1 > 1.log 2>&1 &", StartLine(("node.py", "1"))),
+        ("node.py <'my lines.txt' 1 >>log", StartLine(("node.py", "1"), (), "my lines.txt")),
+        ("node.py '<' \"a > b\" <id> '' '&'", StartLine(("node.py", "<", "a > b", "<id>", "", "&"))),
+        ("node.py \\\n  --id 1", StartLine(("node.py", "--id", "1"))),
+    ],
+)
+def test_a_start_line_is_read_as_a_shell_would_and_survives_saving(line, expected):
+    assert start_line(line) == expected
+    assert start_line(str(expected)) == expected._replace(interpreter="")
+
+
+@pytest.mark.parametrize(
+    ("arguments", "words"),
+    [
+        (["compose.yml"], 'not a Python program; give the line that starts each server, as in "ID=1'),
+        (["store.py <"], "the name of a file must follow <"),
+        (["store.py < missing.txt"], "missing.txt"),
+        (["ID=1"], "it names no script"),
+        ([*STORES, "--write", "set x 1"], "--write needs {value}"),
+        ([*STORES, "--write", "set x {value}"], "no program reads its input"),
+        ([*STORES, "--write", "curl https://localhost:7001/{value}"], "speaks only http://"),
+        ([*STORES, "--write", "curl localhost:7001 -F a={value}"], "unrecognized arguments: -F"),
+    ],
+)
+def test_what_cannot_be_typed_is_refused_in_one_sentence(command, arguments, words):
+    Path("compose.yml").write_text("services:\n  first:\n    build: .\n")
+    code, report = command(*arguments)
+    assert (code, words in report, len(report.splitlines())) == (2, True, 1), report
+
+
+def test_the_variables_of_a_start_line_win_and_its_file_ends_without_a_terminal():
+    Path("lib").mkdir()
+    Path("lib/part.py").write_text("")
+    Path("lines").write_text("a\nb\n")
+    settings = "program = 'PYTHONPATH=lib ID={node} app.py < lines'\nenv = ['ID=0']"
+    (line,) = printed(scenario("import part\nprint(os.environ['ID'], sys.stdin.read().split())", settings))
+    assert line.text == "n1 ['a', 'b']"
+
+
+READERS = {
+    "input": "while True: print(input())",
+    "add_reader": "loop = asyncio.new_event_loop()\nloop.add_reader(0, lambda: print(input()))\nloop.run_forever()",
+}
+
+
+@pytest.mark.parametrize("reader", READERS)
+def test_a_question_is_answered_at_once_and_then_lines_come_one_by_one(reader):
+    Path("lines").write_bytes(b"\xef\xbb\xbf7000\r\napple\r\npear")
+    source = f"door = socket.create_server(('', int(input())))\n{READERS[reader]}"
+    lines = printed(scenario(source, "program = 'app.py < lines'\ntyped = ['n1: set {key} {value}']"))
+    assert [line.at // 200_000 for line in lines] == [1, 2, 3, 4]
+    assert re.fullmatch(r"apple,pear,set k2 \d+,set k1 \d+", ",".join(line.text for line in lines))
+
+
+@pytest.mark.parametrize("ending", ["", "1 / 0", "time.sleep(99)"])
+def test_a_writer_is_run_again_with_a_new_value_however_it_ends(ending):
+    settings = "writers = ['c1']\nclient.c1 = {program = 'app.py {value}', timeout = '50ms'}"
+    played = scenario(f"print(sys.argv[1])\n{ending}", settings, "at 450ms restart c1\nwait 550ms")
+    values = [line.text for line in printed(played)]
+    assert len(values) == len({*values}) >= 4
+    assert failure_of(played, 1) is None
+
+
+@pytest.mark.slow
+def test_a_curl_line_for_one_server_reaches_each():
+    options = Options(programs=STORES, writes=("curl -X PUT localhost:7001/{key} -d {value}",))
+    lines = printed(prepare(options, "programs").scenario, 2_000_000)
+    assert {line.node for line in lines if re.fullmatch(r"stored /k\d \d+", line.text)} == {"store7001", "store7002"}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("arguments", "words"),
+    [
+        (PROMPTS, "prompt_node0 and prompt_node1 wait for input"),
+        (STORES, "the programs wait for requests"),
+        ((*STORES, "--write", "curl localhost:7001 -d {value}"), "no write works (HTTP 501"),
+    ],
+)
+def test_programs_that_get_no_work_get_no_faults_and_no_tick(command, arguments, words):
+    code, report = command(*arguments)
+    assert (code, words in report, "--write" in report, "seed" in report) == (3, True, True, False), report
+
+
+@pytest.mark.slow
+def test_a_pass_without_writes_says_how_to_send_some(command):
+    code, report = command("elect.py 0", "elect.py 1", "elect.py 2")
+    assert (code, "only elections were tested" in report, report.count("To change that: --write")) == (0, True, 1), (
+        report
+    )
+
+
+@pytest.mark.slow
+def test_members_that_join_start_in_turn_and_are_not_hit_before():
+    experiment = prepare(Options(programs=tuple(f"join_in_turn.py {number}" for number in range(3))), "programs")
+    assert len(experiment.scenario.spec.nodes) == 3
+    for seed in range(1, 7):
+        transcript = Transcript()
+        run = Run.of(experiment.scenario, seed, observers=(transcript.watch,)).play()
+        assert [line.text for line in transcript.lines[:3]] == [f"member {number} has joined" for number in range(3)]
+        assert transcript.lines[2].at <= run.recording.interventions[0].at
+
+
+TORN = """if os.path.exists("state"):
+    {}
+with open("state", "w") as file:
+    time.sleep(0.2)
+    file.write("1")
+time.sleep(99)"""
+
+
+def test_a_supervisor_cannot_help_a_program_whose_file_is_torn():
+    settings, steps = "program = 'app.py'\nrestart = '1s'", "at 300ms restart n1\nat 400ms restart n1\nwait 100ms"
+    failure = failure_of(scenario(TORN.format("json.load(open('state'))"), settings, steps), 1)
+    assert failure.check.findings[0].sentence.endswith("(app.py, line 3), again after each restart")
+    assert failure.background.pitfalls[0].fact.endswith("state, which it had written without fsync (app.py, line 4)")
+    needs_a_peer = "open('state').read() or socket.create_connection(('c1', 80))"
+    assert failure_of(scenario(TORN.format(needs_a_peer), settings, f"{steps}\nwait 5s"), 1) is None
+
+
+@pytest.mark.slow
+def test_only_some_seeds_of_a_raft_have_a_quiet_ending():
+    played = prepare(Options(programs=("raft.py 0", "raft.py 1", "raft.py 2")), "programs").scenario
+    runs = [Run.of(played, seed).play() for seed in (1, 2)]
+    long, short = (run.recording.until - run.recording_before_settling.until for run in runs)
+    assert long > 10_000_000
+    assert short < 3_000_000
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not shutil.which("curl"), reason="curl is not installed")
+@pytest.mark.parametrize(
+    "line",
+    [
+        "URL/set?k=1",
+        """-sXPUT URL/k -H 'content-type: application/json' -d '{"v": "é"}'""",
+        "-d a=1 --data-urlencode 'b=x&y' --url URL",
+        "-G -d a=1 URL/set?b=2",
+        "-L -d a=1 URL/302",
+        "-L -d a=1 URL/307",
+        "-X POST URL/302",
+    ],
+)
+def test_the_simulated_curl_sends_what_the_real_one_does(line, monkeypatch):
+    requests = []
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self):
+            body = self.rfile.read(int(self.headers["Content-Length"] or 0))
+            requests.append((self.command, self.path, self.headers["Content-Type"], body))
+            self.send_response(int(self.path[1:]) if self.path[1:].isdigit() else 200)
+            self.send_header("Location", "/leader")
+            self.end_headers()
+
+        do_PUT = do_POST = do_GET
+
+    with HTTPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        words = ["curl", *shlex.split(line.replace("URL", f"127.0.0.1:{server.server_port}"))]
+        subprocess.run([*words, "--noproxy", "*"], check=True, capture_output=True)
+        real, requests[:] = requests[:], []
+        monkeypatch.setattr(sys, "argv", words)
+        assert (curl.main(), requests) == (None, real)
+        server.shutdown()
