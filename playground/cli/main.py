@@ -283,7 +283,10 @@ def open_run(run: str, why: bool, check: str) -> int:
 
 
 @app.command()
-@click.argument("scenario", required=False, metavar="[NAME|FILE]")
+@click.argument("scenario", required=False, metavar="[NAME|FILE|PROGRAM]")
+@click.argument("programs", nargs=-1, metavar="[PROGRAM]...")
+@click.option("--write", "writes", multiple=True, metavar="TEMPLATE", help="For programs: send writes, as in test.")
+@click.option("--variables", default="", metavar="NAME", help="For programs: what has a server's state, as in test.")
 @one_seed
 @settings_option
 @click.option("--speed", type=float, help="Simulated seconds per real second; 0.005 is slow enough to watch messages.")
@@ -298,12 +301,22 @@ def play(
     glyphs: str | None,
     from_zero: bool,
     settings: tuple[str, ...] = (),
+    programs: tuple[str, ...] = (),
+    writes: tuple[str, ...] = (),
+    variables: str = "",
 ) -> int:
     """Watch a cluster in a terminal UI, and inject faults by hand.
 
     NAME is a scenario from `playground list`, or a system such as kafka for its first scenario. Without one, five
-    systems run side by side, and the screen opens when each has answered a client.
+    systems run side by side, and the screen opens when each has answered a client. To watch a cluster of your own,
+    give the start line of each server: playground play "raft.py 0" "raft.py 1" "raft.py 2".
     """
+    if scenario and programs:
+        from playground.cli.handlers.screen import show_programs
+
+        return show_programs((scenario, *programs), writes, variables, seed, speed, glyphs, settings)
+    if writes or variables:
+        raise click.UsageError('--write and --variables need the start lines of servers, as in "raft.py 0" "raft.py 1"')
     return open_screen(scenario, seed, speed, glyphs, from_zero, settings=settings)
 
 

@@ -121,6 +121,8 @@ Its first group names the record, the lock or the term.
 @click.option("--released", metavar=PATTERN, help="Says that it no longer does.")
 @click.option("--leader", metavar=PATTERN, help="Says that the program leads a term, so no other may.")
 @click.option("--variables", metavar="NAME", help="The class, module or global dict with a server's state, or none.")
+@click.option("--rules", metavar="FILE", help="Python functions marked @always, which must hold for those variables.")
+@click.option("--applied", metavar=PATTERN, help="Has an index and a value, which must be the same on all servers.")
 @click.option("--never", multiple=True, metavar=PATTERN, help="Must not be printed.")
 @click.option("--eventually", multiple=True, metavar=PATTERN, help="Must be printed in every run.")
 @click.option("--sometimes", multiple=True, metavar=PATTERN, help="Must be printed in some run.")

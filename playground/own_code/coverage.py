@@ -35,6 +35,7 @@ OF_DATA = {
     "own": "answers that fit your model",
     "linearizable": "linearizability",
     "same-commits": "no committed entry lost or changed",
+    "same-applied": "the same value applied at each index",
     "same-store": "equal stores",
     "at-least-once": "no lost record",
     "at-most-once": "no duplicate record",

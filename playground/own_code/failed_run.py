@@ -15,6 +15,7 @@ from playground.checks.verdict import CheckResult
 from playground.io.deadline import TimeIsUp, deadline, part_way
 from playground.io.errors import BadInput
 from playground.io.run_limits import OVER_LIMIT
+from playground.own_code.programs.trace import Happening, Trace
 from playground.own_code.programs.transcript import Printed, Transcript
 from playground.runs.lives import Lives
 from playground.runs.results.run_result import STEPS, RunResult
@@ -28,6 +29,7 @@ from playground.session.recording import Intervention, Recording
 from playground.session.spec import Spec
 from playground.systems.program.activity import Activity
 from playground.systems.program.pitfalls import torn_files
+from playground.systems.program.process import traced
 
 TIME_LIMIT = "The time limit"
 
@@ -73,6 +75,11 @@ class FailedRun(NamedTuple):
     """The run with its settle phase."""
     restarted: tuple[str, ...] = ()
     """The nodes that have booted again before the violation."""
+    happenings: tuple[Happening, ...] = ()
+
+    def has_led_to_it(self, at: int) -> bool:
+        """Whether what happens at this instant can be a cause. A `lasting` violation is dated by its beginning."""
+        return all(found.at is None or found.lasting or at <= found.at for found in self.check.violations[:1])
 
     @property
     def faults(self) -> list[Fault]:
@@ -92,9 +99,11 @@ def _played(source: Scenario | Recording, seed: int | str, cause: str, expect: E
         if type(seen) is Turn and type(seen.event) is Started and seen.at:
             boots.append(seen)
 
-    with Run.guarded(source, seed, observers=(transcript.watch, note_boot), settle=expect.settle) as running:
+    with traced(), Run.guarded(source, seed, observers=(transcript.watch, note_boot), settle=expect.settle) as running:
         lives = Lives[Activity](running.session.world, PROGRAM)
         running.session.world.add_observer(Watch(lives.observe, PROGRAM))
+        trace = Trace(running.session.world, running.session.spec.nodes)
+        running.session.world.add_observer(Watch(trace.observe, PROGRAM))
         running.play()
         if isinstance(source, Recording):
             running.finish()
@@ -107,7 +116,7 @@ def _played(source: Scenario | Recording, seed: int | str, cause: str, expect: E
     at = next((finding.at for finding in failed[0].findings if not finding.lasting), None)
     restarted = tuple(dict.fromkeys(boot.node for boot in boots if at is None or boot.at <= at))
     found = FailedRun(run, expect, failed[0], transcript.lines, result, settings, _background(lives, run.spec))
-    return found._replace(whole=running.recording, restarted=restarted)
+    return found._replace(whole=running.recording, restarted=restarted, happenings=tuple(trace.happenings))
 
 
 def _background(lives: Lives[Activity], spec: Spec) -> Background:

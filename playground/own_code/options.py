@@ -82,6 +82,8 @@ class Options(Struct, frozen=True, kw_only=True):
     released: str = ""
     leader: str = ""
     variables: str = ""
+    rules: str = ""
+    applied: str = ""
     never: tuple[str, ...] = ()
     eventually: tuple[str, ...] = ()
     sometimes: tuple[str, ...] = ()

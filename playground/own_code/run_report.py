@@ -7,6 +7,7 @@ import re
 import sysconfig
 from collections.abc import Iterator, Sequence
 from functools import reduce
+from itertools import groupby
 from typing import NamedTuple
 
 from algorithms.machine import counted
@@ -19,6 +20,7 @@ from playground.io.release import PACKAGES
 from playground.io.wording import listed
 from playground.own_code.failed_run import FailedRun, Fault
 from playground.own_code.programs.setup import LOSSES
+from playground.own_code.programs.trace import decisive
 from playground.own_code.programs.transcript import Printed
 from playground.own_code.sweep import DEADLINES, SeedSweep
 from playground.session.plugin.catalogue import PROGRAM
@@ -33,6 +35,8 @@ MOST_SWITCHES = 3
 LONGEST_TRACEBACK = 40
 LONGEST_LINE = 200
 FRAME = re.compile(r'[ |]+File "(.+)", line [0-9]+, in ')
+ACCESS_LINE = re.compile(r'[A-Z]+ \S+ HTTP/1\.[01]\S*" [1-4][0-9][0-9]\b')
+"""What web servers log for each request. The trace shows the requests that matter."""
 LIBRARIES = (sysconfig.get_path("stdlib"), os.path.join(PACKAGES, "playground", ""))
 
 
@@ -54,7 +58,7 @@ class Moment(NamedTuple):
 
 def run_rows(first: FailedRun, smallest: FailedRun, questions: Sequence[Row] = ()) -> Iterator[Row]:
     """`questions` are about the choices of the plan that the failure may be due to."""
-    check, faults = smallest.check, smallest.faults
+    check, faults = smallest.check, [fault for fault in smallest.faults if smallest.has_led_to_it(fault.begin.at)]
     finding = check.violations[0] if check.violations else None
     verb = "breaks" if check.verdict == "fail" else "leaves undecided"
     yield Row(
@@ -78,7 +82,7 @@ def run_rows(first: FailedRun, smallest: FailedRun, questions: Sequence[Row] = (
         yield Row(f"The seed has varied these settings: {' '.join(smallest.settings)}")
     yield from _loss_rows(smallest)
     yield from _crash_rows(smallest)
-    if smallest.lines:
+    if smallest.lines or smallest.happenings:
         yield Row("")
         yield Row("What happened:", "heading")
         yield from _timeline(smallest)
@@ -117,7 +121,7 @@ def _proof_rows(failure: FailedRun) -> Iterator[Row]:
 
 
 def _forgetting_rows(failure: FailedRun) -> Iterator[Row]:
-    if failure.check.name not in (LINEARIZABLE, "one-leader", *OF_LOGS) or not failure.check.findings:
+    if failure.check.name not in (LINEARIZABLE, "one-leader", "same-applied", *OF_LOGS) or not failure.check.findings:
         return
     if forgetful := [node for node in failure.background.forgetful if node in failure.restarted]:
         options = " ".join(f"--spare {node}" for node in failure.run.spec.nodes)
@@ -176,18 +180,22 @@ def _timeline(failure: FailedRun) -> Iterator[Row]:
     shown |= {near for place in shown for near in range(place - BEFORE, place + AFTER + 1)}
     shown |= _tracebacks(moments) | _mentions(moments) | _claims(moments, failure)
     shown |= {place for place, moment in enumerate(moments) if moment.text in failure.background.switches}
-    width, skipped = max(len(moment.node) for moment in moments), 0
-    for place, (at, node, text, style) in enumerate(moments):
-        is_between_shown = place - 1 in shown and place + 1 in shown  # "1 line left out" would save nothing.
-        if place not in shown and not is_between_shown:
-            skipped += 1
-            continue
-        if skipped:
-            yield Row(f"  {'':9}  ({counted(skipped, 'line')} left out)", "faint")
-        skipped = 0
-        yield Row(f"  {_seconds(at)}  {node:<{width}}  {visible(brief(text, LONGEST_LINE))}", style)
-    if skipped:
-        yield Row(f"  {'':9}  ({counted(skipped, 'line')} left out)", "faint")
+    shown |= {place + 1 for place in shown if place + 2 in shown}  # "1 line left out" would save nothing.
+    rows = _inside(failure)
+    for is_shown, group in groupby(enumerate(moments), lambda placed: placed[0] in shown):
+        part = [moment for _, moment in group]
+        rows += part if is_shown else [Moment(part[0].at, "", f"({counted(len(part), 'line')} left out)", "faint")]
+    width = max((len(moment.node) for moment in (*moments, *rows)), default=0)
+    for at, node, text, style in sorted(rows, key=lambda moment: moment.at):
+        start = f"{_seconds(at)}  {node:<{width}}" if node else " " * len(_seconds(0))
+        yield Row(f"  {start}  {visible(brief(text.expandtabs(4), LONGEST_LINE))}", style)
+
+
+def _inside(failure: FailedRun) -> list[Moment]:
+    """The messages and the changes of variables that are most likely to explain the violation."""
+    proofs = {(lead.at, lead.node) for finding in failure.check.findings[:1] for lead in finding.leads}
+    earlier = [happening for happening in failure.happenings if failure.has_led_to_it(happening.at)]
+    return [Moment(happening.at, happening.node, happening.text) for happening in decisive(earlier, proofs)]
 
 
 def _claims(moments: list[Moment], failure: FailedRun) -> set[int]:
@@ -201,13 +209,18 @@ def _claims(moments: list[Moment], failure: FailedRun) -> set[int]:
 
 def _moments(failure: FailedRun) -> list[Moment]:
     """Output, faults and the violation by time. A fault or a violation comes after the output of its instant."""
-    moments = [Moment(line.at, line.node, line.text) for line in _without_library_frames(_with_few_switches(failure))]
+    lines = _without_library_frames(_with_few_switches(failure))
+    moments = [Moment(line.at, line.node, line.text) for line in lines if not ACCESS_LINE.search(line.text)]
     commands = (command for fault in failure.faults for command in fault if command is not None)
     moments += (Moment(command.at, "fault", _short(command, failure), "fault") for command in commands)
     for finding in failure.check.violations[:1]:
-        at = max(moment.at for moment in moments) if finding.at is None else finding.at
+        at = (
+            max((moment.at for moment in (*moments, *failure.happenings)), default=0)
+            if finding.at is None
+            else finding.at
+        )
         moments.append(Moment(at, "✗", finding.sentence, "failure"))
-    return sorted(moments, key=lambda moment: moment.at)
+    return sorted((moment for moment in moments if failure.has_led_to_it(moment.at)), key=lambda moment: moment.at)
 
 
 def _with_few_switches(failure: FailedRun) -> list[Printed]:

@@ -6,6 +6,7 @@ import sys
 from collections.abc import Sequence
 
 from playground.io.errors import BadInput
+from playground.io.escaping import brief
 from playground.io.terminal import is_served, tell
 from playground.runs.scenario import Scenario, built_in, load
 from playground.session.own_code import OPTIONS, is_hosted
@@ -51,6 +52,33 @@ def show_cluster(
     if loaded and scenario and (spec := _cluster_to_watch(scenario, loaded)):
         return show(spec, seed, speed, glyphs=glyphs, from_zero=from_zero, settings=settings)
     return show(None, seed, speed, loaded, None, glyphs, from_zero, coach=coach, settings=settings)
+
+
+def show_programs(
+    lines: tuple[str, ...],
+    writes: tuple[str, ...],
+    variables: str,
+    seed: int | None,
+    speed: float | None,
+    glyphs: str | None,
+    settings: Sequence[str],
+) -> int:
+    """Show the cluster that `playground test` would test, from its start. The faults are the user's to cause."""
+    from playground.own_code.options import Options
+    from playground.own_code.preparation import prepare
+    from playground.own_code.sources import kind_of
+
+    if lines[0] in built_in() or lines[0].endswith((".toml", ".chaos")):
+        raise BadInput(f'a scenario is played alone; leave out "{brief(lines[1])}"')
+    options = Options(programs=lines, writes=writes, variables=variables)
+    kind = kind_of(options)
+    _needs_terminal("playground test")
+    announce()
+    scenario = prepare(options, kind).scenario
+    _try(scenario, settings)
+    from tui.app import play as show
+
+    return show(scenario.spec, 1 if seed is None else seed, speed, glyphs=glyphs, from_zero=True, settings=settings)
 
 
 def _cluster_to_watch(name: str, scenario: Scenario) -> Spec | None:

@@ -14,7 +14,7 @@ from playground.systems.variables.safety import Step
 
 STEADY = 4
 """A program that was heard so often, and until the end, is expected to go on."""
-PATTERNS = ("acknowledged", "processed", "acquired")
+PATTERNS = ("acknowledged", "processed", "acquired", "applied")
 """They must match without faults. A leader may release its lock only after one."""
 CALL = "promise: "
 """Begins the line that a call of `cluster_playground.promises` prints."""

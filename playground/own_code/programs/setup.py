@@ -57,7 +57,7 @@ LOSSES = ("lost-write",)
 RESTART = 1 * SECOND
 PROMISES = (
     "acknowledged", "processed", "exactly_once", "in_order", "acquired", "released", "never", "eventually", "sometimes",
-    "progress", "patience", "leader", "variables",
+    "progress", "patience", "leader", "variables", "rules", "applied",
 )  # fmt: skip
 """The settings of the programs' service that a user can state."""
 TEST = "test"
@@ -215,6 +215,7 @@ def setup_of(options: Options) -> Setup:
     if duration is not None and duration < MS:
         raise BadInput(f"--duration takes a time such as 10s, not {brief(options.duration)}")
     same = ("scenario", "services", "nodes", "topics", "input", "env", "restart", "allow", "spare", "lossy")
+    options = replace(options, rules=options.rules and shlex.quote(options.rules))
     setup = Setup(
         programs=tuple(map(_command_line, options.programs)),
         servers=tuple(map(_command_line, options.servers)),

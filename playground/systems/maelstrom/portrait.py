@@ -15,19 +15,19 @@ from typing import Any, NamedTuple
 from algorithms.maelstrom.protocol import WORKLOADS
 from playground.io.escaping import visible
 from playground.systems.maelstrom.search.values import Writer, text
+from playground.systems.variables import names as raft
+from playground.systems.variables.names import NAMES, normal
 
 TAIL = 70
 """Entries at the end of a log. The widest screen shows fewer."""
 REQUESTS = frozenset(kind for requests in WORKLOADS.values() for kind in requests)
 
-# Names are compared in lower case and without underscores. An earlier one wins.
-TERM = ("term", "currentterm", "t", "epoch", "view", "ballot")
-INDEX = ("index", "idx")
-COMMIT = ("commitindex", "commit", "commitidx", "commitlength", "committed", "lastcommitted", "lastapplied")
-BASE = ("base", "logbase", "baseindex", "snapshotindex", "lastincludedindex", "logoffset", "offset", "logstart")
-VOTES = ("votes", "votesreceived", "votesgranted", "receivedvotes", "grantedvotes", "voters", "votecount")
-VOTED_FOR = ("votedfor", "vote")
+# A picture may guess more boldly than a check, so it knows a few more names.
+TERM = (*NAMES[raft.TERM], "t", "epoch", "view", "ballot")
 PHASE = ("role", "state", "phase", "status", "mode")
+COMMIT = (*NAMES[raft.COMMIT], *NAMES[raft.APPLIED])
+BASE, VOTES, VOTED_FOR = NAMES[raft.BASE], NAMES[raft.VOTES], NAMES[raft.VOTE]
+INDEX = ("index", "idx")
 
 
 class LogEntry(NamedTuple):
@@ -80,7 +80,7 @@ class _AsTold(Writer):
 def portrait_of(attributes: Mapping[str, Any], workload: str, are_told: bool = False) -> Portrait:
     """A bounded copy, which later turns do not change."""
     writer = (_AsTold if are_told else Writer)(WORKLOADS.get(workload, {}), shows_keys=True)
-    name = next((name for name in attributes if _normal(name) == "log"), "")
+    name = _named({name: name for name in attributes}, NAMES[raft.LOG])
     plain = {other: writer.plain(value) for other, value in attributes.items() if other != name}
     log = _log(attributes[name], plain, writer) if name else None
     if name and log is None:
@@ -90,13 +90,9 @@ def portrait_of(attributes: Mapping[str, Any], workload: str, are_told: bool = F
     return Portrait(values, log, _votes(_named(plain, VOTES)), text(_named(plain, VOTED_FOR)), phase.lower())
 
 
-def _normal(name: str) -> str:
-    return name.replace("_", "").lower()
-
-
 def _named(fields: Mapping[str, Any], names: Sequence[str], kind: type | None = None) -> Any:
     """The value with the first of these names, if any. With a `kind`, values of other types do not count."""
-    known = {_normal(name): value for name, value in fields.items() if kind in (None, type(value))}
+    known = {normal(name): value for name, value in fields.items() if kind in (None, type(value))}
     return next((known[name] for name in names if name in known), None)
 
 
@@ -139,7 +135,7 @@ def _entry(entry: Any, place: int | None, writer: Writer) -> LogEntry:
     """An entry is called after the client's request in it, if there is one."""
     if isinstance(entry, dict):
         term = _named(entry, TERM, int)
-        parts = [writer.request(entry), *(part for name, part in entry.items() if _normal(name) not in (*TERM, *INDEX))]
+        parts = [writer.request(entry), *(part for name, part in entry.items() if normal(name) not in (*TERM, *INDEX))]
     elif isinstance(entry, list):
         term = None if place is None else entry[place]
         parts = [part for at, part in enumerate(entry) if at != place]

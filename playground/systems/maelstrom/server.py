@@ -219,6 +219,7 @@ class Server:
         """The attributes that the referee has yet to hear of."""
         self._has_followed = False
         """Whether it has reported another role than leader."""
+        self._reports_itself = False
         self._epochs_told = 0
         self._poll = MS
         self._second = self._lines_in_second = self._received = self._sent = 0
@@ -310,8 +311,8 @@ class Server:
 
     def _apply_rules(self, now: int) -> None:
         lives, changed, self._changed = self.lives, self._changed, set()
-        violations = lives.shared.referee.after_turn(lives.name, self._copies, changed, now, lives.boots - 1)
-        lives.offences += map(Offence.of, violations)
+        lives.shared.referee.take(lives.name, self._copies, changed, now, lives.boots - 1)
+        lives.offences += map(Offence.of, lives.shared.referee.apply(lives.name))
 
     # ------------------------------------------------------------ the handshake
 
@@ -459,6 +460,10 @@ class Server:
             self._greeted(body)
 
     def _take_status(self, status: Status) -> None:
+        if self._settings.mode == "virtual-time":  # What a program says of itself overrides what we read in it.
+            self._reports_itself |= not status.is_inferred
+            if status.is_inferred and self._reports_itself:
+                return
         self._has_followed |= status.role not in ("", "leader")
         if status.is_inferred and status.role == "leader" and status.term is not None and not self._is_elected():
             status = msgspec.structs.replace(status, term=None)  # Only leaders with a term are compared.

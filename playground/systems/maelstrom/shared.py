@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 from algorithms.machine import Record
+from playground.systems.maelstrom.rules.declared import declared_in
 from playground.systems.maelstrom.rules.referee import Referee
+from playground.systems.maelstrom.rules.rulebook import rulebook
 from playground.systems.maelstrom.settings import MaelstromSettings
 
 
@@ -17,7 +21,7 @@ class Shared:
     def __init__(self, settings: MaelstromSettings, nodes: tuple[str, ...]) -> None:
         self.epochs = [nodes]
         """The members of each epoch so far."""
-        self.referee = Referee(settings, self.epochs)
+        self.referee = Referee(declared_in(settings), partial(rulebook, settings), self.epochs)
 
     @property
     def members(self) -> tuple[str, ...]:

@@ -19,8 +19,6 @@ from playground.status.state import Leader, Member, ServiceState
 from playground.status.story import Narrator
 from playground.status.values import Health, Status
 from playground.status.words import lasting
-from playground.systems.maelstrom.guests.attributes import attributes_of
-from playground.systems.maelstrom.guests.python_class import ClassGuest
 from playground.systems.maelstrom.portrait import REQUESTS, LogTail, Portrait, portrait_of
 from playground.systems.maelstrom.server import DIES, LEADS, REPORTS, RESIGNS, Server
 from playground.systems.variables.copies import value_of
@@ -38,10 +36,9 @@ def title_of(node: str) -> str:
 
 
 def portrait_of_server(server: Server) -> Portrait:
-    """It is empty for a program, and in a recording that has no attributes."""
-    if isinstance(server.guest, ClassGuest):  # A copy of a long log would take longer than a frame.
-        attributes = attributes_of(server.guest.subject())
-    else:
+    """It is empty for a program that is no Raft, and in a recording that has no attributes."""
+    attributes = server.guest.variables() if server.guest else {}  # Copying a long log takes longer than a frame.
+    if not attributes:
         attributes = {name: value_of(copy) for name, copy in server.attributes().items()}
     return portrait_of(attributes, server.lives.setup.settings.workload)
 

@@ -66,6 +66,8 @@ class Activity:
         self.writes = 0
         """The writes that were typed at its prompt, or whose command has ended well."""
         self.write_failure = ""
+        self.protobufs: dict[bytes, str] = {}
+        """In a run that is traced: the fields of its messages for gRPC, by their bytes."""
         self.tracebacks = Tracebacks()
         self.claims = Claims(leader)
 

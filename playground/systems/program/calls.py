@@ -92,6 +92,8 @@ class Launch(NamedTuple):
     """What has the variables that the program reports, as in the setting `variables`; empty if it reports none."""
     wanted: tuple[str, ...] = ()
     """The names of the variables that it reports besides Raft's."""
+    is_traced: bool = False
+    """Whether it reports each `Protobuf`."""
 
     @property
     def has_terminal(self) -> bool:
@@ -353,18 +355,20 @@ class Switched(Message):
         return f"thread switch {where} of {self.file}: {self.thread} is interrupted"
 
 
-class Located(Message):
-    """Where the program's variables are, as in `variables.reading`."""
+class Variables(Message):
+    """The arguments of `variables.reading.Reading.after`."""
 
     holder: str
     meanings: dict[str, str]
-
-
-class Changed(Message):
-    """The variables that have changed, for `Reading.after`."""
-
-    copies: list[tuple[str, str]]
+    changes: list[tuple[str, str]]
     is_midway: bool
+
+
+class Protobuf(Message):
+    """The program has serialized a message for gRPC, whose fields are `text`."""
+
+    body: bytes
+    text: str
 
 
 class Redirected(Message):
@@ -502,7 +506,7 @@ class Typed(Message):
 
 Both = Bytes | End | Room | Packet | Sync | Piped
 Report = Print | Imported | Offer | Reply | Exit | Raised | Timeout | Unread | Waiting | PassedOver | Prompt | Refuse
-Incident = Located | Changed | Reading | Opened | Switched | Redirected | StillInUse
+Incident = Variables | Protobuf | Reading | Opened | Switched | Redirected | StillInUse
 Call = Both | Incident | Port | Hidden | Used | Connect | Close | SetKeepAlive | Store | StoodIn | Report
 News = (
     Both | Accepted | Connected | Broken | Host | Neighbours | TimeWait | Request | Terminated | Where | Debug | Typed

@@ -15,6 +15,7 @@ from playground.io.tables import Table
 from playground.session.plugin.registry import system_of
 from playground.session.spec import ClientSpec
 from playground.systems.program.calls import NEXT_TERMINAL, Launch
+from playground.systems.program.checks.rules import rules_in
 from playground.systems.program.settings import ClientSettings, ServerSettings, is_module_or_command, programs, scripts
 from playground.systems.program.start_line import CURL, start_line
 
@@ -123,7 +124,8 @@ def situated(launch: Launch, service: ServiceSpec, spec: Spec, seed: str) -> Lau
         ports_of_clients=_ports_of_clients(spec, ports),
         servers_have_programs=bool(settings.program or settings.on),
         edition=settings.runtime_edition,
-        holder=settings.holder,
+        holder="" if launch.is_writer else settings.holder,
+        wanted=tuple(sorted(rules_in(settings.rules_path).named)) if settings.rules else (),
     )
 
 

@@ -313,10 +313,10 @@ class ProgramMachine(WallClock):
 
     def _note(self, call: calls.Call) -> None:
         match call:
-            case calls.Located(holder, meanings):
-                self.reading = self.reading._replace(holder=holder, meanings=meanings)
-            case calls.Changed(copies, is_midway) if self._process is not None:
-                self.reading = self.reading.after(copies, is_midway)
+            case calls.Variables() if self._process is not None:
+                self.reading = self.reading.after(*astuple(call))
+            case calls.Protobuf(body, text):
+                self.activity.protobufs[body] = text
             case calls.Imported(library):
                 self.activity.imported.append(library)
             case calls.StoodIn(library):

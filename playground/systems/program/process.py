@@ -8,6 +8,9 @@ from __future__ import annotations
 
 import os
 import shlex
+from collections.abc import Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
 from typing import Any
 
 from nodes.world import Unsimulable
@@ -49,6 +52,17 @@ of each run that shrinks the failure would spin for seconds."""
 
 _loops: dict[object, dict[object, str]] = {}
 """By program, and by the calls that were under way when it exceeded a limit: the failure."""
+_IS_TRACED = ContextVar("is_traced", default=False)
+
+
+@contextmanager
+def traced() -> Iterator[None]:
+    """Programs that start in this block describe their protobufs. That takes time, and does not change their run."""
+    token = _IS_TRACED.set(True)
+    try:
+        yield
+    finally:
+        _IS_TRACED.reset(token)
 
 
 class Refused(BadInput, Unsimulable):
@@ -141,6 +155,7 @@ class Process:
 
     def start(self, launch: Launch) -> fresh.Child:
         """A new real process that has been asked all questions so far."""
+        launch = launch._replace(is_traced=_IS_TRACED.get())
         argument, patience = (launch, self._seed, self._files), launch.compute_limit / 1e6
         patience *= HASTE if self._is_hasty else 1
         main, prepare = f"{START}:main", f"{START}:{self.prepare}"

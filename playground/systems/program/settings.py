@@ -130,6 +130,7 @@ def locate(table: Table, settings: Record, nodes: tuple[str, ...]) -> Record:
             )
     if isinstance(settings, ServerSettings):
         check_promises(table, settings)
+        settings = replace(settings, rules=_located(table, "rules", settings.rules))  # It is code, and needs consent.
         settings = replace(settings, on=tuple(_exception(table, each, nodes) for each in settings.on))
     settings = replace(settings, program=_located(table, "program", settings.program))
     lines = (settings.program, *(each.partition(": ")[2] for each in getattr(settings, "on", ())))
@@ -269,6 +270,8 @@ def scripts(service: ServiceSpec) -> Iterator[Path]:
 
 def files(service: ServiceSpec) -> Iterator[Path]:
     """The service's own sources, and the modules beside them, which a framework may import by name."""
+    if isinstance(service.settings, ServerSettings) and service.settings.rules:
+        yield Path(service.settings.rules_path)
     for script in scripts(service):
         packages = (path for each in script.parent.glob("*/__init__.py") for path in each.parent.rglob("*.py"))
         imported = (source.path for source in own_sources([script]))

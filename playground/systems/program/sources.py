@@ -66,6 +66,7 @@ def _portable(settings: S) -> S:
         "path": portable_line(settings.path, is_path=True),
     }
     if isinstance(settings, ServerSettings):
+        changes["rules"] = portable_line(settings.rules)
         exceptions = (each.partition(": ") for each in settings.on)
         changes["on"] = tuple(f"{node}: {portable_line(line)}" for node, _, line in exceptions)
     return replace(settings, **changes)

@@ -10,11 +10,12 @@ from msgspec.structs import replace
 from algorithms.machine import Rule
 from nodes.observation import Turn
 from playground.io.escaping import brief
-from playground.status.state import ServiceState
+from playground.status.state import Member, ServiceState
 from playground.status.story import Narrator
 from playground.status.values import SENTENCE, Health, Status
 from playground.status.words import they
 from playground.systems.program.calls import STDERR, STDOUT, script_of
+from playground.systems.variables.reading import Reading
 
 
 class ProgramState(ServiceState):
@@ -26,6 +27,21 @@ class ProgramState(ServiceState):
         nodes = ("", *(line.partition(":")[0] for line in settings.on))
         scripts = {script_of(tuple(words)) for node in nodes if (words := settings.words(node))}
         return brief(scripts.pop(), 24) if len(scripts) == 1 else ""
+
+    @classmethod
+    def member(cls, machine: Any) -> Member | None:
+        reading: Reading = getattr(machine, "reading", Reading())
+        return Member(reading.role, reading.term, leads=reading.leads) if reading.role else super().member(machine)
+
+    @cached_property
+    def readings(self) -> dict[str, Reading]:
+        """The variables of each server whose program runs."""
+        running = (node for node in self.servers.names if self.field(node, "role") == "running")
+        return {node: getattr(self.world.machine(node, self.service), "reading", Reading()) for node in running}
+
+    @property
+    def has_roles(self) -> bool:
+        return any(reading.role for reading in self.readings.values())
 
     @cached_property
     def programs(self) -> dict[str, str]:
@@ -62,10 +78,14 @@ class ProgramState(ServiceState):
         return Status(Health.OK, "ended", "All programs have ended.")
 
     def _with_claim(self, status: Status) -> Status:
+        rest = "." if status.health is Health.OK else f"; {status.sentence}"
+        if self.has_roles and self.leader:
+            return replace(status, sentence=f"{self.leader} leads term {self.members[self.leader].term}{rest}")
+        if self.has_roles:
+            return Status(Health.DOWN, "no leader", f"No running server leads{rest}")
         if not self.claims:
             return status
         node, term = next(iter(self.claims.items()))
-        rest = "." if status.health is Health.OK else f"; {status.sentence}"
         return replace(status, sentence=f"{node} has said that it leads term {brief(term, 12)}{rest}")
 
     def _is_connected(self, node: str) -> bool:
@@ -92,4 +112,5 @@ class ProgramNarrator(Narrator):
         known, self._claims = self._claims, state.claims
         for node, term in self._claims.items():
             if term != known.get(node):
-                self.say(f"{node} says that it leads term {brief(term, 12)}.", (node,), is_outcome=True)
+                verb = "becomes the leader in" if state.has_roles else "says that it leads"
+                self.say(f"{node} {verb} term {brief(term, 12)}.", (node,), is_outcome=True)

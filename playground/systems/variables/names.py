@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable
 from functools import lru_cache
 
 AUTO, NOWHERE = "auto", "none"
 """In place of the name of the class, module or dict that has the variables: look for it, or read nothing."""
 
 TERM, ROLE, VOTE, LOG, COMMIT, APPLIED = "term", "role", "vote", "log", "commit index", "last applied"
-BASE, VOTES = "snapshot index", "votes"
+BASE, VOTES, NEXT, MATCH = "snapshot index", "votes", "next index", "match index"
 NAMES = {
     TERM: ("currentterm", "term", "curterm", "currterm", "termnumber", "termnum", "termid", "electionterm"),
     ROLE: ("role", "currentrole", "state", "currentstate", "status", "type", "mode", "isleader", "leading", "leader"),
@@ -25,11 +26,12 @@ NAMES = {
         "snapindex", "logoffset", "offset", "logstart", "firstindex", "startindex",
     ),
     VOTES: ("votes", "votesreceived", "votesgranted", "receivedvotes", "grantedvotes", "voters", "votecount"),
-    "next index": ("nextindex", "sentlength"),
-    "match index": ("matchindex", "ackedlength"),
+    NEXT: ("nextindex", "sentlength"),
+    MATCH: ("matchindex", "ackedlength"),
 }  # fmt: skip
 """By meaning. The last three are only shown."""
 ESSENTIAL = (TERM, ROLE, VOTE, LOG, COMMIT)
+PROGRESS_OF_PEERS = (NEXT, MATCH)
 
 LEADER, CANDIDATE, FOLLOWER = "leader", "candidate", "follower"
 ROLES = (LEADER, CANDIDATE, FOLLOWER, "precandidate")
@@ -51,3 +53,8 @@ def role_called(word: str) -> str:
     """The role for a word such as `LEADER`, `STATE_LEADER` or `LeaderState`; empty for any other word."""
     role = re.sub(r"state|role|status|[\W_]", "", normal(word))
     return role if role in ROLES else ""
+
+
+def may_be_raft(sources: Iterable[str]) -> bool:
+    """Whether the code could have a term at all. A search starts thousands of servers, and should not look in vain."""
+    return any(TERM in source.lower() for source in sources)

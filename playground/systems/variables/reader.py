@@ -35,7 +35,7 @@ def is_own_module(module: object) -> bool:
     return type(module) is ModuleType and is_own(vars(module).get("__file__") or "<built in>")
 
 
-@lru_cache(maxsize=4_096)
+@lru_cache(maxsize=512)
 def is_own_class(kind: type) -> bool:
     return not issubclass(kind, Enum) and is_own_module(sys.modules.get(str(kind.__module__)))
 
@@ -81,7 +81,7 @@ class Reader:
         self.others: dict[str, Path] = {}
         self._paths: dict[str, Path] = {}
         """Both together, by their dotted names."""
-        self._copier = Copier(_as_data)
+        self._copier = Copier(as_data)
 
     def locate(self, holder: object) -> Reader:
         """Look for the variables that are still missing. The nearest of several wins. Returns itself."""
@@ -94,7 +94,8 @@ class Reader:
                 ranked.append((len(path), rank, meaning, path))
         for _, _, meaning, path in sorted(ranked):
             self.meanings.setdefault(meaning, path)
-        self._paths = {".".join(path): path for path in (*self.meanings.values(), *self.others.values())}
+        of_raft = self.meanings.values() if self.is_raft else ()
+        self._paths = {".".join(path): path for path in (*of_raft, *self.others.values())}
         return self
 
     def _fits(self, meaning: str, name: str, value: object) -> bool:
@@ -102,7 +103,7 @@ class Reader:
             return bool(self._role_in(name, value))
         if meaning == LOG:
             is_numbered = type(value) is dict and all(type(key) in SCALARS and str(key).isdigit() for key in value)
-            return is_numbered or issubclass(type(value), list | deque)
+            return is_numbered or issubclass(type(value), list | deque) or _is_repeated(value)
         return type(value) is int if meaning in NUMBERS else not callable(value)
 
     def _role_in(self, name: str, value: Any) -> str:
@@ -121,20 +122,30 @@ class Reader:
         found = self.meanings.keys()
         return TERM in found and len(found & {*names.ESSENTIAL}) >= 3
 
+    @property
+    def names(self) -> dict[str, str]:
+        """As `Reading.meanings`."""
+        return {meaning: ".".join(path) for meaning, path in self.meanings.items()} if self.is_raft else {}
+
     def changes(self, holder: object) -> list[tuple[str, str]]:
         """As `Copier.changes`, by dotted name. The role comes as `ROLE_WORD`, however the server writes it."""
-        values, top, role = {}, fields_in(holder), self.meanings.get(ROLE)
-        for name, path in self._paths.items():
-            fields = top
-            for step in path[:-1]:
-                fields = fields_in(fields.get(step))
-            if path[-1] in fields:
-                value = fields[path[-1]]
-                if path == role:
-                    values[names.ROLE_WORD] = self._role_in(path[-1], value)
-                if path != role or path[-1] in self.others:
-                    values[name] = value
+        top, role = fields_in(holder), self.meanings.get(ROLE)
+        values = {name: _at(top, path) for name, path in self._paths.items() if path != role or path[-1] in self.others}
+        if role and self.is_raft:
+            values[names.ROLE_WORD] = self._role_in(role[-1], _at(top, role))
         return self._copier.changes(values)
+
+    def role_and_term(self, fields: Mapping[str, Any]) -> tuple[str, Any]:
+        """For a caller that has no time for copies. Both must have been found."""
+        role = self.meanings[ROLE]
+        return self._role_in(role[-1], _at(fields, role)), _at(fields, self.meanings[TERM])
+
+
+def _at(fields: Mapping[str, Any], path: Path) -> Any:
+    """None if the variable is gone."""
+    for step in path[:-1]:
+        fields = fields_in(fields.get(step))
+    return fields.get(path[-1])
 
 
 def _variables(holder: object) -> Iterator[tuple[Path, object]]:
@@ -154,7 +165,7 @@ def _variables(holder: object) -> Iterator[tuple[Path, object]]:
                 waiting.append(((*path, name), value))
 
 
-def _as_data(value: Any, outer: tuple[int, ...] = ()) -> Any:
+def as_data(value: Any, outer: tuple[int, ...] = ()) -> Any:
     """The value in built-in types, which are safe to copy. `outer` identifies the values that contain it."""
     kind: Any = type(value)
     if kind in SCALARS or kind is bytes or issubclass(kind, Enum):
@@ -163,13 +174,23 @@ def _as_data(value: Any, outer: tuple[int, ...] = ()) -> Any:
         return LEFT_OUT
     outer = (*outer, id(value))
     if issubclass(kind, dict):
-        return {_as_data(key, outer): _as_data(item, outer) for key, item in dict.items(value)}
+        return {as_data(key, outer): as_data(item, outer) for key, item in dict.items(value)}
+    if _is_repeated(value):
+        return [as_data(item, outer) for item in value]
     for base in (list, tuple, set, frozenset, deque):
         if issubclass(kind, base):
-            items = [_as_data(item, outer) for item in base.__iter__(value)]
+            items = [as_data(item, outer) for item in base.__iter__(value)]
             return tuple.__new__(kind, items) if base is tuple and hasattr(kind, "_fields") else base(items)
-    if hasattr(kind, "ListFields"):  # A message of protobuf.
-        fields: Mapping[str, Any] = {field.name: getattr(value, field.name) for field in kind.DESCRIPTOR.fields}
-    else:
-        fields = fields_in(value)
-    return Fields(**{name: _as_data(item, outer) for name, item in fields.items()}) if fields else LEFT_OUT
+    fields = _protobuf_fields(value) if hasattr(kind, "ListFields") else fields_in(value)
+    return Fields(**{name: as_data(item, outer) for name, item in fields.items()}) if fields else LEFT_OUT
+
+
+def _is_repeated(value: object) -> bool:
+    """Whether it is protobuf's kind of list. A follower may take that from a request as its log."""
+    return type(value).__name__.startswith("Repeated") and type(value).__module__.startswith("google.")
+
+
+def _protobuf_fields(message: Any) -> Mapping[str, Any]:
+    """Also those that are 0 or false, which protobuf does not list. A message that is not set could nest for ever."""
+    scalars = (field.name for field in message.DESCRIPTOR.fields if field.message_type is None)
+    return {name: getattr(message, name) for name in (*scalars, *(field.name for field, _ in message.ListFields()))}

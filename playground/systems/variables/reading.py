@@ -36,9 +36,11 @@ class Reading(NamedTuple):
     is_midway: bool = False
     """Whether a thread may be in the middle of an update, so that the variables need not fit together."""
 
-    def after(self, changes: Iterable[tuple[str, str]], is_midway: bool) -> Reading:
+    def after(
+        self, holder: str, meanings: Mapping[str, str], changes: Iterable[tuple[str, str]], is_midway: bool
+    ) -> Reading:
         copies = {name: copy for name, copy in {**self.copies, **dict(changes)}.items() if copy}
-        return self._replace(copies=copies, is_midway=is_midway)
+        return Reading(holder, meanings, copies, is_midway)
 
     def value(self, meaning: str) -> Any:
         """None if the server has no such variable. The value is shared, so do not change it."""
@@ -82,6 +84,11 @@ class Reading(NamedTuple):
         entries = {str(key): entry for key, entry in log.items()}
         keys = [str(place + ("0" not in entries)) for place in range(len(entries))]
         return [entries[key] for key in keys] if entries.keys() == {*keys} else None
+
+    @property
+    def has_dummy_entry(self) -> bool:
+        """Whether the log begins with an entry of no real term, so that the real ones count from 1."""
+        return any(not any(word.strip("0").isdigit() for word in _words(entry)) for entry in (self.log or [])[:1])
 
 
 def are_same(one: object, other: object) -> bool:

@@ -23,7 +23,7 @@ from tui.frame.moment import Aim, Moment
 from tui.frame.scene import Flight, Memory, Scene
 from tui.frame.screen_time import ScreenTime
 from tui.systems.maelstrom.messages import kind_of
-from tui.systems.maelstrom.tile import ShownCluster, ShownServer, draw_cluster
+from tui.systems.own_servers import ShownCluster, ShownServer, draw_cluster
 from tui.tiles.member import Member
 from tui.tiles.traffic import UNSPOKEN
 

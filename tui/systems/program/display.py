@@ -12,13 +12,16 @@ from tui.systems.program.tile import tile
 
 LONGEST = 16
 """Characters of a packet's first line."""
+GRPC_METHOD = re.compile(rb"(?s)Request.{2,7}/[\w.]+/(\w+)")
 TYPE = re.compile(rb"""["'](?:type|kind|op|cmd|method|action|msg_type|message_type)["']: ?["']([\w.-]+)["']""")
 
 
 def beginning(packet: Data | Datagram) -> str:
-    """The type of a message in JSON, or the first line of a text, as in `GET /k1 HTTP/1.1`; otherwise the size."""
+    """The type of a message in JSON, a method of gRPC, or the first line of a text; otherwise the size."""
     if not packet.data[:1].isalpha() and (found := TYPE.search(packet.data, 0, 400)):
         return clip(found[1].decode(), LONGEST)
+    if (method := GRPC_METHOD.search(packet.data, 0, 200)) is not None:
+        return clip(method[1].decode(), LONGEST)
     line = packet.data[: 2 * LONGEST].partition(b"\n")[0].strip().decode("latin-1")
     return clip(line, LONGEST) if line and line.isascii() and line.isprintable() else f"{len(packet.data)} B"
 
@@ -30,7 +33,8 @@ def direction(packet: Data | Datagram) -> Kind:
 
 DISPLAY = Display(
     name="program",
-    help="What each node runs, its open ports, its connections and its latest output. The event log has all of it.",
+    help="What each node runs, its open ports, its connections and its latest output. The event log has all of it. "
+    "A Raft shows its roles, terms and logs instead: t2 marks where term 2 begins, and a bar the commit index.",
     messages={
         Data: Label(direction, beginning),
         Datagram: Label(direction, beginning),

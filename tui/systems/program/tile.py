@@ -13,6 +13,8 @@ from tui.drawing.flow import Flow
 from tui.drawing.glyphs import Role
 from tui.frame.scene import Flight, Scene
 from tui.systems import usual
+from tui.systems.own_servers import draw_cluster
+from tui.systems.program.raft import cluster_of
 from tui.tiles.graph import Graph, draw_strip
 from tui.tiles.member import Member
 from tui.tiles.replicas import draw_with_graph
@@ -24,7 +26,9 @@ def tile(canvas: Canvas, scene: Scene) -> None:
     assert isinstance(servers, ServerSettings), "These are the system's settings."
     clients = ((each, spec.client_settings(each)) for each in scene.moment.aim.clients)
     nodes = [name for name, own in clients if isinstance(own, ClientSettings) and own.program]
-    if servers.program or servers.on:
+    if servers.raft and isinstance(state := scene.state, ProgramState):
+        draw_cluster(canvas, scene, scene.lately(canvas, lambda: cluster_of(scene, state, nodes)))
+    elif servers.program or servers.on:
         _with_servers(canvas, scene, nodes)
     elif nodes:
         _draw_programs(canvas, scene, nodes)

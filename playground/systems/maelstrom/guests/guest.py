@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
+from algorithms.maelstrom.protocol import STATUS, encode
 from playground.checks.evidence import Remark
+from playground.systems.variables.reading import Reading
 
 MOST_LOG_LINES = 15
 """How many of the lines that a guest logs are kept as its last words."""
@@ -66,6 +68,17 @@ def log_lines(text: str) -> tuple[str, ...]:
     return tuple(line[:LONGEST_LOG_LINE] for line in lines if line.strip())[-MOST_OF_A_TURN:]
 
 
+def status_lines(before: Reading, now: Reading) -> list[str]:
+    """The message to the service `status` that a server with these variables could have written, if there is news.
+
+    A leader whose term grows has not won that term, so that is no news.
+    """
+    if (now.role, now.term) == (before.role, before.term) or (now.leads and before.leads):
+        return []
+    body = {"type": "status", "role": now.role, "term": now.term, "is_inferred": True}
+    return [encode({"dest": STATUS, "body": body})]
+
+
 class Guest:
     """One life of a server's code. Its process, if it has one, ends when the object is dropped."""
 
@@ -87,6 +100,10 @@ class Guest:
 
     def close(self) -> None:
         """End its process now, if it has one. It takes no more turns."""
+
+    def variables(self) -> dict[str, Any]:
+        """The attributes of a class, or the variables of Raft in a program. Do not change them."""
+        return {}
 
     def facts(self) -> tuple[tuple[str, str], ...]:
         """What the screen can show of its state, by name."""

@@ -18,7 +18,7 @@ from difflib import get_close_matches
 from enum import Enum
 from functools import cached_property, lru_cache
 from pathlib import Path
-from types import ModuleType
+from types import ModuleType, SimpleNamespace
 from typing import Any, TypeVar
 
 import msgspec
@@ -38,7 +38,9 @@ from playground.systems.maelstrom.guests.own_modules import Folder, OwnModules
 from playground.systems.maelstrom.guests.real_io import RealIO, Untestable
 from playground.systems.maelstrom.guests.supervision import SUPERVISOR, TURN_LIMIT, supervised
 from playground.systems.maelstrom.guests.surroundings import Misuse, Surroundings
-from playground.systems.variables.copies import Copier
+from playground.systems.variables.copies import Copier, fields_of
+from playground.systems.variables.names import ROLE, may_be_raft
+from playground.systems.variables.reader import Reader, role_constants
 
 T = TypeVar("T")
 
@@ -237,12 +239,23 @@ class ClassGuest(Guest):
         """What has the state: the node, or the machine's view."""
         return self._node.view if isinstance(self._node, MachineNode) else self._node
 
+    @cached_property
+    def _reader(self) -> Reader | None:
+        """For a Raft whose role and term are not where the manual puts them."""
+        if not isinstance(code := self._code, Code) or not may_be_raft(code.sources):
+            return None
+        reader = Reader(role_constants(code.modules.by_name.values())).locate(SimpleNamespace(**self.variables()))
+        return reader if ROLE in reader.names else None
+
     def _report(self) -> list[str]:
         """A message to the service `status`, if one of the attributes has changed that checks look at."""
         subject = self.subject()
         role, term = getattr(subject, "role", None) or _unnamed_role(subject), getattr(subject, "term", None)
         if term is None:
             term = getattr(subject, "current_term", getattr(subject, "currentTerm", None))
+        reader = self._reader if term is None or not role or type(role) is int else None
+        if reader is not None:
+            role, term = reader.role_and_term(fields_of(subject) or {})
         status = [role, term, applied := getattr(subject, "last_applied", None)]
         if status == self._status:
             return []
@@ -253,11 +266,14 @@ class ClassGuest(Guest):
             "term": term if type(term) is int else None,
             "last_applied": applied if type(applied) is int else None,
         }
-        if role and not (getattr(subject, "role", None) and any(hasattr(subject, name) for name in TERMS)):
+        if role and (reader or not (getattr(subject, "role", None) and any(hasattr(subject, name) for name in TERMS))):
             body["is_inferred"] = True
         with suppress(TypeError):  # A store that is no JSON is not compared.
             body["store"] = msgspec.Raw(encode(getattr(subject, "store", None)))
         return [encode({"dest": STATUS, "body": body})]
+
+    def variables(self) -> dict[str, Any]:
+        return attributes_of(self.subject())
 
     def facts(self) -> tuple[tuple[str, str], ...]:
         shown = ((name, value) for name, value in attributes_of(self.subject()).items() if not name.startswith("_"))

@@ -16,9 +16,10 @@ import warnings
 from contextlib import suppress
 from functools import cached_property
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import msgspec
+from msgspec.structs import astuple
 
 from algorithms.machine import Append, Journal, Saved
 from algorithms.maelstrom.protocol import DISK, MALFORMED, OPERATOR, encode
@@ -33,13 +34,15 @@ from playground.io.notices import inform
 from playground.io.python_sources import own_sources
 from playground.session import editions
 from playground.session.debugging import passed_over
-from playground.systems.maelstrom.guests.guest import Guest, Input, Output, log_lines
+from playground.systems.maelstrom.guests.guest import Guest, Input, Output, log_lines, status_lines
 from playground.systems.maelstrom.guests.program import MOST_BYTES, Command, Program
 from playground.systems.program import calls, disk
 from playground.systems.program.calls import EPOCH, Launch, Piped
 from playground.systems.program.failures import exception_of
 from playground.systems.program.process import Process, Refused
 from playground.systems.program.tracebacks import Tracebacks
+from playground.systems.variables.names import AUTO, may_be_raft
+from playground.systems.variables.reading import Reading
 
 COMPUTE_LIMIT = 5 * SECOND
 """Processor time of one turn."""
@@ -119,6 +122,7 @@ class PythonProgram:
             real_connections=True,
             is_piped=True,
             edition=self._edition,
+            holder=AUTO if self._edition > 1 and may_be_raft(self.sources) else "",
             compiled={content: code for content, code in compiled.items() if code},
         )
 
@@ -197,6 +201,8 @@ class SimulatedProgram(Guest):
         self._process: Process | None = None
         self._booted_at = self._now = 0
         self._tracebacks = Tracebacks()
+        self._reading = self._settled = Reading()
+        """Its variables now, and when they were last not midway."""
         self._written = bytearray()
         """Standard output that is no whole line yet."""
 
@@ -210,6 +216,9 @@ class SimulatedProgram(Guest):
             self._exchange(self._process, [Piped(f"{line}\n".encode())] if line else [], turn)
         if self._journal.has_news:
             turn.lines.append(_as_line(self._journal.write(sync=False)))
+        if not self._reading.is_midway:
+            turn.lines += status_lines(self._settled, self._reading)
+            self._settled = self._reading
         if turn.traceback and not turn.end:
             turn.remarks += (Remark("traceback", f"a server logged a traceback: {turn.traceback}"),)
         wake = None if turn.due is None or turn.end else self._booted_at + turn.due
@@ -242,7 +251,10 @@ class SimulatedProgram(Guest):
         while True:
             turn.due, made = process.ask((self._now - self._booted_at, EPOCH + self._now, news))
             for call in made:
-                self._carry_out(process, call, turn)
+                if type(call) is calls.Variables:
+                    self._reading = self._reading.after(*astuple(call))
+                else:
+                    self._carry_out(process, call, turn)
             news = [call for call in made if type(call) is calls.Sync]
             if not news or turn.end:
                 return
@@ -286,6 +298,9 @@ class SimulatedProgram(Guest):
             turn.lines += [line.decode(errors="replace") for line in lines if line.strip()]
         if len(self._written) > MOST_BYTES:
             turn.end = f"wrote more than {written(MOST_BYTES)} at once"
+
+    def variables(self) -> dict[str, Any]:
+        return self._reading.variables()
 
     def close(self) -> None:
         if self._process is not None:
@@ -378,6 +393,9 @@ class _WithFallback(Guest):
         for earlier in self._inputs:
             self._guest.recall(earlier)
         return self.react(given)._replace(refusal=self._program.refusal)
+
+    def variables(self) -> dict[str, Any]:
+        return self._guest.variables()
 
     def pause(self) -> None:
         self._guest.pause()

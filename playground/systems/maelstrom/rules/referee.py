@@ -19,9 +19,8 @@ from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import Body
 from playground.io.errors import nearest
 from playground.systems.maelstrom.guests.supervision import supervised
-from playground.systems.maelstrom.rules.declared import Declared, Violation, declared_in
-from playground.systems.maelstrom.rules.rulebook import Home, Rule, rulebook
-from playground.systems.maelstrom.settings import MaelstromSettings
+from playground.systems.maelstrom.rules.declared import Declared, Violation
+from playground.systems.maelstrom.rules.rulebook import Home, Rule, Rulebook
 from playground.systems.variables.copies import LONGEST_VALUE, Unreadable, copy_of, shortened, value_of, written
 
 MEMBERS, REQUESTS = "(members)", "(requests)"
@@ -60,11 +59,13 @@ class _Copy:
 class Referee:
     """Each cluster has one. Without the rules' code, it repeats what a recording says that they found."""
 
-    def __init__(self, settings: MaelstromSettings, epochs: list[tuple[str, ...]]) -> None:
-        self._settings, self._epochs = settings, epochs
-        self.declared = declared_in(settings)
+    def __init__(
+        self, declared: Declared, rulebook: Callable[[], Rulebook | None], epochs: list[tuple[str, ...]]
+    ) -> None:
+        self._rulebook, self._epochs = rulebook, epochs
+        self.declared = declared
         self.has_rules = bool(self.declared.rules)
-        book = rulebook(settings) if self.has_rules else None
+        book = rulebook() if self.has_rules else None
         self.named = tuple(sorted(book.named)) if book else ()
         """The attributes that the rules may read."""
         self.held = Counter(self.declared.held)
@@ -88,7 +89,7 @@ class Referee:
 
     def __setstate__(self, state: dict[str, Any]) -> None:
         vars(self).update(state)
-        book = rulebook(self._settings)
+        book = self._rulebook()
         self._memories = {
             check: value_of(copy, book.rules[check].home.classes)
             for check, copy in state["_memories"].items()
@@ -97,15 +98,12 @@ class Referee:
 
     # ------------------------------------------------------------ what it is told
 
-    def after_turn(
-        self, node: str, copies: Mapping[str, str], changed: Iterable[str], now: int, restarts: int
-    ) -> list[Violation]:
-        """Take a server's turn at its local time `now` (us). Returns the rules that it has broken."""
+    def take(self, node: str, copies: Mapping[str, str], changed: Iterable[str], now: int, restarts: int) -> None:
+        """Take a server's turn at its local time `now` (us)."""
         if node not in self._lives or self._lives[node]["restarts"] != restarts:
             self._watched.clear()
         self._copies[node], self._lives[node] = copies, {"now": now / 1e6, "restarts": restarts}
         self._touch("now", *changed)
-        return self._apply(node)
 
     def after_new_members(self) -> None:
         self._touch(MEMBERS, "nodes", "peers")
@@ -120,16 +118,17 @@ class Referee:
         """Take the reply that has ended a request. Returns the rules that it has broken."""
         self._requests[number] |= {"reply": reply}
         self._touch(REQUESTS)
-        return self._apply(server)
+        return self.apply(server)
 
     def _touch(self, *names: str) -> None:
         self._watched = {check: read for check, read in self._watched.items() if read.isdisjoint(names)}
 
     # ------------------------------------------------------------ what it finds
 
-    def _apply(self, node: str) -> list[Violation]:
+    def apply(self, node: str) -> list[Violation]:
+        """The rules that are newly broken. They are blamed on this node."""
         self._step += 1
-        book = rulebook(self._settings)
+        book = self._rulebook()
         if book is None:
             found = [
                 violation for violation in self.declared.violations if violation.step == self._step and violation.node
@@ -152,7 +151,7 @@ class Referee:
 
     def unmet(self) -> list[Violation]:
         """The rules for the end that do not hold now."""
-        book = rulebook(self._settings)
+        book = self._rulebook()
         if book is None:
             return [
                 violation

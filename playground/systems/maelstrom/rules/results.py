@@ -41,10 +41,13 @@ def results_of(referee: Referee, findings: Findings, end: int | None) -> Iterato
 
 
 def of_rules(settings: MaelstromSettings, referee: Referee) -> Evidence:
-    """Every rule must have been true at least once. One that forgets its `return` never is."""
-    seen = (_seen(rule, referee.held[rule.check]) for rule in referee.declared.rules)
     is_unchecked = settings.workload == OWN and not _checks_anything(referee.declared)
-    return Evidence(seen=tuple(seen), doubts=(UNCHECKED,) * is_unchecked)
+    return Evidence(seen=seen_by(referee), doubts=(UNCHECKED,) * is_unchecked)
+
+
+def seen_by(referee: Referee) -> tuple[Seen, ...]:
+    """Every rule must have been true at least once. One that forgets its `return` never is."""
+    return tuple(_seen(rule, referee.held[rule.check]) for rule in referee.declared.rules)
 
 
 def _seen(rule: Statement, times: int) -> Seen:

@@ -9,7 +9,6 @@ from typing import Any
 from algorithms.machine import CancelTimer, Effect, Erase, Event, Note, Received, Save, Send, SetTimer, TimerFired
 from algorithms.maelstrom.protocol import Message, Rpc
 from playground.search.told import Timers
-from playground.systems.maelstrom.guests.python_class import ClassGuest
 from playground.systems.maelstrom.local_services import Status
 from playground.systems.maelstrom.search.cluster import Cluster, Step, Write
 from playground.systems.maelstrom.search.values import Writer
@@ -69,8 +68,8 @@ class Narrator:
             scene.sent = [effect for effect in effects if type(effect) is Send]
             return
         host, guest = cluster.hosts[node], cluster.hosts[node].server.guest
-        if isinstance(guest, ClassGuest):
-            scene.after = self.writer.attributes(guest.subject()) or scene.after
+        if guest is not None:
+            scene.after = self.writer.attributes(guest.variables()) or scene.after
         timers = {name: timer for name, timer in host.timers.items() if name != HANDSHAKE}
         scene.timers = {name: (timer.set_at, timer.latest) for name, timer in timers.items()}
         scene.overdue = [name for name in timers if name != WAKE and timers[name].latest < cluster.now - LENIENCE]

@@ -11,7 +11,6 @@ from typing import Any
 
 from algorithms.maelstrom.protocol import ADDRESSING, OWN, Rpc
 from playground.checks.histories.history import Operation
-from playground.systems.maelstrom.guests.attributes import attributes_of
 from playground.systems.maelstrom.workloads import json_of
 from playground.systems.variables.copies import fields_of
 
@@ -41,9 +40,9 @@ class Writer:
     def __init__(self, requests: Mapping[str, Rpc], shows_keys: bool) -> None:
         self._requests, self._shows_keys = requests, shows_keys
 
-    def attributes(self, subject: object) -> dict[str, Any]:
-        """A copy of the object's attributes that later turns cannot change."""
-        return {name: self.plain(value) for name, value in attributes_of(subject).items()}
+    def attributes(self, variables: Mapping[str, Any]) -> dict[str, Any]:
+        """A copy of a server's attributes that later turns cannot change."""
+        return {name: self.plain(value) for name, value in variables.items()}
 
     def plain(self, value: Any, depth: int = DEEPEST) -> Any:
         """The value as dicts, lists and single values. No address in memory gets into it."""

@@ -2,7 +2,8 @@
 
 Start with `checker`. `statements` turns a line into what it states. `records`, `locks`, `leaders`, `requests` and
 `signs` keep the books, and `traces` makes evidence of what else the programs have done. `disturbances` says how long
-they have had to recover, and `settling` waits for that.
+they have had to recover, and `settling` waits for that. `variables` and `rules` check the programs'
+variables, and `applied` compares what they print for each index.
 """
 
 from playground.systems.variables import safety
@@ -10,7 +11,7 @@ from playground.systems.variables import safety
 GUARANTEES = {
     "no-crash": "no program, and no thread or task of its own, ends with an exception or an exit code other than 0",
     "linearizable": "the results of the clients' functions could all have come from a single copy of the data",
-    "always": "every `always` holds, and no line matches a pattern in `never`",
+    "always": "every `always` and every rule holds, and no line matches a pattern in `never`",
     "eventually": "every `eventually` comes true, every such pattern is printed, and the programs in `ends` end",
     "progress": "each sign of progress comes again, as long as at most a minority of the servers is dead",
     "at-least-once": "every acknowledged record is processed",
@@ -23,6 +24,7 @@ NAMES = tuple(GUARANTEES)[2:]
 """The checks of the promises. The first two have checkers of their own."""
 ALWAYS, EVENTUALLY, PROGRESS, AT_LEAST_ONCE, AT_MOST_ONCE, IN_ORDER, ONE_HOLDER, ONE_LEADER = NAMES
 
-ON_REQUEST = safety.GUARANTEES
+SAME_APPLIED = "same-applied"
+ON_REQUEST = safety.GUARANTEES | {SAME_APPLIED: "all programs print the same value for an index that they apply"}
 """The checks that a run has only if a setting asks for them."""
 GUARANTEES |= ON_REQUEST

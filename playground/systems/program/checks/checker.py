@@ -28,12 +28,22 @@ from playground.runs.chaos.timeouts import ClientTimeouts
 from playground.runs.lives import Lives, machine_on
 from playground.session.language import write_duration
 from playground.systems.program.activity import Activity
-from playground.systems.program.checks import ALWAYS, AT_LEAST_ONCE, EVENTUALLY, GUARANTEES, NAMES, PROGRESS
+from playground.systems.program.checks import (
+    ALWAYS,
+    AT_LEAST_ONCE,
+    EVENTUALLY,
+    GUARANTEES,
+    NAMES,
+    PROGRESS,
+    SAME_APPLIED,
+)
+from playground.systems.program.checks.applied import Applied
 from playground.systems.program.checks.disturbances import Disturbances
 from playground.systems.program.checks.leaders import Claim, Leaders
 from playground.systems.program.checks.locks import Locks, Tenure
 from playground.systems.program.checks.records import Records
 from playground.systems.program.checks.requests import Requests
+from playground.systems.program.checks.rules import Rules
 from playground.systems.program.checks.settings import PromiseSettings
 from playground.systems.program.checks.signs import ANSWER, LINE, MESSAGE, Sign, Signs
 from playground.systems.program.checks.statements import LineReader, Report, Statement
@@ -72,11 +82,15 @@ class PromiseChecker:
         self._leaders, self.lives, self._calls = Leaders(self._findings), Lives[Activity](world, service), Requests()
         self._faults = Disturbances()
         self._steps, self._raft = Steps(world, self._take_step), RaftChecks(self._findings, settings)
-        self.names = (*NAMES, *self._raft.names)
+        self._applied = Applied(self._findings)
+        self._own_names = (*NAMES, *[SAME_APPLIED] * bool(settings.applied))
+        self.names = (*self._own_names, *self._raft.names)
         programs = [node for node in world.names if self._view(node, "program")]
         servers = [node for node in world.names if node not in clients]
         self._peers = tuple(node for node in servers if node in programs)
         """The servers that run a program."""
+        subjects = self._peers or tuple(programs)
+        self._rules = Rules(self._findings, settings.rules_path, subjects) if settings.rules else None
         spare = () if getattr(world.wiring, "needs_every_server", False) else servers
         self._spare = tuple(node for node in spare if node not in programs)
         """The servers of which the programs can do without a minority."""
@@ -168,6 +182,8 @@ class PromiseChecker:
                 self._signs.give(Sign(ANSWER, function), Report(node, turn.at))
 
     def _take_step(self, step: Step) -> None:
+        if self._rules is not None:
+            self._rules.take(step)
         if self._settings.raft and step.node in self._peers:
             self._raft.take(step)
             if step.is_elected and not self._settings.leader:
@@ -195,6 +211,13 @@ class PromiseChecker:
                 self.sometimes[_hope(subject)] = holds or self.sometimes.get(_hope(subject), False)
             case "progress":
                 self._signs.give(Sign(LINE, subject), report)
+            case _:
+                self._enter(statement, report)
+
+    def _enter(self, statement: Statement, report: Report) -> None:
+        """Take a statement about a record, an index or a lock."""
+        (kind, subject, _, detail), (node, at, _) = statement, report
+        match kind:
             case "acknowledged":
                 self.records.send(subject, detail, (node, self._world.node(node).life))
                 self.records.acknowledge(subject, report)
@@ -203,6 +226,8 @@ class PromiseChecker:
                 if next(iter(self.records.waiting), None) == subject or self._is_backlog(subject, at):
                     self._caught_up_at = at
                 self.records.process(subject, report)
+            case "applied":
+                self._applied.take(subject, detail or "", report)
             case "acquired":
                 self._locks.acquire(Tenure(subject, detail, report))
             case "released":
@@ -338,8 +363,8 @@ class PromiseChecker:
             cause = "" if late.count(debt.check) else self._whereabouts(debt)
             at, lasting = (debt.since, True) if debt.check == AT_LEAST_ONCE else (None, False)
             late.add(debt.check, sentence, debt.nodes, cause, at, lasting, debt.leads, debt.which)
-        books = (late if name in (EVENTUALLY, AT_LEAST_ONCE) else self._findings for name in NAMES)
-        first, *others = (book.result(name, GUARANTEES[name]) for name, book in zip(NAMES, books, strict=True))
+        books = {name: late if name in (EVENTUALLY, AT_LEAST_ONCE) else self._findings for name in self._own_names}
+        first, *others = (book.result(name, GUARANTEES[name]) for name, book in books.items())
         return replace(first, seen=self._evidence()), *others, *self._raft.results()
 
     def _evidence(self) -> Evidence:
@@ -358,6 +383,8 @@ class PromiseChecker:
             counted_by("processed", "records processed", len(self.records.processed)),
             counted_by("acquired", "locks taken", self._locks.acquisitions),
             Seen("promise", "signs of progress", self._signs.lines),
+            *self._applied.seen() * bool(settings.applied),
+            *(self._rules.seen() if self._rules else ()),
         )
         has_work = any(part.times for part in seen)
         are_alone = all(len(node.factories) == 1 for node in self._world.nodes.values())

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shlex
 from typing import Literal
 
 from algorithms.machine import Microseconds, Record
@@ -65,11 +66,19 @@ class PromiseSettings(Record, frozen=True, kw_only=True):
     """Whether leaders and votes are checked on those variables."""
     commit_index: Counting = ""
     """With `raft`, checks the logs too: it is the `position` of the last committed entry in the list, or a `length`."""
+    rules: str = ""
+    """A Python file with `@always` rules about the variables. Quote it as in a shell if its path has spaces."""
+    applied: str = ""
+    """The pattern of a line that says what was applied: its groups `index` and `value`, or else its first two."""
+
+    @property
+    def rules_path(self) -> str:
+        return " ".join(shlex.split(self.rules))
 
     @property
     def holder(self) -> str:
         """As in `Launch`."""
-        return "" if self.variables == NOWHERE else self.variables or (AUTO if self.raft else "")
+        return "" if self.variables == NOWHERE else self.variables or (AUTO if self.raft or self.rules else "")
 
     def is_long(self, seed: int | str) -> bool:
         return not str(seed).isdecimal() or (int(seed) - 1) % self.long_every == 0
@@ -77,7 +86,7 @@ class PromiseSettings(Record, frozen=True, kw_only=True):
 
 def check_promises(table: Table, settings: PromiseSettings) -> None:
     """Raise BadInput for a pattern that is no regular expression, and for settings that lack their counterpart."""
-    of_things = ("acknowledged", "processed", "acquired", "released", "leader")
+    of_things = ("acknowledged", "processed", "acquired", "released", "leader", "applied")
     for key in (*of_things, "never", "eventually", "sometimes", "progress"):
         given = getattr(settings, key)
         for pattern in (given,) if isinstance(given, str) else given:
@@ -92,6 +101,9 @@ def check_promises(table: Table, settings: PromiseSettings) -> None:
             "leader",
             f'"leader" needs a group for the term, as in "leads term (\\d+)", unlike "{brief(leader.pattern)}"',
         )
+    if settings.applied and re.compile(settings.applied).groups < 2:
+        needs = 'needs groups for the index and the value, as in "applied (\\d+): (.*)"'
+        raise table.wrong("applied", f'"applied" {needs}, unlike "{brief(settings.applied)}"')
     if bool(settings.acquired) != bool(settings.released):
         key = "acquired" if settings.acquired else "released"
         raise table.wrong(key, 'a lock needs both patterns, "acquired" and "released"')

@@ -47,6 +47,7 @@ class LineReader:
         self._of_things = [(kind, re.compile(text)) for kind in kinds if (text := getattr(settings, kind))]
         kinds = ("never", "eventually", "sometimes", "progress")
         self._of_lines = [(kind, re.compile(text)) for kind in kinds for text in getattr(settings, kind)]
+        self._applied = re.compile(settings.applied) if settings.applied else None
 
     def read(self, line: str, is_traceback: bool = False) -> Iterator[Statement]:
         """A traceback quotes source code, such as `print("sent", job)`, which says nothing of records or progress."""
@@ -57,6 +58,12 @@ class LineReader:
         for kind, pattern in self._of_things if line and not is_traceback else ():
             # A line that names a record twice has still processed it only once.
             yield from dict.fromkeys(_about(kind, each) for each in pattern.finditer(line) if each[0])
+        if self._applied and not is_traceback and (match := self._applied.search(line)):
+            named = match.re.groupindex
+            place = named.get("index", 2 if named.get("value") == 1 else 1)
+            index, value = match.group(place, named.get("value", 2 if place == 1 else 1))
+            if index is not None:
+                yield Statement("applied", index, True, value)
         for kind, pattern in self._of_lines if line else ():
             if pattern.search(line) and not (is_traceback and kind == "progress"):
                 yield Statement("printed" if kind == "eventually" else kind, pattern.pattern, True, line)

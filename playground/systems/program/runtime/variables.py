@@ -12,16 +12,19 @@ from collections.abc import Callable, Iterator
 from types import ModuleType
 from typing import Any
 
-from playground.systems.program.calls import Changed, Launch, Located
+from playground.systems.program.calls import Launch, Protobuf, Variables
 from playground.systems.program.runtime import switches
 from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.threads import Lock, RLock
 from playground.systems.program.runtime.tree import TREE
+from playground.systems.variables.copies import written
 from playground.systems.variables.names import AUTO, ESSENTIAL, role_called
-from playground.systems.variables.reader import Reader, fields_in, is_own_class, is_own_module, role_constants
+from playground.systems.variables.reader import Reader, as_data, fields_in, is_own_class, is_own_module, role_constants
 
 MOST_OF_A_CLASS = 10
 """A class with more objects is one of entries or messages."""
+
+_is_traced = False
 
 
 class Watcher:
@@ -50,7 +53,7 @@ class Watcher:
             was_midway = self._is_midway
             self._is_midway = TREE.is_syncing or switches.is_stalled() or any(lock.locked() for lock in self._locks)
             if changes or self._is_midway != was_midway:
-                SCHEDULER.calls.append(Changed(changes, self._is_midway))
+                SCHEDULER.calls.append(Variables(self._title, self._reader.names, changes, self._is_midway))
 
     def _search(self) -> None:
         """Choose the holder with the most variables. Two that are alike may be shards, so neither is chosen."""
@@ -83,12 +86,11 @@ class Watcher:
                 yield from ((f"the {kind.__name__} object", value) for value in objects[:MOST_OF_A_CLASS])
 
     def _locate(self, holder: object) -> None:
-        fields, reader = fields_in(holder), self._reader.locate(holder)
+        self._reader.locate(holder)
+        fields = fields_in(holder)
         self._size = len(fields)
         module = sys.modules.get(type(holder).__module__)
         self._locks = [lock for value in (*fields.values(), *fields_in(module).values()) if (lock := _lock_in(value))]
-        meanings = {meaning: ".".join(path) for meaning, path in reader.meanings.items() if reader.is_raft}
-        SCHEDULER.calls.append(Located(self._title, meanings))
 
 
 def _lock_in(value: Any) -> Any:
@@ -98,7 +100,16 @@ def _lock_in(value: Any) -> Any:
     return value._block if type(value) is RLock else value if type(value) in (Lock, asyncio.Lock) else None
 
 
+def describe(message: object, body: bytes) -> None:
+    """Tell the machine the fields of a protobuf, which it cannot read from the bytes."""
+    if _is_traced:
+        fields = getattr(as_data(message), "__dict__", {})
+        SCHEDULER.calls.append(Protobuf(body, " ".join(f"{name}={written(value)}" for name, value in fields.items())))
+
+
 def begin(launch: Launch) -> None:
+    global _is_traced
+    _is_traced = launch.is_traced
     if launch.holder:
         earlier, watcher = SCHEDULER.at_each_rest, Watcher(launch.holder, launch.wanted)
 

@@ -11,6 +11,7 @@ from typing import Any
 import msgspec
 
 from playground.systems.program.calls import WINDOW
+from playground.systems.program.runtime import variables
 from playground.systems.program.runtime.grpc.poller import POLLER
 from playground.systems.program.runtime.grpc.status import Codec, Pairs, StatusCode, missing
 from playground.systems.program.runtime.names import ANY, LOOPBACK, Address
@@ -79,6 +80,7 @@ def serialized(message: Any, serializer: Codec) -> bytes:
         body = message
     elif hasattr(message, "DESCRIPTOR") and serializer is type(message).SerializeToString:
         body = message.SerializeToString(deterministic=True)  # The order of a map would differ between processes.
+        variables.describe(message, body)
     else:
         body = serializer(message)
     if not isinstance(body, bytes):

@@ -1,0 +1,92 @@
+"""What goes on inside a cluster of programs: the messages that its servers get, and how their variables change."""
+
+from __future__ import annotations
+
+from typing import Any, NamedTuple
+
+from algorithms.machine import Received, Send
+from nodes.observation import Observation, Turn
+from nodes.world import World
+from playground.runs.lives import machine_on
+from playground.systems.maelstrom.search.values import Writer, changes
+from playground.systems.program.checks.variables import Steps
+from playground.systems.program.machine import ProgramMachine
+from playground.systems.program.packets import Data, Datagram
+from playground.systems.program.payloads import in_words
+from playground.systems.variables.names import LEADER, PROGRESS_OF_PEERS
+from playground.systems.variables.safety import Step
+
+LAST_CHANGES, LAST_ELECTIONS, LAST_MESSAGES = 10, 3, 6
+REACTION = 10_000
+"""Microseconds. A handler may wait for a lock or the disk before it changes a variable."""
+
+
+class Happening(NamedTuple):
+    """A server has got a message at an instant (us), or its variables have changed."""
+
+    at: int
+    node: str
+    text: str
+    is_change: bool = False
+    is_election: bool = False
+
+
+class Trace:
+    """Attach `observe` to the turns of the programs, in a run that is `traced`."""
+
+    def __init__(self, world: World, servers: tuple[str, ...]) -> None:
+        self._world, self._servers = world, servers
+        self.happenings: list[Happening] = []
+        self._steps, self._writer = Steps(world, self._take_step), Writer({}, shows_keys=True)
+        self._words: dict[tuple[str, bytes], str] = {}
+        """By sender and content. Only the sender knows the fields of a protobuf, and it may die before the arrival."""
+        self._variables: dict[tuple[str, int], dict[str, Any]] = {}
+        """By server and life."""
+
+    def observe(self, seen: Observation) -> None:
+        if type(seen) is not Turn:
+            return
+        machine, event = machine_on(self._world, seen.node, seen.service), seen.event
+        protobufs = machine.activity.protobufs if isinstance(machine, ProgramMachine) else {}
+        for effect in seen.effects:
+            if type(effect) is Send and isinstance(packet := effect.message, Data | Datagram):
+                self._words[seen.node, packet.data] = in_words(packet.data, protobufs)
+        if type(event) is Received and isinstance(event.message, Data | Datagram):
+            words = self._words.get((event.source, event.message.data))
+            if words and seen.node in self._servers:
+                self.happenings.append(Happening(seen.at, seen.node, f"← {event.source}: {words}"))
+        self._steps.observe(seen)
+
+    def _take_step(self, step: Step) -> None:
+        at, node, reading, _ = step
+        life = node, self._world.node(node).life
+        minor = {reading.meanings.get(meaning, "").rpartition(".")[2] for meaning in PROGRESS_OF_PEERS}
+        now = {name: self._writer.plain(value) for name, value in reading.variables().items() if name not in minor}
+        before, self._variables[life] = self._variables.get(life, {}), now
+        if changed := changes(before, now):
+            is_election = reading.leads and LEADER not in before.values()
+            text = f"{'sets' if before else 'starts with'} {', '.join(changed)}"
+            text += f" (term {reading.term})" * is_election
+            self.happenings.append(Happening(at, node, text, is_change=True, is_election=is_election))
+
+
+def decisive(happenings: list[Happening], proofs: set[tuple[int, str]]) -> list[Happening]:
+    """The last changes, the last elections and the changes at the `proofs`, each with the message just before it.
+
+    `proofs` are instants with their servers. Without variables, the last messages that differ stand in for all that.
+    """
+    changed = [happening for happening in happenings if happening.is_change]
+    if not changed:
+        latest = {(happening.node, happening.text): happening for happening in happenings}
+        return sorted(latest.values(), key=lambda happening: happening.at)[-LAST_MESSAGES:]
+    elections = [happening for happening in changed if happening.is_election]
+    chosen = [*changed[-LAST_CHANGES:], *elections[-LAST_ELECTIONS:], *happenings[-1:]]
+    for at, node in proofs:  # A change is checked when it is complete, which may be a little later.
+        chosen += [happening for happening in changed if happening.node == node and happening.at <= at][-1:]
+    shown, last_message = set(chosen), dict[str, Happening]()
+    for happening in happenings:
+        if not happening.is_change:
+            last_message[happening.node] = happening
+        elif happening in shown and (cause := last_message.get(happening.node)) and happening.at - cause.at < REACTION:
+            shown.add(cause)
+    return [happening for happening in happenings if happening in shown]
