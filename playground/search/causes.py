@@ -15,6 +15,8 @@ from playground.session.plugin.catalogue import PROGRAM
 CONSEQUENCES = (LIVENESS, STEPS)
 """These checks often fail only because another one has."""
 
+OF_RAFT = ("one-leader", "one-vote", "same-commits", "commits-stay", "complete-leader")
+
 
 def particulars(check: CheckResult) -> str:
     """What tells two failures of one check apart; empty if nothing does."""
@@ -31,11 +33,18 @@ def cause_of(check: CheckResult) -> str:
 
 
 def failed_checks(checks: Iterable[CheckResult]) -> list[CheckResult]:
-    """The most telling first: a crash explains a lost record, and either explains why the cluster has not settled."""
-    failed = (each for each in checks if each.verdict != "pass")
-    return sorted(
-        failed, key=lambda check: (is_minor(check), not check.name.endswith("no-crash"), check.service != PROGRAM)
-    )
+    """The most telling first: a crash explains a lost record, and either explains why the cluster has not settled.
+
+    A Raft often crashes because it has broken one of its guarantees, so of those two the earlier one comes first.
+    """
+
+    def rank(check: CheckResult) -> tuple[bool, bool, bool, int]:
+        is_of_programs = check.service == PROGRAM
+        is_root = check.name.endswith("no-crash") or (is_of_programs and check.name.endswith(OF_RAFT))
+        at = check.findings[0].at if is_root and is_of_programs and check.findings else None
+        return is_minor(check), not is_root, not is_of_programs, at or 0
+
+    return sorted((check for check in checks if check.verdict != "pass"), key=rank)
 
 
 def refuse_empty(known: Iterable[str]) -> None:

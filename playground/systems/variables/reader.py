@@ -6,6 +6,7 @@ That is why this module asks for `type(value)`: `isinstance` would read the `__c
 
 from __future__ import annotations
 
+import re
 import sys
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
@@ -92,6 +93,8 @@ class Reader:
             meaning, rank = MEANINGS.get(normal(path[-1]), ("", 0))
             if meaning and self._fits(meaning, path[-1], value):
                 ranked.append((len(path), rank, meaning, path))
+            elif len(path) == 1 and _is_unusual_role(path[0], value):
+                ranked.append((DEEPEST_PATH + 1, 0, ROLE, path))
         for _, _, meaning, path in sorted(ranked):
             self.meanings.setdefault(meaning, path)
         of_raft = self.meanings.values() if self.is_raft else ()
@@ -139,6 +142,13 @@ class Reader:
         """For a caller that has no time for copies. Both must have been found."""
         role = self.meanings[ROLE]
         return self._role_in(role[-1], _at(fields, role)), _at(fields, self.meanings[TERM])
+
+
+def _is_unusual_role(name: str, value: Any) -> bool:
+    """Whether the value is a role, under a name that is no constant's, and does not speak of another time or server."""
+    word = value._name_ if issubclass(type(value), Enum) else value
+    is_current = not (name.isupper() or role_called(name) or re.search("prev|old|last|init|default|peer", name.lower()))
+    return type(word) is str and is_current and bool(role_called(word))
 
 
 def _at(fields: Mapping[str, Any], path: Path) -> Any:

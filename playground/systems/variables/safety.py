@@ -157,6 +157,8 @@ def _is_compacted(latest: Reading, step: Step) -> bool:
     if (step.reading.value(BASE) or 0) > max(0, latest.value(BASE) or 0):
         return True
     commit = max(step.reading.commit or 0, step.before.commit or 0)
+    if len(old) <= 1 and new != old and commit > len(new):  # A new server has been sent a snapshot.
+        return True
     if commit <= 0 or (place := _first_missing(old, new)) is None or place > 1:  # A dummy entry may stay in front.
         return False
     return commit >= len(new) + (place == 0) or any(entry in old[place + 1 :] for entry in new[place : place + 2])

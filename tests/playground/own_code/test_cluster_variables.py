@@ -1,0 +1,156 @@
+"""Plain programs are checked by their variables: correct Rafts of three styles pass, and classic bugs are found."""
+
+import os
+import shutil
+from pathlib import Path
+
+import pytest
+from helpers.programs import failures, played, scenario
+
+from playground.cli.main import _main
+from playground.io.errors import BadInput
+from playground.search.causes import OF_RAFT
+
+TESTS = Path(__file__).parents[2]
+WRITE = ("--write", "put.py {key} {value}")
+SEEDS = int(os.environ.get("RAFT_SEEDS", "20"))
+"""For each correct Raft."""
+
+
+@pytest.fixture(autouse=True)
+def command(tmp_path, monkeypatch, capsys):
+    shutil.copytree(TESTS / "playground/testing/terminals", tmp_path, dirs_exist_ok=True)
+    (tmp_path / "raft.py").rename(tmp_path / "threads.py")
+    shutil.copytree(TESTS.parent / "examples/cluster", tmp_path, dirs_exist_ok=True)
+    monkeypatch.chdir(tmp_path)
+
+    def run(script, *options, seeds=1):
+        code = _main(["test", *(f"{script} {me}" for me in range(3)), "--jobs", "1", "--seeds", str(seeds), *options])
+        return code, "".join(capsys.readouterr())
+
+    return run
+
+
+def plant(script, old, new):
+    source = Path(script).read_text()
+    assert source.count(old) == 1
+    Path(script).write_text(source.replace(old, new))
+
+
+def generate_stubs():
+    protoc = pytest.importorskip("grpc_tools.protoc")
+    assert protoc.main(["protoc", "-I.", "--python_out=.", "--grpc_python_out=.", "consensus.proto"]) == 0
+
+
+@pytest.mark.slow
+def test_reading_changes_no_digest():
+    servers = "one_host = true\non = ['n1: threads.py 0', 'n2: threads.py 1', 'n3: threads.py 2']\n"
+    steps = "at 1s restart n1\nwait 1s"
+    plain, read = (played(scenario(steps=steps, settings=servers + more, nodes=3))[0] for more in ("", "raft = true"))
+    assert plain.digest == read.digest
+    assert [check.saw_nothing for check in read.checks if check.name == "one-vote"] == [False]
+
+
+ACCOUNT = """
+import os, threading, time
+class Account:
+    def __init__(self):
+        self.cash, self.savings, self.lock = 10, 0, threading.RLock()
+    def move(self):
+        with {guard}:
+            self.cash -= 1
+            {pause}
+            self.savings += 1
+def main():
+    account = Account()
+    while True:
+        time.sleep(0.1)
+        account.move()
+main()
+"""
+RULE = "from playground import always\n@always\ndef money_stays(self):\n    return self.cash + self.savings == 10\n"
+
+
+@pytest.mark.parametrize(
+    ("guard", "pause", "is_broken"),
+    [
+        ("self.lock", "time.sleep(0.01)", False),
+        ("open('file', 'w') as file", "os.fsync(file)", False),
+        ("open('file', 'w') as file", "time.sleep(0.01)", True),
+    ],
+)
+def test_a_rule_is_not_applied_to_an_update_that_is_half_done(guard, pause, is_broken):
+    Path("money.py").write_text(RULE)
+    found = failures(scenario(ACCOUNT.format(guard=guard, pause=pause), steps="wait 1s", settings="rules = 'money.py'"))
+    assert ['broke the rule "money stays": n1 has cash=9, savings=0' in text for text in found] == [True] * is_broken
+
+
+@pytest.mark.parametrize(("value", "count"), [("'x'", 0), ("os.environ['PLAYGROUND_NODE']", 1)])
+@pytest.mark.parametrize("pattern", [r"(?P<value>\w+) at (\d+)", r"(\w+) at (?P<index>\d+)"])
+def test_servers_must_apply_the_same_value_at_an_index(pattern, value, count):
+    found = failures(scenario(f"import os\nprint({value}, 'at 7')", settings=f"applied = '{pattern}'", nodes=2))
+    assert ["at index 7" in text for text in found] == [True] * count
+
+
+def test_a_pattern_of_applied_needs_two_groups():
+    with pytest.raises(BadInput, match="needs groups for the index and the value"):
+        scenario("pass", settings=r"applied = 'applied (\d+)'")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("options", "words"),
+    [
+        (("--variables", "Sever"), 'called "Sever"'),
+        (("--rules", "absent.py"), "absent.py"),
+        (("--rules", "client.py"), "client.py has no rule"),
+    ],
+)
+def test_an_option_that_would_check_nothing_is_refused(command, options, words):
+    code, report = command("raft.py", *options)
+    assert (code, words in report) == (2, True), report
+
+
+@pytest.mark.slow
+def test_a_trace_has_calls_and_variables_and_ends_at_the_failure(command):
+    generate_stubs()
+    output = r"""print('"GET / HTTP/1.1" 200 -\nwon\tit')"""
+    plant("grpc_raft.py", "node.update(type=LEADER,", f"{output}; node.update(type=LEADER,")
+    code, report = command("grpc_raft.py", "--never", "won")
+    trace = report.partition("What happened:\n")[2].partition("\n\n")[0]
+    assert code == 1, report
+    assert all(words in trace for words in (": RequestVote(term=1 ", "sets type=candidate", " won it")), report
+    assert ("HTTP" in trace, "✗" in trace.splitlines()[-1]) == (False, True), report
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("script", "options"), [("raft.py", WRITE), ("threads.py", ("--client", "client.py")), ("grpc_raft.py", ())]
+)
+def test_a_correct_raft_is_not_accused(command, script, options):
+    generate_stubs()
+    code, report = command(script, *options, seeds=SEEDS)
+    assert (code, "no committed entry lost or changed" in report) == (0, True), report
+
+
+BUGS = {
+    "votes twice": ("self.voted_for in (None, peer) and ", ""),
+    "forgets its vote": ("dump([self.current_term, self.voted_for,", "dump([self.current_term, None,"),
+    "votes for a stale log": (' and message["last"] >= self.last_entry()', ""),
+    "ignores the previous term": (" or self.term_at(index) != term", ""),
+    "commits without a majority": ("values()])[len(PORTS) // 2]", "values()])[-1]"),
+    "acknowledges without saving": ("= entries\n            self.save()", "= entries"),
+    "truncates at a late message": (
+        "if self.log[index + 1 : last + 1] != entries",
+        "if self.log[index + 1 :] != entries",
+    ),
+}
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("bug", BUGS)
+def test_a_classic_bug_is_found_in_a_raft_that_prints_nothing(command, bug):
+    plant("raft.py", *BUGS[bug])
+    code, report = command("raft.py", *WRITE, seeds=100)
+    assert (code, any(f"breaks {check}" in report for check in OF_RAFT)) == (1, True), report
+    assert _main(["run", "raft-failure.toml"]) == 1

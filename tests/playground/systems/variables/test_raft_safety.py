@@ -1,0 +1,75 @@
+"""Each of Raft's guarantees fails on the shortest history that breaks it, and on none that only looks like it."""
+
+import json
+
+import pytest
+
+from playground.own_code.plan import Plan
+from playground.own_code.programs.observations import ProgramObservations
+from playground.own_code.programs.setup import Setup
+from playground.own_code.programs.variables import with_variables
+from playground.systems.variables.names import COMMIT, LOG, ROLE, ROLE_WORD, TERM, VOTE
+from playground.systems.variables.reading import Reading
+from playground.systems.variables.safety import Logs, Step, Votes
+
+MEANINGS = {TERM: "term", ROLE: "role", VOTE: "vote", LOG: "log", COMMIT: "commit"}
+
+
+def steps_of(history):
+    """`a leader 2 a xy 1` gives a server's role, term, vote, entries and commit index. `midway` or `new` may follow."""
+    settled = {}
+    for at, line in enumerate(history.split(",")):
+        node, role, term, vote, log, commit, *marks = line.split()
+        values = {ROLE_WORD: role, "term": int(term), "vote": vote, "log": [*log.strip("-")], "commit": int(commit)}
+        reading = Reading("it", MEANINGS, {name: json.dumps(values[name]) for name in values}, "midway" in marks)
+        yield Step(at, node, reading, Reading() if "new" in marks else settled.get(node, Reading()))
+        if not reading.is_midway:
+            settled[node] = reading
+
+
+RIVALS = "a candidate 1 a - 0, b candidate 1 b - 0"
+HISTORIES = {
+    "two votes": (f"{RIVALS}, c follower 1 a - 0, c follower 1 - - 0, c follower 1 b - 0", "one-vote"),
+    "the leader as the vote": (f"{RIVALS}, c follower 1 a - 0, b leader 1 b - 0 midway, c follower 1 b - 0", ""),
+    "a candidate that gives up": (f"{RIVALS}, a follower 1 b - 0", ""),
+    "the vote of the term before": (f"{RIVALS}, c follower 0 a - 0, c follower 1 a - 0, c follower 1 b - 0", ""),
+    "a vote that was never sent": (f"{RIVALS}, c follower 1 a - 0, c follower 0 - - 0 new, c follower 1 b - 0", ""),
+    "different commits": ("a leader 1 a xy 2, b follower 1 a xz 2", "same-commits"),
+    "a different tail": ("a leader 1 a xy 2, b follower 1 a xz 1", ""),
+    "a commit index beyond the log": ("a leader 1 a xy 2, b follower 1 a x 2, b follower 1 a xy 2", ""),
+    "an overwritten entry": ("b follower 1 a wxy 3, b follower 1 a wxz 3", "commits-stay"),
+    "a truncated log": ("b follower 1 a wxy 3, b follower 1 a wx 3", "commits-stay"),
+    "a log that is being rewritten": ("b follower 1 a wxy 3, b follower 1 a wx 3 midway, b follower 1 a wxyz 3", ""),
+    "a snapshot": ("a leader 1 a wxyz 1, a leader 1 a xyz 1, b follower 1 a wxyz 2", ""),
+    "a snapshot behind a dummy entry": ("a leader 1 a 0xy 3, a leader 1 a 0 3", ""),
+    "a snapshot of entries that were never seen": ("a leader 1 a wx 2, b follower 1 a - 0, b follower 1 a y 2", ""),
+    "a leader that lacks an entry": ("a leader 1 a xy 2, b leader 2 b x 0", "complete-leader"),
+    "a late leader of an old term": ("a leader 3 a xy 2, b leader 2 b x 0", ""),
+    "a leader about to step down": ("b leader 1 b x 0, a leader 2 a xy 2, b leader 3 b x 0", ""),
+}
+
+
+@pytest.mark.parametrize("name", HISTORIES)
+def test_a_history(name):
+    (history, expected), votes, logs = HISTORIES[name], Votes(), Logs("length")
+    broken = [check for step in steps_of(history) for check, _ in (*votes.take(step), *logs.take(step))]
+    assert broken == expected.split()
+
+
+@pytest.mark.parametrize(
+    ("history", "counting"),
+    [
+        ("a follower 0 - - -1, a leader 1 a x 0, b follower 1 a x 0", "position"),
+        ("a follower 0 - 0 0, a leader 1 a 0x 1, b follower 1 a 0 1", "position"),
+        ("a follower 0 - - 0, a leader 1 a xy 1, b follower 1 a x 1", "length"),
+        ("a follower 0 - - -1, a leader 1 a x 1, b follower 1 a x 1", "length"),
+        ("a follower 0 - - 1, a leader 1 a x 2, b follower 1 a x 2", None),
+        ("a follower 0 - - 0, a leader 1 a x 0, b follower 1 a x 0", None),
+        ("a follower 0 - - 0, a leader 1 a x 1, b follower 1 a y 1", None),
+    ],
+)
+def test_the_dry_run_shows_how_indexes_count_or_the_pass_says_that_logs_were_skipped(history, counting):
+    seen = ProgramObservations(("a", "b"), steps=list(steps_of(history)))
+    plan = with_variables(Plan(setup=Setup(peers=("a", "b"))), seen)
+    assert plan.setup.promises.get("commit_index") == counting
+    assert any(choice.narrows for choice in plan.choices) is (counting is None)
