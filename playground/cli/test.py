@@ -120,7 +120,11 @@ Its first group names the record, the lock or the term.
 @click.option("--acquired", metavar=PATTERN, help="Says that the program holds a lock, so no other may.")
 @click.option("--released", metavar=PATTERN, help="Says that it no longer does.")
 @click.option("--leader", metavar=PATTERN, help="Says that the program leads a term, so no other may.")
-@click.option("--variables", metavar="NAME", help="The class, module or global dict with a server's state, or none.")
+@click.option(
+    "--variables",
+    metavar="NAME",
+    help="The class, module or global dict with a server's state, or none. Add unusual names like this: term=NAME.",
+)
 @click.option("--rules", metavar="FILE", help="Python functions marked @always, which must hold for those variables.")
 @click.option("--applied", metavar=PATTERN, help="Has an index and a value, which must be the same on all servers.")
 @click.option("--never", multiple=True, metavar=PATTERN, help="Must not be printed.")

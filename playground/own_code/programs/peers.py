@@ -114,7 +114,7 @@ def with_lasting_progress(plan: Plan, seen: ProgramObservations, has_properties:
 
 def more_to_check(setup: Setup) -> str:
     """The flags that state a property."""
-    return f"{'--client, --leader' if setup.is_cluster else '--processed, --progress'} or --never"
+    return f"{'--variables, --client, --leader' if setup.is_cluster else '--processed, --progress'} or --never"
 
 
 def _doubting_outsiders(plan: Plan, seen: ProgramObservations) -> Plan:

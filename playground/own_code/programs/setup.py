@@ -38,6 +38,7 @@ from playground.session.spec_tables import LONGEST_NAME
 from playground.session.timings import REAL_SETTLE, REAL_START
 from playground.systems.program.keyboard import KEY, VALUE
 from playground.systems.program.start_line import CURL, start_line
+from playground.systems.variables.safety import OF_LOGS, ONE_VOTE
 
 OPERATOR = "admin"
 """The client that creates topics and produces the input."""
@@ -271,8 +272,10 @@ def scenario_of(setup: Setup, with_faults: bool) -> Scenario:
         "real_connections": True,
         **setup.promises,
     }
+    # Raft's checks exist only once the dry run has found its variables.
+    absent = () if setup.promises.get("commit_index") else (*OF_LOGS, *[ONE_VOTE] * (not setup.promises.get("raft")))
     allowed = (
-        *setup.allow,
+        *(check for check in setup.allow if check not in absent),
         *(LOSSES if setup.lossy else ()),
         *(["steps"] if with_faults and bool(setup.input) else []),
     )

@@ -11,9 +11,10 @@ from playground.io.escaping import brief
 from playground.io.wording import listed
 from playground.own_code.plan import Choice, Plan
 from playground.own_code.programs.observations import ProgramObservations
-from playground.systems.variables.names import APPLIED, AUTO, COMMIT, ESSENTIAL, NOWHERE
+from playground.systems.variables.names import APPLIED, AUTO, COMMIT, ESSENTIAL, NOWHERE, read_hints
 from playground.systems.variables.safety import GUARANTEES, Counting, Logs, Step
 
+EXAMPLE = "--variables Server,term=NAME,role=NAME,leader=VALUE"
 FLAG = "--variables NAME"
 UNELECTED = Remark(
     "no-leader", "without faults, no server ever became leader", "see that an election starts, and that votes count"
@@ -26,9 +27,12 @@ def with_variables(plan: Plan, seen: ProgramObservations) -> Plan:
     name = promises.get("variables", AUTO)
     if not seen.steps:
         if not seen.has_crashed and (promises.get("rules") or name not in (AUTO, NOWHERE)):
-            where = "" if name == AUTO else f' called "{brief(name)}"'
+            holder = read_hints(name).holder
+            where = "" if holder == AUTO else f' called "{brief(holder)}"'
             what = "the variables that the rules read" if promises.get("rules") else "Raft's term, role and vote"
-            raise BadInput(f"no single object, module or global dict{where} has {what}; name its class with {FLAG}")
+            raise BadInput(
+                f"no single object, module or global dict{where} has {what}; name it and them, as in {EXAMPLE}"
+            )
         return plan
     plan, steps = plan.demanding(variables=name), seen.raft_steps
     is_raft = plan.setup.is_cluster and len({step.node for step in steps}) > 1
@@ -53,6 +57,9 @@ def _checking_raft(plan: Plan, seen: ProgramObservations) -> Plan:
     plan = plan.demanding(raft=True)
     if seen.has_roles and seen.first_election is None and seen.first_talk is not None:
         return plan.remarking(UNELECTED, forbids_a_pass=seen.first_success is None)
+    if not seen.has_roles and seen.leader is None:
+        reason, flag = "no variable says who leads", "--variables role=NAME,leader=VALUE"
+        plan = plan.choosing(Choice("role", reason, "leaders are not checked", flag, narrows=True))
     with_logs = [step for step in steps if step.reading.log is not None and step.reading.commit is not None]
     if not with_logs:
         reason, flag = "no log with a commit index was found", "--client FILE, or --applied PATTERN"

@@ -149,6 +149,10 @@ class ProgramChecking(Checking):
     names = (NO_CRASH, LINEARIZABLE, *checks.NAMES, *checks.ON_REQUEST)
     watcher = staticmethod(NoCrash)
 
+    def names_in(self, service: ServiceSpec) -> tuple[str, ...]:
+        assert isinstance(service.settings, ServerSettings), "These are the system's settings."
+        return NO_CRASH, LINEARIZABLE, *checks.NAMES, *service.settings.requested_checks
+
     def checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
     ) -> tuple[Checker, ...]:

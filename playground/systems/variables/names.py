@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from functools import lru_cache
+from typing import NamedTuple
 
 AUTO, NOWHERE = "auto", "none"
 """In place of the name of the class, module or dict that has the variables: look for it, or read nothing."""
@@ -58,3 +59,24 @@ def role_called(word: str) -> str:
 def may_be_raft(sources: Iterable[str]) -> bool:
     """Whether the code could have a term at all. A search starts thousands of servers, and should not look in vain."""
     return any(TERM in source.lower() for source in sources)
+
+
+class Hints(NamedTuple):
+    """What the user has said about variables that the table does not know."""
+
+    holder: str = AUTO
+    meanings: Mapping[str, str] = {}
+    """By the program's own name."""
+    roles: Mapping[str, str] = {}
+    """By the program's own value, as text."""
+
+
+def read_hints(text: str) -> Hints:
+    """Of a text like `Server,term=mandat,leader=2`. Raises ValueError."""
+    keys = {meaning.split()[0]: meaning for meaning in ESSENTIAL}
+    parts = [[word.strip() for word in part.split("=", 1)] for part in text.split(",") if part.strip()]
+    holders, pairs = [part[0] for part in parts if len(part) == 1], [part for part in parts if len(part) == 2]
+    if len(holders) > 1 or not all(value and key in (*keys, LEADER, CANDIDATE) for key, value in pairs):
+        raise ValueError(f"takes one name, and KEY=NAME for any of {', '.join(keys)}, {LEADER} and {CANDIDATE}")
+    meanings = {name: keys[key] for key, name in pairs if key in keys}
+    return Hints(next(iter(holders), AUTO), meanings, {value: key for key, value in pairs if key not in keys})

@@ -19,7 +19,7 @@ from typing import Any
 from playground.io.python_sources import is_own
 from playground.systems.variables import names
 from playground.systems.variables.copies import LEFT_OUT, SCALARS, Copier, Fields
-from playground.systems.variables.names import LOG, NAMES, ROLE, ROLES, TERM, normal, role_called
+from playground.systems.variables.names import LOG, NAMES, ROLE, ROLES, TERM, Hints, normal, role_called
 
 Path = tuple[str, ...]
 """The attributes or keys that lead from the holder to a variable."""
@@ -76,8 +76,10 @@ def role_constants(modules: Iterable[ModuleType]) -> dict[object, str]:
 class Reader:
     """Follows the variables of one holder: Raft's, and those that are `wanted` by their exact names."""
 
-    def __init__(self, constants: Mapping[object, str], wanted: tuple[str, ...] = ()) -> None:
-        self._constants, self._wanted = constants, wanted
+    def __init__(
+        self, constants: Mapping[object, str], wanted: tuple[str, ...] = (), hints: Hints | None = None
+    ) -> None:
+        self._constants, self._wanted, self._hints = constants, wanted, hints or Hints()
         self.meanings: dict[str, Path] = {}
         self.others: dict[str, Path] = {}
         self._paths: dict[str, Path] = {}
@@ -91,7 +93,9 @@ class Reader:
             if path[-1] in self._wanted:
                 self.others.setdefault(path[-1], path)
             meaning, rank = MEANINGS.get(normal(path[-1]), ("", 0))
-            if meaning and self._fits(meaning, path[-1], value):
+            if path[-1] in self._hints.meanings:
+                ranked.append((0, len(path), self._hints.meanings[path[-1]], path))
+            elif meaning and self._fits(meaning, path[-1], value):
                 ranked.append((len(path), rank, meaning, path))
             elif len(path) == 1 and _is_unusual_role(path[0], value):
                 ranked.append((DEEPEST_PATH + 1, 0, ROLE, path))
@@ -111,6 +115,8 @@ class Reader:
 
     def _role_in(self, name: str, value: Any) -> str:
         kind = type(value)
+        if self._hints.roles and (kind in (str, int, bool) or issubclass(kind, Enum)):
+            return self._hints.roles.get(str(value if kind in SCALARS else value._name_), names.FOLLOWER)
         if "lead" in name.lower():
             return "" if kind is not bool else names.LEADER if value else names.FOLLOWER
         if kind is str:

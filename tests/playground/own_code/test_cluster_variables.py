@@ -92,6 +92,41 @@ def test_servers_must_apply_the_same_value_at_an_index(pattern, value, count):
     assert ["at index 7" in text for text in found] == [True] * count
 
 
+def test_the_checks_of_a_later_service_keep_their_names():
+    result, _ = played(scenario("pass", steps="wait 1s", services='"program", "raft"'))
+    assert not any(check.name.endswith("same-commits") for check in result.checks)
+
+
+NODE = """
+import json, sys
+class Raft:
+    def __init__(self):
+        self.state, self.current_term, self.voted_for = "follower", 0, None
+raft = Raft()
+for line in sys.stdin:
+    message = json.loads(line)
+    body = {"type": "init_ok", "in_reply_to": message["body"]["msg_id"]}
+    print(json.dumps({"src": message["dest"], "dest": message["src"], "body": body}), flush=True)
+    raft.state, raft.current_term = "leader", 1
+"""
+CLASS = """
+from playground import Node
+FOLLOWER, LEADER = 0, 1
+class Raft(Node):
+    def on_start(self):
+        self.raft = {"type": LEADER, "term": 1, "log": []}
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("source", [NODE, CLASS], ids=["program", "class"])
+def test_the_leaders_of_nodes_are_read_in_the_same_way(source, capsys):
+    Path("node.py").write_text(source)
+    code = _main(["test", "node.py", "--workload", "election", "--steps", "200", "--seeds", "1", "--jobs", "1"])
+    report = "".join(capsys.readouterr())
+    assert (code, "both leaders of term 1" in report) == (1, True), report
+
+
 def test_a_pattern_of_applied_needs_two_groups():
     with pytest.raises(BadInput, match="needs groups for the index and the value"):
         scenario("pass", settings=r"applied = 'applied (\d+)'")

@@ -45,3 +45,17 @@ def test_the_program_with_the_newest_term_wears_the_crown(tmp_path, monkeypatch)
 )
 def test_a_message_is_called_by_its_type_its_first_line_or_its_size(data, words):
     assert beginning(Datagram(source_port=1, target_port=2, data=data)) == words
+
+
+@pytest.mark.slow
+def test_a_raft_is_drawn_from_its_variables(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "lead.py").write_text(
+        "import sys, time\nrole = 'leader' if sys.argv[1] == '9' else 'follower'\n"
+        "term, log, commit_index = 4, [None, (4, 'x=1'), (4, 'y=2')], 1\ntime.sleep(9)\n"
+    )
+    (tmp_path / "two.toml").write_text(f"{SCENARIO}raft = true\ncommit_index = 'position'")
+    run = Replay(load("two.toml").spec, 1)
+    run.session.run_until(500_000)
+    text = paint_board(Board().take(run, Viewpoint(("program",), service="program")), Size(120, 34), Look()).plain()
+    assert all(words in text for words in ("♛n1  term 4", "follower", "n1 leads term 4.", "x=1 ┃[y=2]")), text

@@ -35,7 +35,6 @@ from playground.systems.program.checks import (
     GUARANTEES,
     NAMES,
     PROGRESS,
-    SAME_APPLIED,
 )
 from playground.systems.program.checks.applied import Applied
 from playground.systems.program.checks.disturbances import Disturbances
@@ -83,8 +82,7 @@ class PromiseChecker:
         self._faults = Disturbances()
         self._steps, self._raft = Steps(world, self._take_step), RaftChecks(self._findings, settings)
         self._applied = Applied(self._findings)
-        self._own_names = (*NAMES, *[SAME_APPLIED] * bool(settings.applied))
-        self.names = (*self._own_names, *self._raft.names)
+        self.names = (*NAMES, *settings.requested_checks)
         programs = [node for node in world.names if self._view(node, "program")]
         servers = [node for node in world.names if node not in clients]
         self._peers = tuple(node for node in servers if node in programs)
@@ -363,7 +361,8 @@ class PromiseChecker:
             cause = "" if late.count(debt.check) else self._whereabouts(debt)
             at, lasting = (debt.since, True) if debt.check == AT_LEAST_ONCE else (None, False)
             late.add(debt.check, sentence, debt.nodes, cause, at, lasting, debt.leads, debt.which)
-        books = {name: late if name in (EVENTUALLY, AT_LEAST_ONCE) else self._findings for name in self._own_names}
+        own = (name for name in self.names if name not in self._raft.names)
+        books = {name: late if name in (EVENTUALLY, AT_LEAST_ONCE) else self._findings for name in own}
         first, *others = (book.result(name, GUARANTEES[name]) for name, book in books.items())
         return replace(first, seen=self._evidence()), *others, *self._raft.results()
 

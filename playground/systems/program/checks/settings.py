@@ -9,8 +9,9 @@ from typing import Literal
 from algorithms.machine import Microseconds, Record
 from playground.io.escaping import brief
 from playground.io.tables import Table
-from playground.systems.variables.names import AUTO, NOWHERE
-from playground.systems.variables.safety import Counting
+from playground.systems.program.checks import SAME_APPLIED
+from playground.systems.variables.names import AUTO, NOWHERE, read_hints
+from playground.systems.variables.safety import OF_LOGS, ONE_VOTE, Counting
 
 
 class PromiseSettings(Record, frozen=True, kw_only=True):
@@ -61,7 +62,7 @@ class PromiseSettings(Record, frozen=True, kw_only=True):
     patience: Microseconds = 0
     """How long programs may take to recover. By default a little more than the longest timeout of their clients."""
     variables: str = ""
-    """The class, module or global variable that holds the servers' state. `auto` looks for it, and `none` does not."""
+    """Where the servers' variables are, as `--variables` takes it. `auto` looks for them, and `none` does not."""
     raft: bool = False
     """Whether leaders and votes are checked on those variables."""
     commit_index: Counting = ""
@@ -70,6 +71,15 @@ class PromiseSettings(Record, frozen=True, kw_only=True):
     """A Python file with `@always` rules about the variables. Quote it as in a shell if its path has spaces."""
     applied: str = ""
     """The pattern of a line that says what was applied: its groups `index` and `value`, or else its first two."""
+
+    @property
+    def raft_checks(self) -> tuple[str, ...]:
+        return (ONE_VOTE, *OF_LOGS * bool(self.commit_index)) if self.raft else ()
+
+    @property
+    def requested_checks(self) -> tuple[str, ...]:
+        """Those of `ON_REQUEST` that these settings ask for."""
+        return *[SAME_APPLIED] * bool(self.applied), *self.raft_checks
 
     @property
     def rules_path(self) -> str:
@@ -101,6 +111,10 @@ def check_promises(table: Table, settings: PromiseSettings) -> None:
             "leader",
             f'"leader" needs a group for the term, as in "leads term (\\d+)", unlike "{brief(leader.pattern)}"',
         )
+    try:
+        read_hints(settings.variables)
+    except ValueError as error:
+        raise table.wrong("variables", f'"variables" {error}, unlike "{brief(settings.variables)}"') from None
     if settings.applied and re.compile(settings.applied).groups < 2:
         needs = 'needs groups for the index and the value, as in "applied (\\d+): (.*)"'
         raise table.wrong("applied", f'"applied" {needs}, unlike "{brief(settings.applied)}"')

@@ -52,7 +52,7 @@ class RaftChecks:
     def __init__(self, findings: Findings, settings: PromiseSettings) -> None:
         self._findings, self._has_logs = findings, bool(settings.commit_index)
         self._votes, self._logs = Votes(), Logs(settings.commit_index)
-        self.names = (ONE_VOTE, *OF_LOGS * self._has_logs) if settings.raft else ()
+        self.names = settings.raft_checks
 
     def take(self, step: Step) -> None:
         for check, finding in (*self._votes.take(step), *(self._logs.take(step) if self._has_logs else ())):

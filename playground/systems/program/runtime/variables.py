@@ -18,7 +18,7 @@ from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.threads import Lock, RLock
 from playground.systems.program.runtime.tree import TREE
 from playground.systems.variables.copies import written
-from playground.systems.variables.names import AUTO, ESSENTIAL, role_called
+from playground.systems.variables.names import AUTO, ESSENTIAL, Hints, read_hints, role_called
 from playground.systems.variables.reader import Reader, as_data, fields_in, is_own_class, is_own_module, role_constants
 
 MOST_OF_A_CLASS = 10
@@ -28,10 +28,10 @@ _is_traced = False
 
 
 class Watcher:
-    """`name` is that of the class, module or global variable that holds the variables, or `AUTO`."""
+    """Finds the object, module or dict that holds the variables, and reads it."""
 
-    def __init__(self, name: str, wanted: tuple[str, ...]) -> None:
-        self._name, self._wanted = name, wanted
+    def __init__(self, hints: Hints, wanted: tuple[str, ...]) -> None:
+        self._hints, self._name, self._wanted = hints, hints.holder, wanted
         self._reader = Reader({})
         self._holder: Callable[[], object] = lambda: None
         self._title = ""
@@ -61,7 +61,7 @@ class Watcher:
         constants, self._size = role_constants(modules), 0
         found = []
         for title, holder in self._candidates(modules):
-            reader = Reader(constants, self._wanted).locate(holder)
+            reader = Reader(constants, self._wanted, self._hints).locate(holder)
             paths = [path for meaning, path in reader.meanings.items() if meaning in ESSENTIAL and reader.is_raft]
             if paths := [*paths, *reader.others.values()]:
                 found.append(((-len(paths), sum(map(len, paths))), title, holder, reader))
@@ -111,7 +111,7 @@ def begin(launch: Launch) -> None:
     global _is_traced
     _is_traced = launch.is_traced
     if launch.holder:
-        earlier, watcher = SCHEDULER.at_each_rest, Watcher(launch.holder, launch.wanted)
+        earlier, watcher = SCHEDULER.at_each_rest, Watcher(read_hints(launch.holder), launch.wanted)
 
         def at_rest() -> None:
             earlier()

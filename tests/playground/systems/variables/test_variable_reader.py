@@ -5,18 +5,19 @@ from types import ModuleType
 
 import pytest
 
+from playground.systems.variables.names import read_hints
 from playground.systems.variables.reader import Reader, role_constants
 from playground.systems.variables.reading import Reading, are_same
 
 
 @pytest.fixture
 def read(monkeypatch, tmp_path):
-    def reading_of(source):
+    def reading_of(source, hints=""):
         module = ModuleType("learner")
         module.__file__ = str(tmp_path / "learner.py")
         monkeypatch.setitem(sys.modules, "learner", module)
         exec(source, vars(module))
-        reader = Reader(role_constants([module])).locate(module)
+        reader = Reader(role_constants([module]), hints=read_hints(hints)).locate(module)
         return Reading().after("", reader.names, reader.changes(module), False)
 
     return reading_of
@@ -57,6 +58,13 @@ def test_the_variables_are_found(read, shape):
 )
 def test_other_algorithms_are_not_taken_for_raft(read, source):
     assert read(source) == Reading()
+
+
+def test_the_user_can_name_variables_and_roles(read):
+    found = read("term, mandat, etat, log = 9, 3, 2, []", "term=mandat, role=etat,leader=2")
+    assert (found.role, found.term) == ("leader", 3)
+    with pytest.raises(ValueError, match="any of term, role, vote, log, commit"):
+        read_hints("turn=mandat")
 
 
 def test_reading_runs_no_code_of_the_program(read):
