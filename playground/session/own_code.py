@@ -5,10 +5,11 @@ One system hosts such code. This module is how the layers below it reach it: sce
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 from importlib import import_module
+from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple, Protocol, TypeVar
 
 from playground.io.escaping import as_argument, visible
@@ -67,6 +68,9 @@ class Hosting(Protocol):
 
     def safety_rules(self, spec: Spec) -> tuple[str, ...]:
         """The checks of the rules that the class or its lab says must hold, always or in the end."""
+
+    def validate_lab_rules(self, parts: Mapping[Path, Sequence[Spec]]) -> None:
+        """Raise BadInput if a rule or model of these tests, which are by folder, would check nothing."""
 
     def validate_request(self, spec: Spec, request: object, servers: tuple[str, ...]) -> None:
         """Raise BadInput for an `rpc` that goes to none of these servers, or does not fit the workload."""

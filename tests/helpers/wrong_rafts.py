@@ -39,7 +39,11 @@ WRONG = {
         'if message["term"] > self.term:',
         'if message["term"] > self.term and self.role == "leader": return\n        if message["term"] > self.term:',
     ),
-    "votes for a rival as a candidate": ("1-election/5-rivals", "self.term + 1, self.name", "self.term + 1, None"),
+    "votes for a rival as a candidate": (
+        "1-election/1-first-leader",
+        "self.term + 1, self.name",
+        "self.term + 1, None",
+    ),
     "never goes back in the log": ("2-log/4-figure-8", "self.next[peer] = min", "    self.next[peer] = min"),
     "counts a vote twice": ("1-election/3-no-majority", "len(set(self.votes))", "len(self.votes)"),
     "wins with a minority": ("1-election/3-no-majority", "> len(self.nodes) // 2", ">= len(self.nodes) // 2"),

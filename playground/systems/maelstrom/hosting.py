@@ -34,6 +34,7 @@ from playground.systems.maelstrom.options import faults_of, read_changes
 from playground.systems.maelstrom.options import varied as varied
 from playground.systems.maelstrom.recognition import class_in, recognise, without_comments
 from playground.systems.maelstrom.rules.declared import declared_in, requests_of
+from playground.systems.maelstrom.rules.lab_files import validate_lab_rules as validate_lab_rules
 from playground.systems.maelstrom.rules.rulebook import EXAMPLE, with_declarations
 from playground.systems.maelstrom.settings import NAME, REPEATABLE, MaelstromSettings, Mode
 from playground.systems.maelstrom.specs import settings_of, with_clients, with_settings

@@ -74,7 +74,7 @@ class Rulebook:
             code = Code(own.path, own.source)
             server = code.checked()
             self._read(code, {name: inspect.getattr_static(server, name) for name in dir(server)}, server)
-            self.named.update(_named(part for rule in filter(_is_rule, _parts(code)) for part in ast.walk(rule)))
+            self.named.update(_named(part for rule in filter(is_rule, _parts(code)) for part in ast.walk(rule)))
         for path, source in lab:
             code = Code(path, source)
             self._read(code, vars(code.guarded(code.execute)))
@@ -188,7 +188,7 @@ def with_declarations(spec: Spec, code: Code | None, is_trusted: bool) -> Spec:
         rules=tuple(rule.statement for rule in book.rules.values()),
         requests=book.requests,
         has_model=book.model is not None,
-        has_assertions=_asserts(parts) > sum(_asserts(ast.walk(rule)) for rule in filter(_is_rule, parts)),
+        has_assertions=_asserts(parts) > sum(_asserts(ast.walk(rule)) for rule in filter(is_rule, parts)),
         handles_members=_handles_members(parts),
     )
     return with_settings(spec, declared=declared.text)
@@ -206,7 +206,7 @@ def _handles_members(parts: list[ast.AST]) -> bool:
     return False
 
 
-def _is_rule(part: ast.AST) -> bool:
+def is_rule(part: ast.AST) -> bool:
     marks = getattr(part, "decorator_list", ())
     return any(ast.unparse(mark).rpartition(".")[2] in get_args(When) for mark in marks)
 
