@@ -128,7 +128,8 @@ def _hint_rows(found: Found, knows_restart: bool, again: str) -> Iterator[Row]:
 
 
 def _remark_rows(evidence: Evidence) -> list[Row]:
-    return [Row(f"  {visible(remark.sentence)}", "fault") for remark in evidence.remarks]
+    """The opening has already named the libraries that are simulated."""
+    return [Row(f"  {visible(remark.sentence)}", "fault") for remark in evidence.remarks if remark.kind != "stand-in"]
 
 
 # ---------------------------------------------------------------- no failure to show

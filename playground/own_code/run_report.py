@@ -22,7 +22,7 @@ from playground.own_code.failed_run import FailedRun, Fault
 from playground.own_code.programs.setup import LOSSES
 from playground.own_code.programs.trace import decisive
 from playground.own_code.programs.transcript import Printed
-from playground.own_code.sweep import DEADLINES, SeedSweep
+from playground.own_code.sweep import SeedSweep, has_deadline
 from playground.session.plugin.catalogue import PROGRAM
 from playground.session.recording import Intervention
 from playground.systems.variables.safety import OF_LOGS
@@ -115,7 +115,7 @@ def _proof_rows(failure: FailedRun) -> Iterator[Row]:
             yield Row(f"  {finding.cause}.")
     if check.name == LINEARIZABLE and check.findings:
         yield from (Row(f"  {line}") for line in check.printable.splitlines())
-    if check.name in DEADLINES:
+    if has_deadline(check):
         confirmed = f"It still fails after {failure.waited // SECOND} s without faults. " if failure.waited else ""
         yield Row(f"  {confirmed}If your programs may take longer, add --patience 30min.", "faint")
 
@@ -140,7 +140,9 @@ def _crash_rows(failure: FailedRun) -> Iterator[Row]:
             yield Row(f"  {node}, {counted(times, 'time')}: {visible(brief(text, LONGEST_LINE))}")
     if not is_crash:
         seen = reduce(Evidence.plus, (check.seen for check in failure.result.checks if check.seen), Evidence())
-        yield from (Row(visible(remark.sentence)) for remark in seen.remarks if remark.kind != "crash")
+        yield from (
+            Row(visible(remark.sentence)) for remark in seen.remarks if remark.kind not in ("crash", "stand-in")
+        )
 
 
 def cause_rows(search: SeedSweep) -> Iterator[Row]:

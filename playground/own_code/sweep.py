@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from algorithms.units import SECOND
 from playground.checks.evidence import Evidence, Remark
 from playground.checks.invariants import INVARIANTS
+from playground.checks.verdict import CheckResult
 from playground.io.deadline import OUT_OF_TIME, TimeIsUp
 from playground.io.errors import BadInput, RunFailed
 from playground.io.processes import processes
@@ -31,6 +32,7 @@ from playground.session.own_code import programs_of
 from playground.session.plugin.catalogue import PROGRAM
 from playground.session.recording import changed
 from playground.session.spec import Spec
+from playground.systems.program.checks.elections import RUNAWAY
 
 NEVER_TRUE = "never-true"
 LONG_PATIENCE = 150 * SECOND
@@ -189,11 +191,16 @@ def _ranges(seeds: Sequence[int]) -> Iterator[range]:
         yield from (range(seed, seed + 1) for seed in seeds)
 
 
+def has_deadline(check: CheckResult) -> bool:
+    """Whether it has failed because something has not happened in time."""
+    return check.name in DEADLINES and not any(finding.which == RUNAWAY for finding in check.findings[:1])
+
+
 def _may_be_late(failure: FailedRun) -> bool:
     """Whether more patience could change the verdict. A lack of progress during a fault has had all of that fault."""
     check, run = failure.check, failure.run
     is_during_a_fault = check.name == "progress" and (check.violations[0].at or 0) <= run.until
-    return check.name in DEADLINES and not is_during_a_fault and _patient(run.spec) != run.spec
+    return has_deadline(check) and not is_during_a_fault and _patient(run.spec) != run.spec
 
 
 def _is_only_late(failure: FailedRun) -> bool:

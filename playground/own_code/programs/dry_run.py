@@ -82,7 +82,7 @@ class DryRun:
         must_end = setup.promises.get("ends", ())
         end_of_input = setup.window.stop + QUIET
         end = self._start + (longest or max(LONGEST if must_end else HORIZON, 2 * (setup.duration or 0)))
-        next_count = ENOUGH
+        next_count = ENOUGH // 4
         while (now := seen.now) < end or (not longest and self._is_worth_waiting()):
             self._run.play_to(now + LOOK)
             self._look()
@@ -96,12 +96,24 @@ class DryRun:
                 return
             if not must_end and (now > end_of_input if setup.input else self._waits_for_input(now)):
                 return
-            if seen.turns > next_count and now > QUIET and not seen.has_services:
-                next_count += ENOUGH
+            if seen.turns > next_count and not seen.has_services and self._has_had_time():
+                next_count += ENOUGH // 4
                 if {*seen.programs} <= {*seen.listeners, *seen.ended, *seen.prompts} and (
                     self._works() or self._is_spent
                 ):
                     return
+
+    def _has_had_time(self) -> bool:
+        """Whether to ask if a cluster works. Its variables tell that sooner than its traffic does."""
+        seen = self.seen
+        if seen.steps and (elected := seen.first_election) is not None:
+            return seen.now > elected + max(SECOND, elected // 2)
+        return seen.turns > ENOUGH and seen.now > QUIET + LOOK
+
+    def _has_taken_writes(self) -> bool:
+        """Whether several were sent, and committed if that can be seen. The first entry may be the leader's own."""
+        commits = {step.reading.commit for step in self.seen.raft_steps} - {None}
+        return sum(life.writes for _, life in self.seen.lives) > STEADY and (not commits or len(commits) > 2)
 
     def _look(self) -> None:
         self.seen.now, self.seen.turns = self._world.now, self._world.turns
@@ -141,7 +153,7 @@ class DryRun:
         needs_leader = self.seen.has_roles or self.seen.has_elections or self._setup.promises.get("leader")
         answered = {call.f for call in self._run.operations if call.outcome == "ok"}
         is_served = not self._setup.client or answered >= {"get", "put"}
-        if (self._setup.commands or self._setup.typed) and sum(life.writes for _, life in self.seen.lives) <= STEADY:
+        if (self._setup.commands or self._setup.typed) and not self._has_taken_writes():
             return False
         is_known = any(len(times) > STEADY for times in self.seen.talk.values())
         return (

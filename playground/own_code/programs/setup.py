@@ -175,6 +175,11 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
             begin += REAL_JOINED if self.real_timings else JOINED
         return range(begin, begin + (self.duration or PROFILES[PROGRAMS].times.duration))
 
+    @property
+    def write_gap(self) -> int:
+        """A leader should get a few writes in an election timeout. Each command starts a process, which is costly."""
+        return self.pace // (2 if len(self.commands) > 1 else 3) // MS * MS
+
     def systems(self) -> tuple[str, ...]:
         """The systems to run beside the programs. Raises BadInput."""
         if self.services:
@@ -265,7 +270,7 @@ def scenario_of(setup: Setup, with_faults: bool) -> Scenario:
         "in_turn": setup.in_turn,
         "typed": [f"{node}: {line}" for node, line in setup.typed],
         "writers": [*writers],
-        "write_gap": write_duration(setup.pace if setup.commands else setup.pace // 2),
+        "write_gap": write_duration(setup.write_gap),
         "env": setup.env,
         "start": write_duration(setup.start),
         "restart": write_duration(RESTART if setup.restart else 0),
@@ -308,8 +313,9 @@ def _writers(setup: Setup, clients: dict[str, str]) -> dict[str, dict[str, str]]
     free = (name for number in count(1) if (name := f"writer{number}") not in taken)
     lines = {node: clients[node] for node, _ in setup.typed if node in clients}
     lines |= {next(free): command for command in setup.commands}
-    starts = (write_duration(setup.warm_up + number * setup.pace // len(lines)) for number in count())
-    timeout = write_duration(max(LEAST_WRITE_TIMEOUT, 4 * setup.pace))
+    starts = (write_duration(setup.warm_up * 2 // 3 + number * setup.write_gap // len(lines)) for number in count())
+    is_curl = all(start_line(line).words[0] == CURL for line in lines.values())  # It neither sleeps nor retries.
+    timeout = write_duration(max(SECOND if is_curl else LEAST_WRITE_TIMEOUT, 2 * setup.pace))
     return {node: {"program": line, "start": next(starts), "timeout": timeout} for node, line in lines.items()}
 
 

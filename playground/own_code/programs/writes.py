@@ -26,18 +26,19 @@ def with_writes(plan: Plan, seen: ProgramObservations) -> Plan:
     servers = setup.peers or seen.servers
     templates = [*dict.fromkeys(text for given in setup.writes for text in _for_each_server(given, servers, seen))]
     commands = tuple(filter(is_command, templates))
-    lines = [text.replace(r"\n", "\n") for text in templates if text not in commands]
+    lines = [text for text in templates if text not in commands]
     # A server's own prompt may only wait for Enter to quit, so a client's is preferred.
     prompts = [node for node in seen.prompts if node not in servers] or seen.prompts
     if lines and not prompts and not seen.has_crashed:
         sentence = f'--write "{brief(lines[0])}" is no curl line and no Python command, and no program reads its input'
         raise BadInput(f"{sentence}; if it is for your client's prompt, name that client as a further program")
-    ways = [f"run {brief(text, 100)}" for text in commands[:1]]
+    ways = [f'run "{brief(text, 70)}"' for text in commands[:1]]
     ways += [f'type "{brief(text)}" at {listed(prompts)}' for text in lines[:1]]
     ports = ", with the port of each server" if len(templates) > len(setup.writes) else ""
     what = f"we {' and '.join(ways)} again and again{ports}"
     plan = plan.choosing(Choice("writes", "there is a template", what, "--write TEMPLATE", is_announced=True))
-    return plan.with_setup(commands=commands, typed=tuple((node, text) for node in prompts for text in lines))
+    typed = tuple((node, text.replace(r"\n", "\n")) for node in prompts for text in lines)
+    return plan.with_setup(commands=commands, typed=typed)
 
 
 def _for_each_server(template: str, servers: tuple[str, ...], seen: ProgramObservations) -> list[str]:

@@ -117,7 +117,7 @@ def situated(launch: Launch, service: ServiceSpec, spec: Spec, seed: str) -> Lau
         real_connections=settings.real_connections,
         compute_limit=settings.compute_limit,
         one_host=settings.one_host,
-        typed=tuple(line for node, line in map(_alias, settings.typed) if node == launch.node),
+        typed=tuple(each.partition(":")[2].lstrip(" ") for each in settings.typed if _alias(each)[0] == launch.node),
         is_writer=launch.node in settings.writers,
         write_gap=settings.write_gap,
         after=settings.in_turn[: settings.in_turn.index(launch.node)] if launch.node in settings.in_turn else (),

@@ -5,6 +5,7 @@ import shlex
 import shutil
 import subprocess
 import sys
+import textwrap
 import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
@@ -230,3 +231,34 @@ def test_the_simulated_curl_sends_what_the_real_one_does(line, monkeypatch):
         monkeypatch.setattr(sys, "argv", words)
         assert (curl.main(), requests) == (None, real)
         server.shutdown()
+
+
+@pytest.mark.parametrize("loop", ["while not done: pass", "while True:\n    if done:\n        break"])
+def test_another_thread_runs_while_one_spins(loop):
+    start = "import threading\ndone = []\nthreading.Timer(0.5, done.append, [1]).start()"
+    Path("part.py").write_text(f"def wait(done):\n{textwrap.indent(loop, '    ')}")
+    for waiting in (loop, "import part\npart.wait(done)"):
+        (line,) = printed(scenario(f"{start}\n{waiting}\nprint('done')", "program = 'app.py'"))
+        assert 500_000 <= line.at < 550_000
+
+
+def electors(arguments, steps):
+    lines = [f"n{number + 1}: elect.py {number} {arguments}" for number in range(3)]
+    settings = f"on = {lines}\none_host = true\nvariables = 'auto'\nraft = true"
+    cluster = f"[cluster]\nnodes = 3\nservices = ['program']\n[cluster.program]\n{settings}"
+    return read_scenario(f"title = 't'\nsteps = '''{steps}'''\n{cluster}", "s", "s.toml")
+
+
+@pytest.mark.slow
+def test_elections_that_run_away_after_a_fault_break_progress():
+    steps = "hold * -> *\nwait 7500ms\nrelease * -> *\nwait 500ms"
+    assert "the elections do not end" in failure_of(electors("storm", steps), 1).check.findings[0].sentence
+    assert failure_of(electors("", steps), 1) is None
+
+
+@pytest.mark.slow
+def test_a_leader_that_steps_down_must_get_a_successor():
+    source = Path("elect.py").read_text().replace("vote in (None, second)", "term == 1 and vote is None")
+    Path("elect.py").write_text(source)
+    failure = failure_of(electors("", "wait 8s\nhold * -> *\nwait 8s\nrelease * -> *\nwait 1s"), 1)
+    assert "no program has become leader since" in failure.check.findings[0].sentence

@@ -38,6 +38,7 @@ from playground.systems.program.checks import (
 )
 from playground.systems.program.checks.applied import Applied
 from playground.systems.program.checks.disturbances import Disturbances
+from playground.systems.program.checks.elections import RUNAWAY, Elections
 from playground.systems.program.checks.leaders import Claim, Leaders
 from playground.systems.program.checks.locks import Locks, Tenure
 from playground.systems.program.checks.records import Records
@@ -79,7 +80,7 @@ class PromiseChecker:
         self.records = Records(self._findings, settings.exactly_once, settings.in_order)
         self._locks = Locks(self._findings, lines_repeat=bool(settings.acquired))
         self._leaders, self.lives, self._calls = Leaders(self._findings), Lives[Activity](world, service), Requests()
-        self._faults = Disturbances()
+        self._faults, self._elections = Disturbances(), Elections()
         self._steps, self._raft = Steps(world, self._take_step), RaftChecks(self._findings, settings)
         self._applied = Applied(self._findings)
         self.names = (*NAMES, *settings.requested_checks)
@@ -184,6 +185,12 @@ class PromiseChecker:
             self._rules.take(step)
         if self._settings.raft and step.node in self._peers:
             self._raft.take(step)
+            if sentence := self._elections.take(step, self._faults.are_over):
+                cause = "None of them got a leader. See that a candidate resets its election timer"
+                self._findings.add(PROGRESS, sentence, (step.node,), cause, which=RUNAWAY)
+            has_stepped_down = step.before.leads and not step.reading.leads and not step.reading.is_midway
+            if has_stepped_down and not self._settings.leader:
+                self._leaders.end(step.node, step.at)
             if step.is_elected and not self._settings.leader:
                 self._leaders.claim(Claim(str(step.reading.term), step.node, Report(step.node, step.at)))
 
@@ -315,12 +322,12 @@ class PromiseChecker:
                 yield sign, Debt(PROGRESS, sentence, givers, last.at, sign.which, leads)
 
     def _leader_owed(self) -> Debt | None:
-        if self._leaders.lost is None or self._has_broken_up:
+        if self._leaders.lost is None or self._has_broken_up or self._elections.has_run_away:
             return None
         if not self._settings.leader and any(self._view(node, "leads") for node in self._peers):
             return None  # Its variables may be in the middle of an update whenever they are read.
         claim, at = self._leaders.lost
-        sentence = f"no program has become leader since {claim.leader}, which led term {claim.term}, went down"
+        sentence = f"no program has become leader since {claim.leader}, which led term {claim.term}, stopped leading"
         return Debt(PROGRESS, f"{sentence} at {at / 1e6:.3f} s", (), at, "no leader", (claim.lead,))
 
     def unfinished(self) -> Iterator[Debt]:

@@ -51,7 +51,7 @@ class Leaders:
             self._findings.add(ONE_LEADER, sentence, nodes, leads=(new.lead, old.lead))
 
     def end(self, node: str, at: int) -> None:
-        """The node's program no longer runs.
+        """The node's program no longer runs, or its variables show that it has stepped down.
 
         A former leader never says that it has stepped down. It may rightly go on without a word if the programs that
         knew of a later term have forgotten it, so the end of any of those lifts the demand for a new one.

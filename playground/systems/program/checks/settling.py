@@ -30,7 +30,7 @@ class PromiseSettling:
         yield from _until_paid(checker, since, since)
         if lasting := checker.lasting:
             watched_until = world.now + lasting
-            while world.now < watched_until:
+            while world.now < watched_until and checker.lasting:
                 yield "their progress had yet to last"
             yield from _until_paid(checker, since, watched_until)
 

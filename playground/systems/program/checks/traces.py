@@ -59,7 +59,10 @@ def _about_addresses(activities: list[Activity]) -> str:
     if foreign := [address for address in used if not address.is_bound and not address.host.startswith(NEARBY)]:
         return f"{foreign[0].host} is outside the simulated cluster; let the programs use localhost"
     missed = {f"{address.host}:{address.port}" for address in used if (address.port, address.is_tcp) not in bound}
-    return f"no program listens at {listed(sorted(missed)[:MOST_ADDRESSES])}" if missed else "compare their addresses"
+    if not missed:
+        return "compare their addresses"
+    only = f"; the only open port is {bound.pop()[0]}" if len(bound) == 1 else ""
+    return f"no program listens at {listed(sorted(missed)[:MOST_ADDRESSES])}{only}"
 
 
 def _logged(life: Activity) -> int:

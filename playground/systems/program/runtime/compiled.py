@@ -8,6 +8,8 @@ from importlib.machinery import SourceFileLoader
 from types import CodeType
 
 from playground.systems.program.calls import Launch
+from playground.systems.program.runtime import spinning
+from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.stand_ins import replace
 
 _ahead: dict[bytes, bytes] = {}
@@ -16,13 +18,15 @@ _ahead: dict[bytes, bytes] = {}
 def code_of(content: bytes, path: str) -> CodeType:
     """The code of a file. Raises SyntaxError."""
     if content not in _ahead:
-        return compile(content, path, "exec", dont_inherit=True)
+        return spinning.code_of(content, path) or compile(content, path, "exec", dont_inherit=True)
     code: CodeType = marshal.loads(_ahead[content])
     vars(_imp)["_fix_co_filename"](code, path)
     return code
 
 
 def begin(launch: Launch) -> None:
+    if not launch.is_piped and not EDITION.is_first:
+        spinning.begin()
     if launch.compiled:
         _ahead.update(launch.compiled)
         replace(SourceFileLoader, "source_to_code", lambda loader, data, path, *more, **options: code_of(data, path))

@@ -21,6 +21,7 @@ from _socket import AF_INET, AF_INET6
 from collections.abc import Sequence
 from contextlib import suppress
 from multiprocessing.process import BaseProcess
+from types import ModuleType
 from typing import Any, NoReturn
 
 from playground.io import sandbox
@@ -29,7 +30,7 @@ from playground.systems.program.calls import Imported, Launch
 from playground.systems.program.runtime import sqlite
 from playground.systems.program.runtime.ending import NotSimulated, refuse
 from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.stand_ins import failure, replace
+from playground.systems.program.runtime.stand_ins import after_import, failure, replace
 
 PROCESS = "starts another process"
 REMEDIES = {
@@ -129,10 +130,16 @@ def _not_permitted(*arguments: object) -> NoReturn:
     raise failure(errno.EPERM)
 
 
+def _without_reloader(reloader: ModuleType) -> None:
+    """Flask's `debug=True` starts a process only to notice changes of the source, which a run does not have."""
+    vars(reloader)["run_with_reloader"] = lambda serve, *arguments, **options: serve()
+
+
 def install() -> None:
     for owner, name in (_socket, "sethostname"), (time, "clock_settime"), (time, "clock_settime_ns"):
         replace(owner, name, _not_permitted)  # As root, these would change the real computer.
     sys.meta_path.insert(0, Gate)
+    after_import("werkzeug._reloader", _without_reloader)
     replace(subprocess.Popen, "__init__", lambda *arguments, **options: refuse_process())
     replace(BaseProcess, "start", lambda process: refuse_process())
     replace(subprocess.Popen, "__del__", lambda self: None)

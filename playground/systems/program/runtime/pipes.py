@@ -10,7 +10,7 @@ from typing import Any
 from playground.systems.program.calls import Launch, Piped, Reading, Unread
 from playground.systems.program.runtime.descriptors import READABLE, TABLE, WRITABLE, Description
 from playground.systems.program.runtime.edition import EDITION
-from playground.systems.program.runtime.output import Null, Raw
+from playground.systems.program.runtime.output import Null, Raw, finish
 from playground.systems.program.runtime.scheduler import SCHEDULER
 
 SHORT_WAIT, IDLE_WAKE_UPS = 20_000, 8
@@ -49,6 +49,10 @@ class Terminal(Incoming):
     """Tells the machine when the program wants a line. Both `read` and `select` look at `events` for that."""
 
     _events, _has_asked = 0, False
+
+    def take(self, news: Piped) -> None:
+        finish()  # Enter ends the line of the prompt.
+        super().take(news)
 
     @property
     def events(self) -> int:

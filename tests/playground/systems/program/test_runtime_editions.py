@@ -208,7 +208,7 @@ def test_other_connections_are_not_redirected():
         ("import socket; socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)", "opens a socket that"),
         ("import mmap; f = open('m', 'w+b'); f.truncate(8); memoryview(mmap.mmap(f.fileno(), 0))", "as a buffer"),
         ("import confluent_kafka", "playground serve broker --port 9092 --chaos leaders -- python server.py$"),
-        ("import threading, time\nthreading.Timer(1, int).start()\nwhile True: pass", r"line 3.*add time.sleep"),
+        ("import threading, time\nthreading.Timer(1, int).start()\nwhile True: x = 1", r"line 3.*add time.sleep"),
     ],
 )
 def test_a_gap_of_the_simulation_is_refused_by_name(source, words):
