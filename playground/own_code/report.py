@@ -52,6 +52,8 @@ def result_rows(examination: Examination, options: Options, paths: Sequence[str]
         if failure.seed is not None:
             yield Row("")
         yield from failure_rows(examination, failure, options.verbose)
+        if isinstance(failure.trace, Counterexample) and failure.trace.other_faults:
+            yield Row(f"To test without such faults: {again} --with faults={failure.trace.other_faults}")
         yield from file_rows(examination, failure, path)
         if experiment.is_of_programs and isinstance(failure.trace, Found):
             yield from _hint_rows(failure.trace, options.restart is not None, again)
@@ -87,6 +89,8 @@ def _step_rows(examination: Examination, trace: Counterexample, questions: list[
     more = "" if lines == trace.unfolded else " (-v shows every step)"
     yield Row(f"✗ {visible(examination.experiment.name)} fails {trace.check}, in {size}{more}", "failure")
     yield from map(Row, lines)
+    if trace.told.needs:
+        yield Row(f"  {visible(trace.told.needs)}", "fault")
     yield from questions
     if trace.is_hurried:
         advice = examination.limits.more_time

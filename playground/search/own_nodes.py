@@ -42,6 +42,8 @@ class Counterexample(NamedTuple):
     """Whether a deadline has ended its shrinking."""
     result: CheckResult | None = None
     """What the check has said in the simulator."""
+    other_faults: str = ""
+    """The search's faults without those that this failure needs, for `--with faults=`; empty if it needs none."""
 
 
 class Searched(NamedTuple):

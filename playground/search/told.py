@@ -32,7 +32,7 @@ class ToldStep(Struct, frozen=True):
     what: str = ""
     """The message, the request or the event in words."""
     mark: str = ""
-    """`late`, `copy` or empty."""
+    """`late`, `copy` for a duplicate, or empty."""
     sent_in: int = 0
     """The number of the step that sent the message; 0 for the start."""
     changes: tuple[str, ...] = ()
@@ -66,3 +66,5 @@ class Told(Struct, frozen=True):
     facts: tuple[Fact, ...]
     conclusion: str
     calls: tuple[str, ...] = ()
+    needs: str = ""
+    """A sentence about the faults without which these steps do not fail; empty if that is not known."""

@@ -95,7 +95,7 @@ def test_lost_late_and_copied_messages_are_named_at_every_size(content):
         ToldStep(4, 400, "deliver", "n1", "four", mark="copy", **ping),
     )
     film = film_of(content, steps=steps, facts=(Fact("It came twice.", 3, 4, "n1"),))
-    wanted = ["LOST  n0 → n2 ping", "DELAYED  n0 → n1 ping", "LATE  n0 → n1 ping", "COPY  n0 → n1 ping"]
+    wanted = ["LOST  n0 → n2 ping", "DELAYED  n0 → n1 ping", "LATE  n0 → n1 ping", "DUPLICATE  n0 → n1 ping"]
     for size in ((80, 22), (120, 34), (200, 58)):
         assert [[words for words in wanted if words in shown(film, place, size)] for place in range(1, 5)] == [
             [words] for words in wanted

@@ -59,6 +59,8 @@ class Film:
             self.story.append(Paragraph(place, str(step.number), visible(step.text), (*map(visible, step.printed),)))
         self.ending = [Paragraph(self.end, "", visible(fact.text)) for fact in told.facts]
         self.ending.append(Paragraph(self.end, "✗", visible(told.conclusion), (*map(visible, told.calls),)))
+        if told.needs:
+            self.ending.append(Paragraph(self.end, "", visible(told.needs)))
         cited = {number for fact in told.facts for number in (fact.first_step, fact.last_step)}
         self.cited = [place for place, step in enumerate(told.steps, 1) if step.number in cited] or [self._steps]
         """The places of the steps that the facts name, or else of the last one."""
@@ -106,7 +108,7 @@ class Film:
         is_excerpt = place == self.end and len(rows) > inner.height
         if is_excerpt:
             rows = [row for row in rows if row[0].place in (*marked, self._steps)]
-        draw_box(canvas, "only the steps named below" if is_excerpt else "story")
+        draw_box(canvas, "only the steps named below" if is_excerpt else "trace")
         own = [at for at, (paragraph, _, _) in enumerate(rows) if paragraph.place == min(place, self._steps)]
         first = max(0, min(own[0], own[-1] + 1 - inner.height * 3 // 4, len(rows) - inner.height))
         for y, (paragraph, label, text) in enumerate(rows[first : first + inner.height]):

@@ -35,6 +35,8 @@ SHORTEST = SECOND
 """By then reads have followed writes, so a reply of the wrong form has shown."""
 TRIAL, PATIENT_TRIAL = 3 * SECOND, 15 * SECOND
 """The most virtual time for one of several workloads: at first, and if none has worked, for a slow election."""
+MOST_MESSAGES = 5_000
+"""Between servers. Messages that multiply would otherwise let a dry run take all the time."""
 SUBTRACTS = re.compile(r"(?i)(abs\(|-=? ?)[\w.\[\]']*delta|(?<![a-z])pn_?counter")
 """Code that treats a negative delta apart. A dry run cannot tell: a counter that only grows often adds one rightly."""
 
@@ -117,6 +119,7 @@ class DryRun:
         """Whether a server has sent a message to another, or to a shared service."""
         self.unsupported = 0
         """How many requests of clients were answered with the error for an unknown type."""
+        self._sent = 0
         self._run: Run | None = None
 
     def play(self, longest: int, is_done: Callable[[int], bool]) -> None:
@@ -125,7 +128,7 @@ class DryRun:
         watch = Watch(self._observe, nodes=self.spec.nodes)
         with Run.guarded(self.spec, "rehearsal", observers=(watch,)) as self._run:
             while (now := self._run.session.world.now) < longest and not self.has_offended():
-                if now >= SHORTEST and is_done(now):
+                if now >= SHORTEST and (is_done(now) or self._sent > MOST_MESSAGES):
                     return
                 self._run.play_to(now + STEP)
 
@@ -135,6 +138,7 @@ class DryRun:
         for effect in seen.effects:
             if type(effect) is Send and isinstance(message := effect.message, Message):
                 is_for_peer = effect.target in self.spec.nodes and effect.target != seen.node
+                self._sent += is_for_peer
                 self.talks |= is_for_peer or message.dest in SHARED_SERVICES
                 if message.type_name == "error" and effect.target not in self.spec.nodes:
                     self.unsupported += message.body.get("code") == ErrorCode.NOT_SUPPORTED

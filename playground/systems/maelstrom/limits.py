@@ -4,6 +4,7 @@ from playground.io import sandbox as confinement
 from playground.io.limits import Limit, size
 from playground.io.run_limits import MEMORY, OUTPUT
 from playground.systems.maelstrom.guests import program, python_program, sandbox, supervision, transcript
+from playground.systems.maelstrom.relays import MOST_RELAYS
 from playground.systems.maelstrom.search.cluster import MOST_STEPS
 from playground.systems.maelstrom.server import FLOOD
 from playground.systems.program.flood import SURPLUS
@@ -20,6 +21,7 @@ LIMITS = (
     Limit("memory of each Python program, on Linux", size(MEMORY), ENDS),
     Limit("memory of each program in real time, on Linux", size(program.MORE_MEMORY * MEMORY), ENDS),
     Limit("messages of one server in a virtual second", f"{FLOOD:,}", "The node ends, and the check `protocol` fails."),
+    Limit("relays of one message on one link, in a broadcast, set or counter", f"{MOST_RELAYS}", "`protocol` fails."),
     Limit("messages that a plain program passes on in a virtual second, beyond those it gets", f"{SURPLUS:,}", ENDS),
     Limit("steps of one run of the schedule search", f"{MOST_STEPS:,}", "The search goes on with the next run."),
     Limit("the output of one turn of your program", size(program.MOST_BYTES), ENDS),

@@ -96,6 +96,8 @@ class Offence(NamedTuple):
     """The name of the exception, if one has ended the guest or a user's rule."""
     is_flood: bool = False
     """Whether the guest has written more than `FLOOD` lines in a second."""
+    is_endless: bool = False
+    """Whether it passes on one message again and again."""
 
     @classmethod
     def of(cls, violation: Violation) -> Offence:
@@ -272,7 +274,7 @@ class Server:
 
     def _take(self, event: Event, now: int) -> None:
         if type(event) is Received and isinstance(event.message, Message):  # A pattern would take a tenth of the turn.
-            self._receive(event.source, event.message)
+            self._receive(event.source, event.message, now)
             return
         match event:
             case TimerFired(name) if not name.startswith("("):
@@ -289,12 +291,14 @@ class Server:
                 self._greet(saved)
                 self._tell_members()
 
-    def _receive(self, source: str, message: Message) -> None:
+    def _receive(self, source: str, message: Message, now: int) -> None:
         lives, alias = self.lives, message.src
         is_request = (alias or source) in lives.clients
         if is_request and not lives.delivery.accepts(source, message):
             return
         self._received += 1
+        if self._settings.workload in CONVERGENT:  # Elsewhere a token may circle, or a request in search of a leader.
+            lives.shared.relays.arrived(source, lives.name, message, is_request, now)
         lives.heard_from_peers += source != lives.name and source in lives.nodes
         if is_request and not alias:
             lives.sends += message.type_name == "send"
@@ -367,7 +371,7 @@ class Server:
         for written in output.lines:
             self._lines_in_second += 1
             try:
-                self._obey(written)
+                self._obey(written, now)
             except MALFORMED as error:
                 ending = f", and {output.end}" if output.end else ""
                 self.has_flooded = self._lines_in_second > FLOOD
@@ -441,13 +445,13 @@ class Server:
             self.lives.has_own_timers |= self.guest.has_own_timers
         return output
 
-    def _obey(self, text: str) -> None:
+    def _obey(self, text: str, now: int) -> None:
         """Carry out one line. Raises ValueError."""
         if self._lines_in_second > FLOOD:
             raise ValueError(f"more than {FLOOD:,} messages in a second; do they go round in circles?")
         target, body = (_read_short if len(text) < SHORT_LINE else _read)(text, self.lives.name)
         if type(body) is Message:
-            self._send(target, body)
+            self._send(target, body, now)
         elif target == TIMER:
             self._effects.append(self._timers.take(body))
         elif target == DISK:
@@ -482,7 +486,7 @@ class Server:
         needs_agreement = workload not in (*CONVERGENT, *INDEPENDENT)
         return workload in ("election", OWN) or (needs_agreement and self._has_followed)
 
-    def _send(self, target: str, message: Message) -> None:
+    def _send(self, target: str, message: Message, now: int) -> None:
         lives, clients, service = self.lives, self.lives.setup.clients, message.dest
         for name in (message.src or lives.name, target):
             if name not in lives.known:
@@ -494,7 +498,10 @@ class Server:
             message = lives.delivery.outgoing(message)
         self._effects.append(Send(lives.setup.services_node if service else target, message))
         self._sent += 1
-        lives.sent_to_peers += target != lives.name and target in lives.nodes
+        if target != lives.name and target in lives.nodes:
+            lives.sent_to_peers += 1
+            if sentence := lives.shared.relays.sent(lives.name, target, message, now):
+                lives.offences.append(Offence(PROTOCOL, lives.name, visible(sentence), is_endless=True))
         lives.sent_to_services += bool(service)
         lives.messages += 2 if service else target in lives.nodes  # A service's reply is counted in advance.
 

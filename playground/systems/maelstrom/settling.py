@@ -217,7 +217,10 @@ class Settling:
     def _release_locks(self, attempt: int, wait: int, missing: str) -> Iterator[str]:
         """Each client that may hold the lock tries its own server first, and the next one at each further attempt."""
         clients, nodes, asked = self._session.spec.clients, self._nodes, dict[int, str]()
-        for client, granter in possible_holders(self._ledger.history.operations).items():
+        operations = self._ledger.history.operations
+        if self._ledger.settings.waits_for_lock:
+            operations = [operation for operation in operations if operation.ended is not None]
+        for client, granter in possible_holders(operations).items():
             node = nodes[((nodes.index(granter) if granter in nodes else clients.index(client)) + attempt) % len(nodes)]
             asked[self._send("rpc", node, ("release",), client)] = node
         for _ in self._wait(wait, missing):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from functools import partial
 
 from algorithms.machine import Record
+from playground.systems.maelstrom.relays import Relays
 from playground.systems.maelstrom.rules.declared import declared_in
 from playground.systems.maelstrom.rules.referee import Referee
 from playground.systems.maelstrom.rules.rulebook import rulebook
@@ -22,6 +23,7 @@ class Shared:
         self.epochs = [nodes]
         """The members of each epoch so far."""
         self.referee = Referee(declared_in(settings), partial(rulebook, settings), self.epochs)
+        self.relays = Relays()
 
     @property
     def members(self) -> tuple[str, ...]:

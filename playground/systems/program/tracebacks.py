@@ -2,13 +2,29 @@
 
 from __future__ import annotations
 
+import os
 import re
+import sysconfig
+from collections.abc import Iterable, Iterator
 
+from playground.io.release import PACKAGES
 from playground.systems.program.failures import Frame, place
 
 BEGINNING = "Traceback (most recent call last):"
 FRAME = re.compile(r'[\s|]+File "(.+)", line (\d+)')
 CHAINING = ("During handling of the above exception", "The above exception was the direct cause")
+LIBRARIES = (sysconfig.get_path("stdlib"), os.path.join(PACKAGES, "playground", ""))
+
+
+def outside_libraries(lines: Iterable[str]) -> Iterator[bool]:
+    """For each line, whether it is no part of a library's frame. The user's own frames would drown among those."""
+    is_hidden = False
+    for line in lines:
+        if frame := FRAME.match(line):
+            is_hidden = frame[1].startswith(("<", *LIBRARIES)) or "-packages" in frame[1]
+        elif not line.startswith("    "):
+            is_hidden = False
+        yield not is_hidden
 
 
 class Tracebacks:

@@ -34,7 +34,7 @@ REMARKS = {"fire": "times out", "restart": "RESTARTS", "stall": "disk stalls"}
 
 
 class ShownMessage(NamedTuple):
-    """A message in one picture. Its `mark` is `late`, `copy`, `lost`, `delayed` or empty."""
+    """A message in one picture. Its `mark` is `late`, `duplicate`, `lost`, `delayed` or empty."""
 
     source: str
     target: str
@@ -108,7 +108,8 @@ class Stage:
         steps, found = self._told.steps, []
         step = steps[number - 1]
         if step.source:
-            found.append(ShownMessage(step.source, step.node, step.message_type, ARRIVING, step.mark))
+            mark = "duplicate" if step.mark == "copy" else step.mark
+            found.append(ShownMessage(step.source, step.node, step.message_type, ARRIVING, mark))
         for target, type_name, fate in step.sent:
             found.append(ShownMessage(step.node, target, type_name, 1.0 if fate else LEAVING, fate))
         for later in steps[number:]:
@@ -132,7 +133,7 @@ def _own(timers: Timers) -> Timers:
 def _list_messages(canvas: Canvas, messages: list[ShownMessage]) -> None:
     """The graph may have no room for their words. Those with a mark come first, so that they are never cut off."""
     colors, x, y = canvas.colors, 0, 0
-    grounds = {"lost": colors.vermilion, "late": colors.gold, "copy": colors.pink}
+    grounds = {"lost": colors.vermilion, "late": colors.gold, "duplicate": colors.pink}
     targets: dict[tuple[str, str, str], list[str]] = {}
     for message in sorted(messages, key=lambda message: message.mark not in grounds):
         targets.setdefault((message.source, message.type_name, message.mark), []).append(message.target)

@@ -7,23 +7,27 @@ from __future__ import annotations
 
 import gc
 from collections.abc import Callable, Iterator
-from contextlib import closing, contextmanager, nullcontext
+from contextlib import closing, contextmanager, nullcontext, suppress
 from functools import partial
 from math import inf
 from random import Random
 from time import monotonic, process_time
 
 import msgspec
+from msgspec.structs import replace
 
 from algorithms.machine import Record
+from algorithms.maelstrom.protocol import CONVERGENT
 from algorithms.units import SECOND
-from playground.io.deadline import TimeIsUp, deadline
+from playground.io.deadline import TimeIsUp, deadline, part_way
 from playground.io.run_limits import OVER_LIMIT, EndlessTurn, OverLimit
 from playground.search.told import Told
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output
 from playground.systems.maelstrom.guests.python_class import Code
 from playground.systems.maelstrom.guests.supervision import TURN
 from playground.systems.maelstrom.rules.declared import declared_in, requests_of
+from playground.systems.maelstrom.search.aftermath import Aftermath
+from playground.systems.maelstrom.search.clients import FIRST_VALUE, WRITE, Request
 from playground.systems.maelstrom.search.cluster import Abandoned, Broken, Cluster, Onlooker, Step, Stuck
 from playground.systems.maelstrom.search.coverage import Tally
 from playground.systems.maelstrom.search.driver import Driver, Experience
@@ -31,9 +35,10 @@ from playground.systems.maelstrom.search.guests import Guests, guests_of
 from playground.systems.maelstrom.search.leases import Leases
 from playground.systems.maelstrom.search.moves import Move, moves_of
 from playground.systems.maelstrom.search.narrator import Narrator
+from playground.systems.maelstrom.search.needs import Needs, needs_of
 from playground.systems.maelstrom.search.packets import Packets
 from playground.systems.maelstrom.search.phases import Phases
-from playground.systems.maelstrom.search.plan import Plan, Setting
+from playground.systems.maelstrom.search.plan import Plan, Setting, Tolerance
 from playground.systems.maelstrom.search.progress import Progress
 from playground.systems.maelstrom.search.rounds import Rounds
 from playground.systems.maelstrom.search.shrinking import Failing, Shrinker, chosen, repeat
@@ -48,6 +53,8 @@ BY_PHASES = 0.8
 """The share of the runs that are chosen phase by phase, where that strategy applies. They are the shortest."""
 WITH_RECOVERY = 0.15, 0.6
 """The share of the runs after which the cluster must recover, without and with rules for the end."""
+FOR_DEADLOCKS = 0.1
+"""The share of a lock's runs that have no fault. Only there do clients wait for the lock however long it takes."""
 SHORT = 15
 """A failure of at most this many steps is good enough. After a longer one, the batch looks for another."""
 ANOTHER = 0.25
@@ -77,6 +84,7 @@ class Lead(Record, frozen=True):
     unfolded: tuple[str, ...]
     is_stuck: bool
     is_hurried: bool
+    needs: Needs | None
 
 
 class Result(Record, frozen=True):
@@ -123,11 +131,20 @@ class Batch:
 
     def _make_runs(self) -> None:
         task = self._task
+        if task.has_long_run and self._plan.settings.workload in CONVERGENT:
+            self._spread_one_write()
         if task.has_long_run and self._plan.checks_progress:
             self._search_until(task.steps // 2)
             if not self._failures:
                 self._try(lambda cluster: self._progress(cluster).endure(task.steps // 2))
         self._search_until(task.steps)
+
+    def _spread_one_write(self) -> None:
+        """The simplest run, on each size of cluster. Messages that never end would swamp any other."""
+        for nodes in sorted({*self._plan.clusters}, key=len):
+            if not self._failures:
+                setting = Setting(nodes, self._plan.inits[0], 1, is_faultless=True)
+                self._try(_write_once, setting)
 
     def _search_until(self, effort: int) -> None:
         while self._tally.effort < effort and not self._is_over:
@@ -146,7 +163,7 @@ class Batch:
             Rounds(driver).play()
         else:
             Packets(driver).play()
-        if recovers:
+        if recovers or cluster.setting.is_faultless:
             cluster.check_history()
             self._progress(cluster).recover()
 
@@ -160,10 +177,16 @@ class Batch:
     def _progress(self, cluster: Cluster, patience: int = 0) -> Progress:
         return Progress(cluster, self._experience, patience or self._plan.settle)
 
-    def _try(self, drive: Callable[[Cluster], None]) -> None:
-        """Make one run, and shrink it if it fails."""
+    def _draw_setting(self) -> Setting:
         plan, rng = self._plan, self._rng
         setting = Setting(rng.choice(plan.clusters), rng.choice(plan.inits), rng.randrange(1, 1_000))
+        if plan.settings.workload == "lock" and self._with_recovery and rng.random() < FOR_DEADLOCKS:
+            return replace(setting, is_faultless=True)
+        return setting
+
+    def _try(self, drive: Callable[[Cluster], None], setting: Setting | None = None) -> None:
+        """Make one run, and shrink it if it fails."""
+        setting = setting or self._draw_setting()
         with deadline(self._runs_end):
             cluster, broken = self._play(setting, drive)
         self._tally.count(cluster)
@@ -204,29 +227,46 @@ class Batch:
         cluster, broken = self._repeat(failing.setting, failing.steps, patience, narrator.observe)
         if broken is None:
             return None
-        story = Story(cluster, narrator, broken)
+        needs, aftermath = self._needs(cluster, broken, patience), Aftermath(cluster, narrator, broken)
+        story = Story(cluster, narrator, broken, aftermath, needs)
         folded, unfolded = (tuple(story.lines(folds)) for folds in (True, False))
         sentence, is_stuck = broken.finding.sentence, isinstance(broken, Stuck)
-        moves = moves_of(cluster)
-        return Lead(sentence, failing.setting, moves, story.told(), folded, unfolded, is_stuck, self._is_hurried)
+        moves = moves_of(cluster, aftermath.handover())
+        return Lead(sentence, failing.setting, moves, story.told(), folded, unfolded, is_stuck, self._is_hurried, needs)
+
+    def _needs(self, failed: Cluster, broken: Broken, patience: int) -> Needs | None:
+        """None if there is no time to find out."""
+
+        def attempt(faults: Tolerance, retake: Callable[[Cluster], None]) -> Cluster | None:
+            cluster, again = self._play(failed.setting, partial(self._and_recover, retake, patience), faults=faults)
+            return cluster if again and (again.check, again.cause) == (broken.check, broken.cause) else None
+
+        if self._task.shrinking and broken.finding.exception not in OVER_LIMIT:
+            with suppress(TimeIsUp), deadline(part_way(0.5)):
+                return needs_of(failed, chosen(failed.steps), attempt)
+        return None
 
     def _repeat(
         self, setting: Setting, steps: list[Step], patience: int, onlooker: Onlooker | None = None
     ) -> tuple[Cluster, Broken | None]:
         """Take the steps again. With `patience` (us), the cluster must recover afterwards."""
+        return self._play(setting, partial(self._and_recover, partial(repeat, steps=steps), patience), onlooker)
 
-        def drive(cluster: Cluster) -> None:
-            repeat(cluster, steps)
-            if patience:
-                self._progress(cluster, patience).recover()
-
-        return self._play(setting, drive, onlooker)
+    def _and_recover(self, drive: Callable[[Cluster], None], patience: int, cluster: Cluster) -> None:
+        drive(cluster)
+        if patience:
+            self._progress(cluster, patience).recover()
 
     def _play(
-        self, setting: Setting, drive: Callable[[Cluster], None], onlooker: Onlooker | None = None
+        self,
+        setting: Setting,
+        drive: Callable[[Cluster], None],
+        onlooker: Onlooker | None = None,
+        faults: Tolerance | None = None,
     ) -> tuple[Cluster, Broken | None]:
         guests, broken = self._guests, None
-        cluster = Cluster(self._plan, setting, guests.guest if onlooker else guests.quick_guest, onlooker)
+        plan = replace(self._plan, tolerance=faults) if faults else self._plan
+        cluster = Cluster(plan, setting, guests.guest if onlooker else guests.quick_guest, onlooker)
         try:
             with closing(cluster), nullcontext() if onlooker else guests.supervision():
                 cluster.start()
@@ -241,8 +281,12 @@ class Batch:
         except OverLimit as error:
             cluster.broken_off = f"a run exceeded a limit: {error}"
         if guests.was_tainted():  # Servers may have shared a global variable. From now on they do not.
-            return self._play(setting, drive, onlooker)
+            return self._play(setting, drive, onlooker, faults)
         return cluster, broken
+
+
+def _write_once(cluster: Cluster) -> None:
+    cluster.ask(cluster.names[0], Request(WRITE, 0, FIRST_VALUE))
 
 
 def run_batch(node: str, source: str | None, task: Task) -> Result:

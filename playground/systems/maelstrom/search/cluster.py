@@ -1,6 +1,6 @@
 """Carries out the steps of one run. It chooses nothing, so the same steps always give the same run.
 
-A message that no step delivers is lost, and one that two steps deliver is copied. Requests and replies of clients, and
+A message that no step delivers is lost, and one that two steps deliver is a duplicate. Messages of clients, and
 what a server sends to itself, arrive within the step that sends them. Disks sync at once, unless a step stalls one.
 Every step has an exact time, at which the simulator can repeat it. A stall and the end of the faults take no time, so
 they can be entered afterwards.
@@ -9,7 +9,7 @@ they can be entered afterwards.
 from __future__ import annotations
 
 from collections import Counter, deque
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from math import inf
 from typing import get_args
 
@@ -38,6 +38,7 @@ from playground.systems.maelstrom.checks import Agreement
 from playground.systems.maelstrom.client import Call
 from playground.systems.maelstrom.consistency import CONSISTENCY, violation
 from playground.systems.maelstrom.guests.guest import Guest
+from playground.systems.maelstrom.relays import MOMENT
 from playground.systems.maelstrom.search.clients import NAMES, READ, Caller, Clients, Request
 from playground.systems.maelstrom.search.plan import Plan, Setting
 from playground.systems.maelstrom.server import FLOOD, HANDSHAKE, WAKE, Lives, Offence, Server
@@ -108,6 +109,10 @@ class Broken(Exception):
 
 class Stuck(Broken):
     """Raised when a cluster without faults has not got somewhere in time."""
+
+
+class Endless(Broken):
+    """Raised when servers pass a message on without end."""
 
 
 class Abandoned(Exception):
@@ -189,6 +194,7 @@ class Cluster:
     """
 
     def __init__(self, plan: Plan, setting: Setting, guest: Callable[[], Guest], onlooker: Onlooker | None = None):
+        plan = plan.for_run(setting)
         self.plan, self.setting, self.names, self._allows = plan, setting, setting.nodes, plan.tolerance
         self._guest, self._onlooker = guest, onlooker
         setup = Setup(replace(plan.settings, init=setting.init), CLIENT, NAMES, f"{setting.seed}:{plan.service}")
@@ -231,6 +237,10 @@ class Cluster:
         """End the processes of programs."""
         for host in self.hosts.values():
             host.close()
+
+    def packets(self) -> Iterator[Packet]:
+        """Everything that was ever sent, link by link."""
+        return (packet for link in self.links.values() for packet in link)
 
     # ------------------------------------------------------------ steps
 
@@ -362,7 +372,7 @@ class Cluster:
         self.next_id += 1
 
     def _restlessness(self) -> str:
-        sent = Counter(packet.message.type_name for link in self.links.values() for packet in link)
+        sent = Counter(packet.message.type_name for packet in self.packets())
         mostly = "".join(f', and sent {count:,} messages "{kind}"' for kind, count in sent.most_common(1))
         return f"the servers did not come to rest in {self.most_steps:,} steps{mostly}"
 
@@ -394,10 +404,8 @@ class Cluster:
     def _jump(self, at: int) -> bool:
         """Make `at` the time of the next step. What is under way is then late, or else lost."""
         if at > self.now + MS and not self._allows.delays:
-            for link, packets in self.links.items():
-                is_reliable = not self._allows.loses or SERVICES_NODE in link
-                if is_reliable and not all(packet.deliveries for packet in packets):
-                    return False
+            if self.bound_to_arrive():
+                return False
             self._jumped_at = at
         self.now = max(self.now, at - STEP)
         return True
@@ -509,7 +517,7 @@ class Cluster:
             raise Abandoned(f"{offence.node} sent more than {FLOOD:,} messages in a second")
         finding = Finding(offence.sentence, self.now, (offence.node,), exception=offence.exception)
         _, *calls = offence.sentence.split("\n")
-        raise Broken(offence.check, finding, cause="".join(calls[-1:]))
+        raise (Endless if offence.is_endless else Broken)(offence.check, finding, cause="".join(calls[-1:]))
 
     # ------------------------------------------------------------ the end
 
@@ -517,7 +525,17 @@ class Cluster:
         """Check the history. Where reads may be stale, the faults end first, and the servers get time to converge."""
         if self.plan.settings.workload not in CONVERGENT:
             self.check_history()
-        elif finding := self._converge():
+            return
+        self.heal()
+        # A crash from here on leaves no mark, so the steps up to it count as chosen, and are shrunk like any others.
+        place, began = len(self.steps), self.now
+        try:
+            finding = self._converge()
+        except Endless:
+            self.mark_calm(place, began)
+            raise
+        if finding:
+            self.mark_calm(place, began)
             raise Broken(CONSISTENCY, finding)
 
     def check_history(self) -> None:
@@ -537,17 +555,19 @@ class Cluster:
         self.cuts_power = None
         for name in [host.name for host in self.hosts.values() if host.is_stalled]:
             self.restart(name)
+        self.fresh = deque(self.bound_to_arrive())
+
+    def bound_to_arrive(self) -> list[Packet]:
+        """What is under way on the links that may not lose it."""
         kept = (packets for link, packets in self.links.items() if not self._allows.loses or SERVICES_NODE in link)
-        self.fresh = deque(packet for packets in kept for packet in packets if not packet.deliveries)
+        return [packet for packets in kept for packet in packets if not packet.deliveries]
 
     def mark_calm(self, place: int, at: int) -> None:
-        """The faults have ended before the step in this place. The simulator has its own way to go on from there."""
+        """The faults have ended before the step in this place. The later steps follow from the earlier ones."""
         self._enter(CALM, "", place, at)
 
     def _converge(self) -> Finding | None:
-        """End the faults, and read from all members after ever longer pauses. Returns what is wrong in the end."""
-        self.heal()
-        self.mark_calm(len(self.steps), self.now)
+        """Read from all members after ever longer pauses. Returns what is wrong in the end."""
         self._allows = replace(self._allows, delays=True, pauses=True)
         self._is_calm = self.clients.is_over = True
         end, pause = self.now + self.plan.settle, 250 * MS
@@ -556,7 +576,7 @@ class Cluster:
             for name in self.shared.members:
                 if not self.ask(name, Request(READ, 0, 0)):
                     return None
-            self._run_calmly(self.now)
+            self._run_calmly(self.now + MOMENT)
             finding, pause = self._violation(), 2 * pause
             if finding is None or self.now >= end:
                 return finding

@@ -27,11 +27,13 @@ class Move(Record, frozen=True):
     call: Call | None = None
 
 
-def moves_of(cluster: Cluster) -> tuple[Move, ...]:
-    """The moves of a run up to the end of its faults. The simulator has its own way to let servers recover."""
-    moves = [*map(_move, cluster.steps), *(Move(at, WOKEN, node, WAKE) for at, node in cluster.wakes)]
-    moves.sort(key=lambda move: move.at)
-    return tuple(moves[: next((count for count, move in enumerate(moves, 1) if move.kind == CALM), None)])
+def moves_of(cluster: Cluster, handover: int | None = None) -> tuple[Move, ...]:
+    """The moves of a run. From the time `handover` on, the simulator has its own way to let servers recover."""
+    moves = [_move(step) for step in cluster.steps if step.kind != CALM]
+    moves += [Move(at, WOKEN, node, WAKE) for at, node in cluster.wakes]
+    if handover is not None:
+        moves = [*(move for move in moves if move.at <= handover), Move(handover, CALM, "", "")]
+    return tuple(sorted(moves, key=lambda move: move.at))
 
 
 def _move(step: Step) -> Move:

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
+from msgspec.structs import replace
+
 from algorithms.machine import Record
 from playground.systems.maelstrom.rules.rulebook import Sources
 from playground.systems.maelstrom.settings import MaelstromSettings
@@ -36,6 +38,15 @@ class Tolerance(Record, frozen=True):
         groups = (LOSING, DELAYING, ("reorder",), ("duplicate",), PAUSING, RESTARTING, ("power-loss",))
         return cls(*(any(kind in kinds for kind in group) for group in groups))
 
+    @classmethod
+    def only(cls, faults: Collection[str]) -> Tolerance:
+        return cls(*(fault in faults for fault in cls.__struct_fields__))
+
+    @property
+    def faults(self) -> set[str]:
+        """The names of the fields that are true."""
+        return {fault for fault in self.__struct_fields__ if getattr(self, fault)}
+
 
 class Plan(Record, frozen=True):
     """Each run draws one of the `clusters`, and one of the `inits` for the setting `init`."""
@@ -51,6 +62,12 @@ class Plan(Record, frozen=True):
     checks_progress: bool = True
     rules: Sources = Sources()
 
+    def for_run(self, setting: Setting) -> Plan:
+        """Without faults no request is lost, so no client has a reason to give up."""
+        if not setting.is_faultless:
+            return self
+        return replace(self, tolerance=Tolerance.only(()), settings=replace(self.settings, waits_for_lock=True))
+
 
 class Setting(Record, frozen=True):
     """What one run has drawn. `seed` is that of the simulator, which decides what `random` and the services do."""
@@ -58,3 +75,4 @@ class Setting(Record, frozen=True):
     nodes: tuple[str, ...]
     init: str
     seed: int
+    is_faultless: bool = False

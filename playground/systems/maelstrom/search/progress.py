@@ -157,6 +157,8 @@ class Progress:
     def _release_locks(self, is_impatient: bool) -> None:
         """Let each client release the lock that it may hold. One that gives up waiting cannot know, so it does too."""
         for caller in [*self._clients.callers.values()]:
+            if caller.call and caller.call.request == "acquire" and self._cluster.plan.settings.waits_for_lock:
+                continue
             releases = caller.may_hold_lock if caller.call is None else is_impatient
             if releases:
                 self._cluster.ask(caller.server, Request(READ, 0, 0, is_impatient=is_impatient))

@@ -34,6 +34,7 @@ LATENCY = STEP // 10
 
 def realized(spec: Spec, plan: Plan, setting: Setting, moves: Sequence[Move]) -> Run:
     """The run at its end. `spec` has the user's code. Raises BadInput if a move is impossible."""
+    plan = plan.for_run(setting)
     run = Run.of(_cluster(spec, plan, setting, moves), setting.seed, settle=plan.settle)
     with run.guard():
         Stage(run, plan, moves).play()
@@ -97,14 +98,18 @@ class Stage:
     def _go_to(self, at: int, spared: int) -> None:
         """Advance to `at`. Only moves fire timers, so one that is due by `spared` is put off to the end of the run."""
         world = self._run.session.world
+        self._postpone_timers(spared)
         self._director.wait(min(at - world.now, LATENCY))  # A request arrives, and its turn may set timers.
         for packet in world.held:
             numbers = self._numbers.setdefault((packet.source, packet.target), [])
             if packet.number not in numbers:
                 numbers.append(packet.number)
-        for node, name, timer in self._director.timers_due(spared):
-            self._director.postpone(node, name, self._end - timer.due)
+        self._postpone_timers(spared)
         self._director.wait(at - world.now)
+
+    def _postpone_timers(self, due_by: int) -> None:
+        for node, name, timer in self._director.timers_due(due_by):
+            self._director.postpone(node, name, self._end - timer.due)
 
     def _do(self, move: Move) -> None:
         director, node = self._director, move.node

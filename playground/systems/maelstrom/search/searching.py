@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections import deque
-from collections.abc import Generator, Iterable, Iterator
+from collections.abc import Generator, Iterable, Iterator, Sequence
 from contextlib import closing, suppress
 from itertools import islice, takewhile
 from math import inf
@@ -20,6 +20,7 @@ from playground.io.deadline import OUT_OF_TIME, TimeIsUp, part_way
 from playground.io.errors import BadInput
 from playground.io.escaping import visible, visible_sentence
 from playground.io.processes import processes, result_of
+from playground.runs.chaos.fault_kinds import GROUPS
 from playground.runs.results.run_result import LIVENESS
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
@@ -87,7 +88,7 @@ def search(
         Task(plan, f"{seed}/{done}", min(size, steps - done), shrinking, number % LONG_RUNS == 0, ends)
         for number, done in takewhile(lambda _: monotonic() < end, enumerate(range(0, max(1, steps), size)))
     )
-    findings = Findings(scenario.spec, plan, sources if code else ())
+    findings = Findings(scenario.spec, plan, sources if code else (), _kinds(scenario, faults))
     path, source = (code.path, code.source) if code else (node, None)
     batches = _confined(code, tasks) if code and node in CONFINED else _spread(path, source, tasks, jobs)
     with suppress(TimeIsUp), closing(batches) as results:
@@ -110,11 +111,12 @@ def _ends_of_batches(end: float) -> tuple[float, float, float] | None:
 class Findings:
     """What the batches of a search have come to.
 
-    `sources` are searched for what does not repeat. For a program, the runtime stands in for all of that.
+    `sources` are searched for what does not repeat. For a program, the runtime stands in for all of that. `kinds`
+    are those of the random faults that the plan stands for.
     """
 
-    def __init__(self, spec: Spec, plan: Plan, sources: tuple[str, ...]) -> None:
-        self._spec, self._plan, self._sources = spec, plan, sources
+    def __init__(self, spec: Spec, plan: Plan, sources: tuple[str, ...], kinds: Sequence[str] = ()) -> None:
+        self._spec, self._plan, self._sources, self._kinds = spec, plan, sources, kinds
         self._tally = Tally()
         self._failure: Counterexample | None = None
         self._found_at = 0
@@ -186,6 +188,7 @@ class Findings:
             settle=self._plan.settle,
             told=lead.told,
             is_hurried=lead.is_hurried,
+            other_faults=_faults_without(self._kinds, lead.needs.faults) if lead.needs and lead.needs.faults else "",
             result=next((check for check in run.result().checks if check.name == lead.told.check), None),
         )
 
@@ -208,7 +211,6 @@ class Findings:
 def plan_for(scenario: Scenario, sources: Iterable[str], faults: str | None, sizes: tuple[int, ...]) -> Plan:
     """What a search of this scenario may do. Raises BadInput if `faults` names an unknown one."""
     spec, service = scenario.spec, hosted(scenario.spec).name
-    listed = scenario.chaos.kinds if scenario.chaos else ()
     unset = {name: getattr(MaelstromSettings(), name) for name in TARGETS}
     settings = replace(settings_of(spec), **unset, duplicates="never")
     init = msgspec.json.decode(settings.init)
@@ -219,13 +221,26 @@ def plan_for(scenario: Scenario, sources: Iterable[str], faults: str | None, siz
     return Plan(
         service=service,
         settings=settings,
-        tolerance=Tolerance.of(listed if faults is None else kinds_named(spec, faults.split("+"))),
+        tolerance=Tolerance.of(_kinds(scenario, faults)),
         clusters=tuple(tuple(f"n{number}" for number in range(size)) for size in sizes) or (spec.members(service),),
         inits=(*[settings.init] * max(1, len(small)), *small),
         has_cas=bool(getattr(spec.work(service), "cas", 1)),
         settle=scenario.expect.settle + settings.recovery,
         rules=Sources.of(settings),
     )
+
+
+def _kinds(scenario: Scenario, faults: str | None) -> Sequence[str]:
+    if faults is not None:
+        return kinds_named(scenario.spec, faults.split("+"))
+    return scenario.chaos.kinds if scenario.chaos else ()
+
+
+def _faults_without(kinds: Sequence[str], needed: Sequence[str]) -> str:
+    """The kinds that cause none of the needed faults, as `--with faults=` takes them."""
+    left = [kind for kind in kinds if Tolerance.of([kind]).faults.isdisjoint(needed)]
+    words = {kind: word for word, group in GROUPS.items() if {*group} <= {*left} for kind in group}
+    return "+".join(dict.fromkeys(words.get(kind, kind) for kind in left)) or "none"
 
 
 def _spread(node: str, source: str | None, tasks: Iterator[Task], jobs: int) -> Generator[Result | str]:

@@ -15,6 +15,7 @@ from msgspec.structs import replace
 
 from playground.checks.histories.history import Operation
 from playground.checks.verdict import Finding
+from playground.systems.maelstrom.relays import MOMENT
 from playground.systems.maelstrom.search.clients import CAS, FIRST_VALUE, READ, WRITE, Request
 from playground.systems.maelstrom.search.cluster import (
     ASK,
@@ -32,6 +33,7 @@ from playground.systems.maelstrom.search.cluster import (
     Step,
 )
 from playground.systems.maelstrom.search.plan import Setting
+from playground.systems.maelstrom.server import WAKE
 
 TIDYING = 12
 """One part in so many of the effort is added for putting the steps in order, if the shrinking has taken all."""
@@ -65,15 +67,16 @@ def repeat(cluster: Cluster, steps: Sequence[Step]) -> None:
         cluster.next_id = step.id
         if keeps_times and step.kind not in (STALL, WAIT):
             cluster.now = max(cluster.now, step.at - STEP)
-        _take(cluster, step, 0 if keeps_times and step.kind == FIRE else step.amount)
+        take(cluster, step, 0 if keeps_times and step.kind == FIRE else step.amount)
     cluster.next_id = max((step.id for step in steps), default=0) + 1
 
 
-def _take(cluster: Cluster, step: Step, delay: int) -> None:
+def take(cluster: Cluster, step: Step, delay: int) -> None:
+    """Carry out a step of an earlier run, if it is possible. `delay` is that of a wait or a timer (us)."""
     if step.kind == WAIT:
         cluster.wait(delay)
     elif step.packet is not None:
-        if packet := _counterpart(cluster, step.packet):
+        if packet := counterpart(cluster, step.packet):
             cluster.deliver(packet)
     elif step.kind == FIRE:
         cluster.fire(step.node, step.timer, delay)
@@ -87,7 +90,7 @@ def _take(cluster: Cluster, step: Step, delay: int) -> None:
         cluster.stall(step.node)
 
 
-def _counterpart(cluster: Cluster, old: Packet) -> Packet | None:
+def counterpart(cluster: Cluster, old: Packet) -> Packet | None:
     """The packet of this run that stands for one of an earlier run; None if there is none.
 
     If the step that sent it is gone, the newest of its type will do, unless that has arrived.
@@ -111,7 +114,9 @@ class Shrinker:
 
     def shrink(self) -> Failing:
         """The shortest run that was found with the same failure."""
-        self._try(_causes(self.best.steps, self.best.broken.finding))
+        if self.best.setting.is_faultless:  # Every message arrives anyway.
+            self._try([step for step in self.best.steps if step.kind == ASK])
+        self._try(causes(self.best.steps, self.best.broken.finding))
         self._skip_idle_wakes()
         self._remove_stretches(_halves(len(self.best.steps)))
         before = len(self.best.steps) + 1
@@ -142,11 +147,8 @@ class Shrinker:
         """Remove a step with everything that its messages set off, or all steps of one server."""
         for node in self.best.setting.nodes:
             self._try([step for step in self.best.steps if step.node != node])
-        for first in [step.id for step in reversed(self.best.steps)]:
-            gone = {first}
-            for step in self.best.steps:
-                if step.packet is not None and step.packet.cause in gone:
-                    gone.add(step.id)
+        for first in self.best.steps[::-1]:
+            gone = families([first], self.best.steps)
             rest = [step for step in self.best.steps if step.id not in gone]
             if len(rest) < len(self.best.steps):
                 self._try(rest)
@@ -177,6 +179,7 @@ class Shrinker:
     def _tidy(self) -> None:
         """Let each message arrive as early as it can: after the step that sent it, and after its elder siblings."""
         self.effort = max(self.effort, self._tidying)
+        self._try([replace(step, at=0) for step in self.best.steps], slack=1)  # A program may not need its old times.
         for number in [step.id for step in self.best.steps if step.kind == DELIVER]:
             steps = self.best.steps
             place = next((place for place, step in enumerate(steps) if step.id == number), None)
@@ -187,7 +190,19 @@ class Shrinker:
                 self._try([*steps[:target], steps[place], *steps[target:place], *steps[place + 1 :]], slack=1)
 
 
-def _causes(steps: list[Step], finding: Finding) -> list[Step]:
+def families(firsts: Sequence[Step], steps: Sequence[Step]) -> set[int]:
+    """The ids of the first steps, and of all that their messages set off."""
+    found, busy_until = {step.id for step in firsts}, dict[str, int]()
+    for step in steps:
+        goes_on = step.timer == WAKE and step.at <= busy_until.get(step.node, -1)
+        if goes_on or (step.packet is not None and step.packet.cause in found):
+            found.add(step.id)
+        if step.id in found and not goes_on:
+            busy_until[step.node] = step.at + MOMENT
+    return found
+
+
+def causes(steps: list[Step], finding: Finding) -> list[Step]:
     """The steps that can have led to the facts of the finding, through a message or the state of a server."""
     operations = [part for part in finding.evidence if isinstance(part, Operation)]
     times = [

@@ -1,7 +1,7 @@
 """Tells a failing run: a line for each step, and then the facts that contradict each other.
 
 Steps that are alike share a line. If the story is still long, each quiet exchange becomes one line with its net effect:
-a timer or a request, and the messages that it sets off, none of which is late or a copy.
+a timer or a request, and the messages that it sets off, none of which is late or a duplicate.
 """
 
 from __future__ import annotations
@@ -10,18 +10,20 @@ import re
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from itertools import chain, groupby, islice
+from itertools import chain, compress, groupby, islice
 from operator import attrgetter
 from typing import Any
 
 from algorithms.machine import Send, counted
 from algorithms.maelstrom.protocol import Message
+from algorithms.units import MS
 from playground.checks.histories.history import Operation
 from playground.io.wording import listed
 from playground.runs.results.run_result import LIVENESS
 from playground.search.told import Fact, Told, ToldStep
 from playground.session.language import write_duration
 from playground.systems.maelstrom.rules.declared import requests_of
+from playground.systems.maelstrom.search.aftermath import Aftermath
 from playground.systems.maelstrom.search.clients import READ
 from playground.systems.maelstrom.search.cluster import (
     ASK,
@@ -38,16 +40,21 @@ from playground.systems.maelstrom.search.cluster import (
     Step,
 )
 from playground.systems.maelstrom.search.narrator import Narrator, Scene, name_on_disk
-from playground.systems.maelstrom.search.values import as_json, changes, result_of
+from playground.systems.maelstrom.search.needs import Needs
+from playground.systems.maelstrom.search.shrinking import causes
+from playground.systems.maelstrom.search.values import as_json, changes, result_of, roughly
 from playground.systems.maelstrom.search.waiting import Standstill
 from playground.systems.maelstrom.server import NEWS, WAKE
 from playground.systems.maelstrom.settings import SERVICES_NODE
+from playground.systems.program.tracebacks import BEGINNING as TRACEBACK
+from playground.systems.program.tracebacks import outside_libraries
 
 WIDTH = 100
 ENOUGH = 22
 """Folding stops when the steps take so many lines."""
 MARGIN = " " * 8
 MOST_FACTS = 8
+MOST_OF_A_TRACEBACK = 30
 MOST_PRINTED = 4
 """Lines under one entry of a folded story."""
 CONTINUATION = re.compile(r"""(\w+: )?[\s{}\[\]()'"]""")
@@ -72,6 +79,8 @@ class Entry:
     lost: dict[str, list[str]]
     """By type: the targets of the messages that never arrive."""
     printed: list[str]
+    fate: str = "LOST"
+    """What those messages are called."""
 
     def lines(self) -> Iterator[str]:
         """The entry behind the numbers of its scenes, without what was printed."""
@@ -83,7 +92,7 @@ class Entry:
         if self.sources:
             head = f"{listed(self.nodes)} get{'s' * (len(self.nodes) == 1)} {self.what} from {listed(self.sources)}"
         lost = ", ".join(f"{kind} to {' '.join(targets)}" for kind, targets in self.lost.items())
-        parts = [*self.effects, *([f"LOST: {lost}"] if lost else [])]
+        parts = [*self.effects, *([f"{self.fate}: {lost}"] if lost else [])]
         clauses = [f"{head}{self.mark and f' {self.mark}'}{':' * bool(parts)}", *(f"{part}," for part in parts[:-1])]
         return [*clauses, *parts[-1:]]
 
@@ -100,6 +109,15 @@ def quoted(printed: Sequence[str], folds: bool) -> Iterator[str]:
             yield opening + (line if len(line) <= room else f"{line[: room - 1]}…")
         else:
             yield from (opening + line[start : start + room] for start in range(0, len(line), room))
+
+
+def _with_traceback(printed: list[str]) -> Iterator[str]:
+    """Like `quoted` in a folded story, but the last traceback keeps all frames of the user's code."""
+    start = len(printed) - 1 - printed[::-1].index(TRACEBACK)
+    yield from quoted(printed[:start], folds=True)
+    yield from quoted(
+        [*compress(printed[start:], outside_libraries(printed[start:]))][-MOST_OF_A_TRACEBACK:], folds=False
+    )
 
 
 def wrapped(opening: str, clauses: Sequence[str]) -> Iterator[str]:
@@ -120,12 +138,17 @@ def wrapped(opening: str, clauses: Sequence[str]) -> Iterator[str]:
 class Story:
     """The story of a run that the narrator has watched."""
 
-    def __init__(self, cluster: Cluster, narrator: Narrator, broken: Broken) -> None:
+    def __init__(
+        self, cluster: Cluster, narrator: Narrator, broken: Broken, aftermath: Aftermath, needs: Needs | None
+    ) -> None:
         self._cluster, self._narrator, self._writer = cluster, narrator, narrator.writer
         self._check, self._finding, self._cause = broken.check, broken.finding, broken.cause
-        self._calm = next((step for step in cluster.steps if step.kind == CALM), None)
+        self._calm, self._needs = aftermath.calm, needs
+        self._needs_loss = needs is None or "loses" in needs.faults
         steps = [step for step in cluster.steps if self._calm is None or step.at <= self._calm.at]
-        self._scenes = narrator.scenes(steps)
+        self._scenes = narrator.scenes([*steps, *aftermath.shown])
+        if needs and "delays" in needs.faults:
+            self._scenes = [*_with_delays(self._scenes)]
         self._operations = cluster.clients.history.operations
         self._asks = {step.at: step for step in cluster.steps if step.kind == ASK}
         self._shows_saves = any(step.kind == RESTART for step in steps)
@@ -139,7 +162,11 @@ class Story:
             if boot.printed and not (folds and entries):
                 found += [f"{MARGIN}{node} starts", *quoted(boot.printed, folds)]
         for entry in _abridged(self._folded(entries)) if folds else entries:
-            found += [*entry.lines(), *quoted(entry.printed, folds)]
+            has_crashed = entry.last == len(self._scenes) and TRACEBACK in entry.printed
+            found += [
+                *entry.lines(),
+                *(_with_traceback(entry.printed) if folds and has_crashed else quoted(entry.printed, folds)),
+            ]
         facts = self._facts()
         conclusion, *calls = self._conclusion(facts)
         for sentence in (*(fact.text for fact in facts), f"✗ {conclusion}"):
@@ -159,6 +186,7 @@ class Story:
             facts=tuple(facts),
             conclusion=conclusion,
             calls=tuple(calls),
+            needs=self._needs.sentence if self._needs else "",
         )
 
     def _told_steps(self) -> Iterator[ToldStep]:
@@ -176,7 +204,7 @@ class Story:
                 source, sent_in = step.client, 0
             message = scene.to_itself or (packet and packet.message)
             request_or_timer = step.call.request if step.call else step.timer
-            lost = [*self._never_delivered(entry.first, scene)]
+            lost = [*self._never_delivered(entry.first, scene)] if self._needs_loss else []
             yield ToldStep(
                 number=entry.first,
                 at=step.at,
@@ -198,10 +226,19 @@ class Story:
             )
 
     def _number(self, at: int) -> int:
-        """The number of the first scene of the step at this time; 0 for the boots. All after the faults is one step."""
+        """The number of the first scene of the step at this time; 0 for the boots."""
         if not self._scenes or at < self._cluster.steps[0].at:
             return 0
         return min(bisect_left(self._scenes, at, key=attrgetter("until")) + 1, len(self._scenes))
+
+    def _is_left_out(self, at: int | None) -> bool:
+        """Whether this time lies after the faults, in a step that the trace does not show."""
+        return bool(self._calm and at and at > self._calm.at and not any(scene.covers(at) for scene in self._scenes))
+
+    def _when(self, at: int) -> str:
+        if self._is_left_out(at):
+            return "after the faults"
+        return f"in step {number}" if (number := self._number(at)) else "at the start"
 
     # ------------------------------------------------------------ single steps
 
@@ -217,13 +254,15 @@ class Story:
             if mark := self._mark(number, step.packet):
                 sent_in = self._number(step.packet.sent_at)
                 sent = f"step {sent_in}" if sent_in else "the start"
-                entry.mark = f"AGAIN (a copy from {sent})" if mark == "copy" else f"LATE (from {sent})"
+                entry.mark = f"AGAIN (a duplicate from {sent})" if mark == "copy" else f"LATE (from {sent})"
         elif step.kind == ASK:
             entry.what, entry.sources = self._request(step), [step.client]
         else:
             entry.what = self._happening(scene)
         if self._shows_time and step.kind in (FIRE, ASK, RESTART) and scene.to_itself is None:
             entry.mark = f"at {step.at / 1e6:.4g} s"
+        if not self._needs_loss:
+            entry.fate = "not yet delivered"
         for send in self._never_delivered(number, scene):
             entry.lost.setdefault(_type_of(send), []).append(send.target)
         entry.lost = {
@@ -239,12 +278,13 @@ class Story:
         epoch = sum(other.kind == MEMBERS and other.at <= step.at for other in self._cluster.steps)
         converge = f"the servers get {write_duration(self._cluster.plan.settle)} to converge"
         then = "clients try one server after another" if self._check == LIVENESS else converge
+        has_faults = self._needs is None or self._needs.faults
         return {
             FIRE: {WAKE: "wakes up", NEWS: "hears of the new members"}.get(step.timer, f"times out ({step.timer})"),
             MEMBERS: f"{'JOINS' if step.amount else 'LEAVES'} (epoch {epoch})",
             STALL: "has a disk that STALLS: nothing that it sends after its next save leaves",
-            WAIT: f"{write_duration(step.amount)} pass",
-            CALM: f"All faults end, and {then}",
+            WAIT: f"Time passes: {roughly(step.amount)}",
+            CALM: f"{'All faults end, and' if has_faults else 'Now'} {then} (repeated steps are left out)",
         }[step.kind]
 
     def _message(self, message: Message) -> str:
@@ -270,7 +310,9 @@ class Story:
             return "copy"
         link = self._cluster.links[packet.source, packet.target]
         is_overtaken = any(step.packet in link[packet.place :] for step in between)
-        is_late = is_overtaken or any(step.kind in (FIRE, WAIT, RESTART, ASK, MEMBERS) for step in between)
+        needs_delay = self._needs is None or "delays" in self._needs.faults
+        is_held = any(step.kind in (FIRE, WAIT, RESTART, ASK, MEMBERS) for step in between)
+        is_late = is_overtaken or (is_held and (needs_delay or SERVICES_NODE not in (packet.source, packet.target)))
         return "late" if is_late else ""
 
     def _effects(self, scene: Scene) -> list[str]:
@@ -287,7 +329,8 @@ class Story:
 
     def _never_delivered(self, number: int, scene: Scene) -> Iterator[Send]:
         """The lost messages of a scene. If only deliveries follow it, its messages are merely still under way."""
-        if all(later.step.kind == DELIVER for later in islice(self._scenes, number, None)):
+        is_calm = self._calm is not None and scene.step.at > self._calm.at
+        if is_calm or all(later.step.kind == DELIVER for later in islice(self._scenes, number, None)):
             return
         for send in scene.sent:
             link = self._cluster.links.get((scene.node, send.target), ())
@@ -333,6 +376,7 @@ class Story:
         found: list[Entry] = []
         if _height(entries) <= ENOUGH:
             return entries
+        entries = [*self._without_bystanders(entries)]
         exchanges = self._exchanges([entry for entry in entries if not self._is_idle(entry)] or entries)
         height = _height(chain(*exchanges))
         for exchange in exchanges:
@@ -344,6 +388,23 @@ class Story:
         # Each entry begins where the one before has ended, so that it covers the idle ones that were dropped.
         ends = (0, *(entry.last for entry in found))
         return [replace(entry, first=end + 1) for entry, end in zip(found, ends, strict=False)]
+
+    def _without_bystanders(self, entries: list[Entry]) -> Iterator[Entry]:
+        """One line stands for each stretch of entries from which no message or state leads to the failure.
+
+        A user's rule may look at any server, and a cluster that does not recover may lack the work of any.
+        """
+        if self._calm is not None or self._check in self._cluster.shared.referee.declared.checks:
+            yield from entries
+            return
+        times = {step.at for step in causes(self._cluster.steps, self._finding)}
+
+        def matters(entry: Entry) -> bool:
+            return any(scene.step.at in times or not scene.node for scene in self._scenes[entry.first - 1 : entry.last])
+
+        for is_cause, group in groupby(entries, matters):
+            stretch = [*group]
+            yield from stretch if is_cause or len(stretch) < 2 else [_gap(stretch, "which do not lead to the failure")]
 
     def _is_idle(self, entry: Entry) -> bool:
         """Whether the entry is a timer that does nothing, or only repeats messages that are lost again.
@@ -365,7 +426,8 @@ class Story:
             origin = self._scenes[found[-1][0].first - 1].step if found else None
             packet = scene.step.packet
             follows = origin is not None and (scene.to_itself or (packet is not None and packet.sent_at >= origin.at))
-            if follows and origin and origin.kind in (FIRE, ASK) and not (entry.mark and packet):
+            is_plain = bool(found and found[-1][0].nodes and entry.nodes) and not (entry.mark and packet)
+            if follows and origin and origin.kind in (FIRE, ASK) and is_plain:
                 found[-1].append(entry)
             else:
                 found.append([entry])
@@ -393,13 +455,14 @@ class Story:
         finding, last = self._finding, len(self._scenes)
         sentence, *calls = finding.sentence.split("\n")
         if not facts and finding.nodes:
-            sentence = f"{f'Step {last}' if last else 'At the start'}: {finding.nodes[0]} {sentence}"
+            when = f"Step {last}" if last else "At the start"
+            sentence = f"{'Later' if self._is_left_out(finding.at) else when}: {finding.nodes[0]} {sentence}"
         return [_without_lines(sentence), *calls]
 
     def _facts(self) -> list[Fact]:
         finding, last, facts = self._finding, len(self._scenes), []
         if self._check == LIVENESS:
-            standstill = Standstill(self._cluster, self._narrator, finding.at or 0, self._cause, self._number)
+            standstill = Standstill(self._cluster, self._narrator, finding.at or 0, self._cause, self._when)
             return [Fact(text, last, last, node) for node, text in standstill.waits()]
         for lead in reversed(finding.leads):
             number = self._last_number(lead.at)
@@ -430,6 +493,8 @@ class Story:
             return Fact(f"Step {began}: {asked} begins, and is never answered.", began, began, step.node)
         ended = self._last_number(whole.ended_at)
         steps = f"Step {began}" if began == ended else f"Steps {began} to {ended}"
+        if self._is_left_out(whole.ended_at):
+            steps = "In the end" if self._is_left_out(step.at) else f"From step {began} on"
         text = f"{steps}: {asked} is answered: {self._result(whole)}."
         if whole.outcome == "fail":
             text += " That error promises that the request has no effect, now or later."
@@ -469,9 +534,23 @@ def _abridged(entries: list[Entry]) -> list[Entry]:
     if len(middle) < BEGINNING:
         return entries
     answers = sum(len(_answers_in(entry.effects)) for entry in middle)
-    left_out = f"(left out, with {counted(answers, 'answer')})"
-    gap = Entry(middle[0].first, middle[-1].last, [], left_out, [], "", [], {}, [])
-    return [*entries[:BEGINNING], gap, *entries[-END:]]
+    return [*entries[:BEGINNING], _gap(middle, f"with {counted(answers, 'answer')}"), *entries[-END:]]
+
+
+def _gap(entries: list[Entry], remark: str) -> Entry:
+    return Entry(entries[0].first, entries[-1].last, [], f"(steps left out, {remark})", [], "", [], {}, [])
+
+
+def _with_delays(scenes: list[Scene]) -> Iterator[Scene]:
+    """Add a wait wherever time passes while a message is under way, and no timer shows that."""
+    now = 0
+    for place, scene in enumerate(scenes):
+        at = scene.step.at
+        coming = (later.step.packet for later in islice(scenes, place, None) if later.step.packet)
+        if at > now + MS and scene.step.kind not in (FIRE, WAIT) and any(packet.sent_at <= now for packet in coming):
+            yield Scene(Step(0, WAIT, "", at - 1, amount=at - now), "", at - 1)
+        yield scene
+        now = scene.until
 
 
 def _fate_of_saves(restart: Step) -> str:

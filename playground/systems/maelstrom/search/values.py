@@ -145,6 +145,12 @@ def result_of(operation: Operation, workload: str) -> str:
     return short(value)
 
 
+def roughly(duration: int) -> str:
+    """Microseconds with two significant digits: `1 s` for 999,800."""
+    seconds = float(f"{duration / 1e6:.2g}")
+    return f"{seconds:g} s" if seconds >= 1 else f"{1e3 * seconds:g} ms"
+
+
 def short(value: Any, longest: int = LONGEST) -> str:
     """`text` without its middle, if it is long."""
     whole = text(value)

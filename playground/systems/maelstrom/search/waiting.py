@@ -19,14 +19,14 @@ NO_RETRIES = (
 class Standstill:
     """The run from the time `since`, when clients began to make requests of this `kind` in vain.
 
-    `number` gives the step of the story that has a time.
+    `when` puts a time into words, such as "in step 3".
     """
 
-    def __init__(self, cluster: Cluster, narrator: Narrator, since: int, kind: str, number: Callable[[int], int]):
+    def __init__(self, cluster: Cluster, narrator: Narrator, since: int, kind: str, when: Callable[[int], str]):
         asks = (step for step in cluster.steps if step.at > since and step.request and step.request.kind == kind)
         self._last_asks = {step.node: step for step in asks}
-        self._cluster, self._narrator, self._since, self._number = cluster, narrator, since, number
-        self._packets = sorted((packet for link in cluster.links.values() for packet in link), key=_sent_at)
+        self._cluster, self._narrator, self._since, self._when = cluster, narrator, since, when
+        self._packets = sorted(cluster.packets(), key=_sent_at)
 
     def waits(self) -> Iterator[tuple[str, str]]:
         """Each server with its sentences, and then perhaps advice that concerns none."""
@@ -58,10 +58,8 @@ class Standstill:
         last = [packet for packet in sent if packet.sent_at == sent[-1].sent_at]
         if not last:
             return idle
-        number = self._number(last[0].sent_at)
         fate = "" if any(packet.deliveries for packet in last) else ", and that was lost"
-        when = f"in step {number}" if number else "at the start"
-        return f"{idle} It last sent {_types(last)} to {_targets(last)} {when}{fate}."
+        return f"{idle} It last sent {_types(last)} to {_targets(last)} {self._when(last[0].sent_at)}{fate}."
 
     def _state(self, node: str) -> str:
         latest = self._narrator.latest[node]

@@ -171,7 +171,7 @@ def test_a_failure_is_short_is_told_with_its_copy_and_fails_in_a_replay() -> Non
     failure = searched(RELAY).failure
     story = "\n".join(failure.story)
     assert (failure.check, failure.steps <= 7) == ("consistency", True)
-    assert re.search(r"n0 gets relay\(request=write \d+\) from n\d AGAIN \(a copy from step \d\):\s+store", story)
+    assert re.search(r"n0 gets relay\(request=write \d+\) from n\d AGAIN \(a duplicate from step \d\):\s+store", story)
     assert len(re.findall(r"Steps? \d", story)) >= 2
     assert played(failure.recording).is_broken("consistency")
 

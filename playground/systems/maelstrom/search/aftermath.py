@@ -1,0 +1,83 @@
+"""Chooses what a trace shows of the time after the faults. Most of its thousands of steps repeat earlier ones."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import islice
+
+from algorithms.maelstrom.protocol import Message
+from playground.systems.maelstrom.relays import content
+from playground.systems.maelstrom.search.cluster import ASK, CALM, STEP, Broken, Cluster, Endless, Step, Stuck
+from playground.systems.maelstrom.search.narrator import Narrator, Scene
+from playground.systems.maelstrom.search.shrinking import families
+
+HORIZON = 1_000
+"""So many steps are looked at. The simulator needs a command for each, up to the last that is shown."""
+MOST_NEWS, MOST_WHEN_STUCK = 40, 12
+"""The most steps that are shown for being new. A stuck cluster may count its attempts, so that every step is new."""
+
+
+class Aftermath:
+    """The steps of a failing run that follow its `calm` step, if it has one."""
+
+    def __init__(self, cluster: Cluster, narrator: Narrator, broken: Broken) -> None:
+        self._cluster, self._narrator, self._broken = cluster, narrator, broken
+        self.calm = next((step for step in cluster.steps if step.kind == CALM), None)
+        self._steps = [step for step in cluster.steps if self.calm and step.at > self.calm.at]
+        self.shown = self._choose(self._steps[:HORIZON])
+
+    def _choose(self, steps: list[Step]) -> list[Step]:
+        """The steps in which something new happens, and then a read that gives the wrong result."""
+        is_stuck = isinstance(self._broken, Stuck)
+        reads = [] if is_stuck else [step for step in steps if step.kind == ASK]
+        news = [*islice(self._news(steps, families(reads, steps)), MOST_WHEN_STUCK if is_stuck else MOST_NEWS)]
+        wrong = (read for read in reads if (not news or read.at > news[-1].at) and self._is_like_the_last(read))
+        chosen = {step.id for step in news} | families([*islice(wrong, 1)], steps)
+        for step in reversed(steps):
+            if step.id in chosen and step.packet is not None:
+                chosen.add(step.packet.cause)
+        return [step for step in steps if step.id in chosen]
+
+    def _news(self, steps: list[Step], of_reads: set[int]) -> Iterator[Step]:
+        """The steps that change an attribute, or get and send what none before them has."""
+        seen = set()
+        for scene in self._narrator.scenes(steps):
+            if scene.step.is_idle or scene.step.id in of_reads or not scene.node:
+                continue
+            if scene.before != scene.after or _likeness(scene) not in seen:
+                yield scene.step
+            seen.add(_likeness(scene))
+
+    def _is_like_the_last(self, read: Step) -> bool:
+        """Whether this read has the server and the result of the one that fails the check."""
+        finding, operations = self._broken.finding, self._cluster.clients.history.operations
+        wrong = [one.result for one in operations if one.ended_at == finding.at and read.node in finding.nodes]
+        return any(one.invoked_at == read.at and one.result in wrong for one in operations)
+
+    def handover(self) -> int | None:
+        """When the simulator goes on in its own way (us); None if it must repeat every step.
+
+        That is after the steps that are shown, as soon as no message is under way.
+        """
+        if self.calm is None or isinstance(self._broken, Endless):
+            return None
+        if not self.shown:
+            return self.calm.at
+        last = self.shown[-1]
+        for step in self._steps:
+            if step.at > last.at and step.packet is not None and step.packet.sent_at <= self._end_of(last):
+                last = step
+        return self._end_of(last) + STEP // 2
+
+    def _end_of(self, step: Step) -> int:
+        return self._narrator.scenes([step])[-1].until
+
+
+def _likeness(scene: Scene) -> tuple[object, ...]:
+    step, packet = scene.step, scene.step.packet
+    got = (packet.source, content(packet.message)) if packet else step.call or step.timer
+    return (
+        scene.node,
+        got,
+        *((one.target, content(one.message)) for one in scene.sent if isinstance(one.message, Message)),
+    )
