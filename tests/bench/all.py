@@ -31,6 +31,7 @@ BENCHES = (
     "hunting.py",
     "own_raft.py",
     "own_cluster.py",
+    "time_to_bug.py",
     "shrinking.py",
     "branching.py",
     "shares.py",

@@ -18,6 +18,7 @@ SMALL = {
     "hunting.py": (["--every", "100", "--seconds", "0.01"], "caught of 1"),
     "own_raft.py": (["--only", "stale-read", "--seconds", "0.01"], "caught of 1"),
     "own_cluster.py": (["--seeds", "1"], "elections a second"),
+    "time_to_bug.py": (["--only", "stale-read", "--seeds", "1"], "median"),
     "shrinking.py": (["--only", "answered-before-the-sync"], "1 of 1 failures"),
     "branching.py": (["--only", "vote-not-saved", "--seconds", "0.01"], "caught of 1"),
     "shares.py": (["--seeds", "1", "--systems", "synod"], "Shares of a seed's time"),

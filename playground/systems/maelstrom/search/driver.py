@@ -38,6 +38,9 @@ QUIET = 12
 """Hops after which an exchange is broken off."""
 ELECTIONS = (2, 2, 2, 3, 4, QUIET)
 """How many hops an election may take."""
+WITH_HALVES = 0.2
+"""The share of the runs on an even number of servers that take half of them for a majority. In correct code every
+election then fails, which takes many steps and shows nothing else."""
 MOST_SUSPICIONS = 2
 """Audits on suspicion in one run. Where keys are not replicated, a majority lacks every value, and rightly so."""
 WAKES = 20
@@ -75,7 +78,7 @@ class Driver:
         self.cluster, self.rng, self.names, self._experience = cluster, rng, cluster.names, experience
         self.allows, self.workload = cluster.plan.tolerance, cluster.plan.settings.workload
         self.majority = len(self.names) // 2 + 1
-        if len(self.names) % 2 == 0 and self.chance(0.5):  # Half of the servers must not be enough.
+        if len(self.names) % 2 == 0 and self.chance(WITH_HALVES):
             self.majority -= 1
         if self.chance(self.rate(self.allows.loses_power, 0, 0, 1)):
             cluster.cuts_power = partial(self._choose_gap, rng.choice((0.1, 0.3, 0.6)))
@@ -252,10 +255,13 @@ class Driver:
         self._has_leaders = self.leads(first) is not None or _is_refused(self.ask(first))
         return self._has_leaders
 
-    def take_over(self, node: str, group: Sequence[str], meanwhile: Callable[[], None] | None = None) -> bool:
+    def take_over(
+        self, node: str, group: Sequence[str], meanwhile: Callable[[], None] | None = None, may_ask: bool = True
+    ) -> bool:
         """Let the server's timers run out while the group hears it, until it leads or takes a request.
 
         Where servers lead in turn, that may take as many tries as there are servers. `meanwhile` is called in each.
+        Unless it `may_ask`, a server without a role is taken to lead once the group's answers make it send more.
         """
         for attempt in range(len(self.names) + 2):
             if self.leads(node) or (attempt > 1 and self.cluster.hosts[node].server.status.role == "candidate"):
@@ -271,6 +277,10 @@ class Driver:
                 meanwhile()
             if self.leads(node) is not None:
                 self.talk(group, until_leads=node)
+            elif self._has_leaders and not may_ask:
+                self.talk(group, 2)
+                if any(packet.source == node for packet in self.cluster.fresh):
+                    return True
             elif self._takes_requests(node, group):
                 return True
         return bool(self.leads(node))

@@ -85,7 +85,7 @@ class Rounds:
     def __init__(self, driver: Driver) -> None:
         self._driver, self._cluster, self._rng = driver, driver.cluster, driver.rng
         allows, rate = driver.allows, driver.rate
-        themes = [CHANGES] * 3 + [CONFLICT] + [NO_MAJORITIES] * (4 if driver.majority > 2 else 0)
+        themes = [CHANGES] * 3 + [CONFLICT] * 2 + [NO_MAJORITIES] * (4 if driver.majority > 2 else 0)
         themes += [AMNESIA] * 3 * allows.restarts + [ECHOES] * allows.delays
         self._theme = theme = self._rng.choice(themes)
         self._rivals = self._rng.sample(driver.names, 2) if driver.chance(0.85) else []
@@ -112,10 +112,11 @@ class Rounds:
         count = rng.choice(self._theme.rounds)
         for number in range(count):
             actor, choices = self._actor(number), script[min(number, len(script) - 1)]
+            requests = rng.choice(choices.requests)
             if self._goes_on_unaware(actor):
                 self._act(actor, Round((ALL, ALL, ALL, MINORITY, MAJORITY), FEW))
-            elif self._take_over(actor):
-                self._act(actor, choices)
+            elif self._take_over(actor, may_ask=requests > 0):  # A new request would cover up what is unfinished.
+                self._act(actor, choices._replace(requests=(requests,)))
                 if driver.chance(0.1):
                     self._act(actor, script[-1])
         if self._cluster.clients.succeeded or self._theme is not NO_MAJORITIES:
@@ -133,7 +134,7 @@ class Rounds:
         has_acted = self._driver.leads(actor) is not False and actor in self._actors
         return has_acted and self._driver.chance(self._unaware)
 
-    def _take_over(self, actor: str) -> bool:
+    def _take_over(self, actor: str, may_ask: bool) -> bool:
         """Let the actor win a majority, mostly of servers that have missed the last round or may have forgotten it.
 
         Returns whether the round goes on. Sometimes it does although the actor has not won.
@@ -149,7 +150,7 @@ class Rounds:
             voters = driver.around(actor, size, preferred if driver.chance(0.85) else ())
             self._stall(voters)
             stragglers = partial(self._stragglers, actor, self._cluster.now)
-            has_taken_over = driver.take_over(actor, voters, stragglers if driver.chance(0.2) else None)
+            has_taken_over = driver.take_over(actor, voters, stragglers if driver.chance(0.2) else None, may_ask)
             self._restart(voter for voter in voters if self._cluster.hosts[voter].is_stalled)
             stragglers()
             if has_taken_over or driver.leads(actor):

@@ -44,12 +44,14 @@ OF_A_CLASS, IN_A_SANDBOX, OF_A_PROGRAM = (5_000, 60_000), (5_000, 30_000), (2_00
 """The steps of a batch, and the turns that it may spend on shrinking. A sandbox would end a much longer one."""
 SLACK = 6
 """A batch in a sandbox gets so many times the time of one server, which is far more than it needs."""
-LONG_RUNS = 8
-"""One batch in so many has a long run, beginning with the first."""
+LONG_RUNS = (0, 8, 32, 128)
+"""The batches that have a long run. Such runs are costly, and differ little from each other."""
 READABLE = 30
 """The steps of a story that is short enough."""
-MOST_EXCESS = 2
+MOST_EXCESS = 1
 """The search for a shorter story takes at most so many times the turns of one shrinking."""
+CHANCES = 3
+"""That search is made only if its turns are enough to find the failure so many times over."""
 SMALL_LOGS = (1, 2, 3)
 """Values of `max_log`. A run is over long before a log reaches the usual ones."""
 MOST_DOUBTS = 3
@@ -85,7 +87,7 @@ def search(
         size, shrinking = IN_A_SANDBOX if node in CONFINED else OF_A_CLASS
     ends = _ends_of_batches(end)
     tasks = (
-        Task(plan, f"{seed}/{done}", min(size, steps - done), shrinking, number % LONG_RUNS == 0, ends)
+        Task(plan, f"{seed}/{done}", min(size, steps - done), shrinking, number in LONG_RUNS, ends)
         for number, done in takewhile(lambda _: monotonic() < end, enumerate(range(0, max(1, steps), size)))
     )
     findings = Findings(scenario.spec, plan, sources if code else (), _kinds(scenario, faults))
@@ -119,8 +121,8 @@ class Findings:
         self._spec, self._plan, self._sources, self._kinds = spec, plan, sources, kinds
         self._tally = Tally()
         self._failure: Counterexample | None = None
-        self._found_at = 0
-        """The turns that had been taken when the first failure was confirmed."""
+        self._found_at = self._cost = 0
+        """The turns that had been taken when the first failure was confirmed, with and without shrinking."""
         self._doubts: list[Remark] = []
         self._has_gap = False
         """Whether a batch was cut short. From there on only failures count, since it may have had the long run."""
@@ -166,7 +168,7 @@ class Findings:
             self._doubts.append(unrepeated(fact, self._sources))
             return
         if has_failed:
-            self._found_at = self._found_at or self._turns
+            self._found_at, self._cost = self._found_at or self._turns, self._cost or self._tally.effort
             self._failure = self._failure_of(lead, run)
         else:  # The simulator has other timers and clients after the faults, and may be more patient.
             fact = f"in one run, {visible_sentence(lead.sentence)}; in the simulator the cluster then recovered"
@@ -201,7 +203,8 @@ class Findings:
         if self._failure is None:
             return len(self._doubts) >= MOST_DOUBTS
         excess = min(self._failure.steps / READABLE - 1, MOST_EXCESS)
-        return self._turns >= self._found_at + excess * shrinking
+        more = excess * shrinking
+        return more < CHANCES * self._cost or self._turns >= self._found_at + more
 
     def so_far(self) -> Searched:
         tally, evidence = self._tally, evidence_of(self._plan, self._tally, self._doubts[:1])
