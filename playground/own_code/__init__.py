@@ -7,7 +7,7 @@
 | observations | `observations` | what a dry run, without faults, has shown |
 | plan | `plan`, `node_plan` | `Plan`: each choice with its reason and its flag, made by a pure function |
 | search | `search`, `sweep` | `Examination`: a schedule search, then full simulations, and their decision |
-| report | `report`, `coverage`, `run_report` | lines, JSON and JUnit |
+| report | `report`, `coverage`, `run_report`, `node_timeline` | lines, JSON and JUnit |
 
 Start with `preparation`, which takes the first four steps and returns an `Experiment`. Plain programs have their own
 observations and rules for a plan, in `programs`. Whichever search finds a bug, the result is the one record in

@@ -27,7 +27,10 @@ def debug(examination: Examination, asked: str) -> None:
         stop_in_story(trace.recording, steps, asked)
     elif trace is not None:
         smallest = trace.smallest
-        stop_in_run(smallest.run, next(iter(smallest.check.violations), None), asked)
+        finding = next(iter(smallest.check.violations), None)
+        is_after_the_faults = finding is not None and (finding.at or 0) > smallest.run.until
+        run = smallest.whole if smallest.whole and is_after_the_faults else smallest.run
+        stop_in_run(run, finding, asked)
     elif any(remark.kind == BREAKPOINT for remark in examination.evidence.remarks):
         stop_at_breakpoints(examination.experiment.scenario)
     else:

@@ -9,12 +9,12 @@ from algorithms.machine import counted
 from algorithms.units import SECOND
 from playground.checks.decision import Decision, decide
 from playground.checks.evidence import Evidence, Remark
-from playground.debug.event_report import what_led
 from playground.debug.reports.cases import Case, Suite
 from playground.io.escaping import as_argument, visible
 from playground.io.wording import listed
 from playground.own_code import coverage
 from playground.own_code.failure import Failure
+from playground.own_code.node_timeline import timeline_rows
 from playground.own_code.options import Limits, Options
 from playground.own_code.run_report import Row, cause_rows, run_rows
 from playground.own_code.saving import how_to_look
@@ -78,7 +78,7 @@ def failure_rows(examination: Examination, failure: Failure, unfolded: bool = Fa
     else:
         yield from run_rows(trace.first, trace.smallest, questions)
         if not experiment.is_of_programs:
-            yield from map(Row, ("", *what_led(trace.smallest.run, (trace.smallest.check,))))
+            yield from timeline_rows(trace.smallest)
     if not experiment.is_of_programs:
         yield from _remark_rows(examination.evidence)
 

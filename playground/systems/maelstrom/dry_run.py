@@ -36,7 +36,7 @@ SHORTEST = SECOND
 TRIAL, PATIENT_TRIAL = 3 * SECOND, 15 * SECOND
 """The most virtual time for one of several workloads: at first, and if none has worked, for a slow election."""
 MOST_MESSAGES = 5_000
-"""Between servers. Messages that multiply would otherwise let a dry run take all the time."""
+"""To servers and services. Messages that multiply would otherwise let a dry run take all the time."""
 SUBTRACTS = re.compile(r"(?i)(abs\(|-=? ?)[\w.\[\]']*delta|(?<![a-z])pn_?counter")
 """Code that treats a negative delta apart. A dry run cannot tell: a counter that only grows often adds one rightly."""
 
@@ -128,7 +128,7 @@ class DryRun:
         watch = Watch(self._observe, nodes=self.spec.nodes)
         with Run.guarded(self.spec, "rehearsal", observers=(watch,)) as self._run:
             while (now := self._run.session.world.now) < longest and not self.has_offended():
-                if now >= SHORTEST and (is_done(now) or self._sent > MOST_MESSAGES):
+                if (now >= SHORTEST and is_done(now)) or self._sent > MOST_MESSAGES:
                     return
                 self._run.play_to(now + STEP)
 
@@ -138,7 +138,7 @@ class DryRun:
         for effect in seen.effects:
             if type(effect) is Send and isinstance(message := effect.message, Message):
                 is_for_peer = effect.target in self.spec.nodes and effect.target != seen.node
-                self._sent += is_for_peer
+                self._sent += is_for_peer or bool(message.dest)
                 self.talks |= is_for_peer or message.dest in SHARED_SERVICES
                 if message.type_name == "error" and effect.target not in self.spec.nodes:
                     self.unsupported += message.body.get("code") == ErrorCode.NOT_SUPPORTED
@@ -168,4 +168,4 @@ class DryRun:
         world = self._run.session.world if self._run else None
         machines = (machine for node in world.nodes.values() for machine in node.machines.values()) if world else ()
         records = (getattr(getattr(machine, "client", machine), "lives", None) for machine in machines)
-        return any(life.offences for life in records if life is not None)
+        return any(not offence.is_endless for life in records if life is not None for offence in life.offences)

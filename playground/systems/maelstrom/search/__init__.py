@@ -6,7 +6,7 @@ message arrives, which timer runs out, who restarts. The servers, clients and ch
 Start with `cluster`, which carries out steps and refuses those that the `plan` does not allow. `packets`, `rounds`,
 `phases` and `leases` are ways to choose them, and `driver` has what they share. After some runs, `progress` ends the
 faults and demands answers. A `batch` makes runs until one fails, and `shrinking` shortens it. The `narrator` watches it
-once more, `story` tells it, and `waiting` ends the story of a cluster that is stuck. Batches may run in other processes
-or in a sandbox. `searching` hands them out, and reports a failure only after `realization` has repeated it in the
-simulator.
+once more, and `story` writes its trace. For that, `needs` finds the faults that it takes, `aftermath` chooses among the
+steps after the faults, and `waiting` describes a cluster that is stuck. Batches may run in other processes or in a
+sandbox. `searching` hands them out, and reports a failure only after `realization` has repeated it in the simulator.
 """

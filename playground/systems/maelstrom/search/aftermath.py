@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import islice
+from itertools import islice, takewhile
 
 from algorithms.maelstrom.protocol import Message
+from playground.checks.histories.history import Operation
 from playground.systems.maelstrom.relays import content
 from playground.systems.maelstrom.search.cluster import ASK, CALM, STEP, Broken, Cluster, Endless, Step, Stuck
 from playground.systems.maelstrom.search.narrator import Narrator, Scene
@@ -13,8 +14,10 @@ from playground.systems.maelstrom.search.shrinking import families
 
 HORIZON = 1_000
 """So many steps are looked at. The simulator needs a command for each, up to the last that is shown."""
-MOST_NEWS, MOST_WHEN_STUCK = 40, 12
-"""The most steps that are shown for being new. A stuck cluster may count its attempts, so that every step is new."""
+MOST_NEWS = 40
+"""The most steps that are shown for being new."""
+MOST_WHEN_STUCK = 6
+"""Beyond the messages that were under way. A stuck cluster may count its attempts, so that every step is new."""
 
 
 class Aftermath:
@@ -30,7 +33,10 @@ class Aftermath:
         """The steps in which something new happens, and then a read that gives the wrong result."""
         is_stuck = isinstance(self._broken, Stuck)
         reads = [] if is_stuck else [step for step in steps if step.kind == ASK]
-        news = [*islice(self._news(steps, families(reads, steps)), MOST_WHEN_STUCK if is_stuck else MOST_NEWS)]
+        news = [*islice(self._news(steps, families(reads, steps)), MOST_NEWS)]
+        if is_stuck:
+            under_way = len([*takewhile(lambda step: step.packet is not None, news)])
+            del news[under_way + MOST_WHEN_STUCK :]
         wrong = (read for read in reads if (not news or read.at > news[-1].at) and self._is_like_the_last(read))
         chosen = {step.id for step in news} | families([*islice(wrong, 1)], steps)
         for step in reversed(steps):
@@ -50,9 +56,10 @@ class Aftermath:
 
     def _is_like_the_last(self, read: Step) -> bool:
         """Whether this read has the server and the result of the one that fails the check."""
-        finding, operations = self._broken.finding, self._cluster.clients.history.operations
-        wrong = [one.result for one in operations if one.ended_at == finding.at and read.node in finding.nodes]
-        return any(one.invoked_at == read.at and one.result in wrong for one in operations)
+        results = {one.invoked_at: one.result for one in self._cluster.clients.history.operations}
+        proof = {part.invoked_at for part in self._broken.finding.evidence if isinstance(part, Operation)}
+        wrong = (step for step in self._steps if step.at in proof and step.node == read.node)
+        return any(results[step.at] == results[read.at] for step in wrong)
 
     def handover(self) -> int | None:
         """When the simulator goes on in its own way (us); None if it must repeat every step.

@@ -97,15 +97,14 @@ def _in_words(faults: set[str], run: Cluster, fails_with_delays_of: Callable[[fl
 
 def _delays(run: Cluster) -> dict[int, Packet]:
     """The packets that a timer has overtaken, by how long they had been under way then (us, in whole milliseconds)."""
-    timers, found = list[int](), {}
-    for step in run.steps:
-        if step.kind == FIRE:
-            timers.append(step.at)
-        elif (packet := step.packet) is not None:
-            found |= {
-                round(at - packet.sent_at, -3): packet for at in timers[bisect_left(timers, packet.sent_at + MS) :]
-            }
-    return found
+    timers = [step.at for step in run.steps if step.kind == FIRE]
+    arrivals = [(packet, run.now + 1) for packet in run.bound_to_arrive()]
+    arrivals += [(step.packet, step.at) for step in run.steps if step.packet is not None]
+    return {
+        round(at - packet.sent_at, -3): packet
+        for packet, arrival in arrivals
+        for at in timers[bisect_left(timers, packet.sent_at + MS) : bisect_left(timers, arrival)]
+    }
 
 
 def _retake(steps: list[Step], keeps_times: bool, longest_delay: float, cluster: Cluster) -> None:

@@ -114,8 +114,6 @@ class Shrinker:
 
     def shrink(self) -> Failing:
         """The shortest run that was found with the same failure."""
-        if self.best.setting.is_faultless:  # Every message arrives anyway.
-            self._try([step for step in self.best.steps if step.kind == ASK])
         self._try(causes(self.best.steps, self.best.broken.finding))
         self._skip_idle_wakes()
         self._remove_stretches(_halves(len(self.best.steps)))
