@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import gc
 import os
+import shutil
 import signal
 import sys
 from collections.abc import Iterator
@@ -58,6 +59,12 @@ def _away_from_home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
         for name in ("GITHUB_ACTIONS", "GITHUB_WORKSPACE", "PLAYGROUND_STORE"):
             patch.delenv(name, raising=False)
         yield
+
+
+@pytest.fixture(autouse=True)
+def _without_earlier_failures() -> None:
+    """`playground test` begins with the failure that it has found last, which must not be another test's."""
+    shutil.rmtree(Path(os.environ["XDG_STATE_HOME"], "cluster-playground", "earlier"), ignore_errors=True)
 
 
 @pytest.hookimpl(wrapper=True)

@@ -6,12 +6,14 @@
 | sources | `sources` | the kind of code, and what its syntax tree shows |
 | observations | `observations` | what a dry run, without faults, has shown |
 | plan | `plan`, `node_plan` | `Plan`: each choice with its reason and its flag, made by a pure function |
+| earlier failure | `memory`, `recipe`, `retrial` | `Retrial`: whether the last failure still occurs |
 | search | `search`, `sweep` | `Examination`: a schedule search, then full simulations, and their decision |
 | report | `report`, `coverage`, `run_report`, `node_timeline` | lines, JSON and JUnit |
 
 Start with `preparation`, which takes the first four steps and returns an `Experiment`. Plain programs have their own
 observations and rules for a plan, in `programs`. Whichever search finds a bug, the result is the one record in
-`failure`, which `saving` writes and `debugger` stops in. `failed_run` replays and shrinks a full simulation.
+`failure`, which `saving` writes and `debugger` stops in. `failed_run` replays and shrinks a full simulation, and
+`severity` says whether to look for a worse one. `real_time` and `final_reads` make the runs that only some nodes need.
 
 The steps share one budget of real time, and `io.deadline` breaks off whatever outlasts its part.
 """

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Callable
 from contextlib import suppress
 from typing import NamedTuple
 
@@ -93,6 +94,13 @@ def failure_of(scenario: Scenario, seed: int, cause: str = "") -> FailedRun | No
 
 
 def _played(source: Scenario | Recording, seed: int | str, cause: str, expect: Expectations) -> FailedRun | None:
+    return played(source, seed, lambda check: cause in ("", cause_of(check)), expect)[1]
+
+
+def played(
+    source: Scenario | Recording, seed: int | str, is_wanted: Callable[[CheckResult], bool], expect: Expectations
+) -> tuple[RunResult, FailedRun | None]:
+    """The result of a run, and its first failure that is wanted. Raises RunFailed."""
     transcript, boots = Transcript(), list[Turn]()
 
     def note_boot(seen: Observation) -> None:
@@ -108,15 +116,15 @@ def _played(source: Scenario | Recording, seed: int | str, cause: str, expect: E
         if isinstance(source, Recording):
             running.finish()
         result = running.result()
-    failed = [check for check in failed_checks(result.checks) if cause in ("", cause_of(check))]
+    failed = [check for check in failed_checks(result.checks) if is_wanted(check)]
     if not failed:
-        return None
+        return result, None
     settings = running.scenario.swarm_draw.settings if running.scenario.swarm_draw else ()
     run = running.recording_before_settling
     at = next((finding.at for finding in failed[0].findings if not finding.lasting), None)
     restarted = tuple(dict.fromkeys(boot.node for boot in boots if at is None or boot.at <= at))
     found = FailedRun(run, expect, failed[0], transcript.lines, result, settings, _background(lives, run.spec))
-    return found._replace(whole=running.recording, restarted=restarted, happenings=tuple(trace.happenings))
+    return result, found._replace(whole=running.recording, restarted=restarted, happenings=tuple(trace.happenings))
 
 
 def _background(lives: Lives[Activity], spec: Spec) -> Background:

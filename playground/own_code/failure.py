@@ -7,13 +7,20 @@ import textwrap
 import tomllib
 from typing import NamedTuple
 
+import msgspec
+from msgspec.structs import replace
+
+from playground.checks.verdict import CheckResult
 from playground.debug.stored.saving import origin_of
 from playground.debug.travel.sharing import as_scenario, tidied
 from playground.own_code.plan import Circumstance
+from playground.own_code.recipe import Recipe
+from playground.own_code.severity import has_crash
 from playground.own_code.sweep import Found
 from playground.search.own_nodes import Counterexample
 from playground.search.stored_story import save_with_story
 from playground.session.recording import Recording, save
+from playground.systems.maelstrom.search.following import Schedule
 
 NUMBERED = "Its steps name messages by their numbers, so it fits only this version of the code."
 
@@ -32,10 +39,12 @@ class Failure(NamedTuple):
     """For the file of a scenario."""
     trace: Counterexample | Found
     """Numbered steps from the schedule search, or the faults and the output of a full simulation."""
+    recipe: Recipe
     may_fail: tuple[str, ...] = ()
 
     @classmethod
     def of_schedule(cls, found: Counterexample) -> Failure:
+        schedule = msgspec.json.decode(found.schedule, type=Schedule)
         return cls(
             check=found.check,
             sentence=found.sentence,
@@ -45,6 +54,7 @@ class Failure(NamedTuple):
             circumstances=_circumstances(found.recording, any(step.kind == "restart" for step in found.told.steps)),
             description="\n".join((NUMBERED, *found.story)),
             trace=found,
+            recipe=Recipe(check=found.check, exception=schedule.exception, schedule=schedule),
         )
 
     @classmethod
@@ -59,6 +69,16 @@ class Failure(NamedTuple):
             circumstances=_circumstances(smallest.run, bool(smallest.restarted), bool(smallest.faults)),
             description=textwrap.fill(str(check.violations[0] if check.violations else check.detail), 116),
             trace=found,
+            recipe=Recipe(
+                check=check.name,
+                exception=exception_in(check),
+                seed=int(smallest.run.seed),
+                faults=smallest.run.interventions,
+                until=smallest.run.until,
+                has_drawn_settings=bool(smallest.settings),
+                has_crash=has_crash(smallest.result),
+                seeds_needed=found.seeds_needed,
+            ),
             may_fail=smallest.expect.may_fail,
         )
 
@@ -75,10 +95,11 @@ class Failure(NamedTuple):
     def content(self, path: str) -> bytes:
         """For a file of this name."""
         if self.suffix_for(path) == ".toml":
-            return self._as_scenario().encode()
+            is_of_a_test = bool(self.recipe.scope)
+            return (self._as_scenario() + self.recipe.as_comments * is_of_a_test).encode()
         if isinstance(self.trace, Counterexample):
-            return save_with_story(self.recording, self.trace.told)
-        return save(self.recording, origin_of(self.recording))
+            return save_with_story(self.recording, self.trace.told, self.recipe.packed)
+        return save(self.recording, replace(origin_of(self.recording), recipe=self.recipe.packed))
 
     def _as_scenario(self) -> str:
         title = f"A small run that breaks {self.check}"
@@ -87,6 +108,10 @@ class Failure(NamedTuple):
             return text
         table = "" if "expect" in tomllib.loads(text) else "\n[expect]\n"  # It is the last one.
         return f"{text}{table}may_fail = {json.dumps(self.may_fail)}\n"
+
+
+def exception_in(check: CheckResult) -> str:
+    return check.findings[0].exception if check.findings else ""
 
 
 def _circumstances(run: Recording, has_restart: bool, has_faults: bool = True) -> frozenset[Circumstance]:

@@ -23,6 +23,9 @@ STATED_BY = {
     "workload": ("rate", "concurrency", "keys", "read", "write", "cas"),
 }
 """What full simulations vary, unless `--with` has one of these keys."""
+OF_THE_LOAD = ("concurrency", "rate", "messages_per_operation", "median_latency", "max_latency")
+"""The keys that set the load, and the goals that depend on it."""
+CLIENTS_PER_SERVER, MOST_CLIENTS, RATE_IN_REAL_TIME = 3, 15, 100
 EASIER_VARIANTS = {
     "g-counter": ("the counter only grows", "--workload pn-counter"),
     "txn-rw-register": ("transactions need only be read committed", "--with consistency=serializable"),
@@ -41,6 +44,11 @@ def plan_node(stated: Mapping[str, str], syntax: NodeSyntax, seen: NodeObservati
         choice = Choice("cas", "the code has no cas", "clients only read and write", "--with cas=0.2", narrows=True)
         plan = plan.choosing(choice, cas="0")
     plan = _with_servers(plan, stated, syntax, seen)
+    if seen.is_real_time and seen.workload != "election" and stated.keys().isdisjoint(OF_THE_LOAD):
+        reason, what = "no schedule search can make requests overlap in real time", "each server gets several clients"
+        clients = min(CLIENTS_PER_SERVER * seen.servers, max(MOST_CLIENTS, seen.servers))
+        choice = Choice("load", reason, what, f"--with concurrency={seen.servers}")
+        plan = plan.choosing(choice, concurrency=str(clients), rate=str(RATE_IN_REAL_TIME))
     return plan if "faults" in stated else _with_faults(plan, stated, seen, seen.saves or syntax.saves)
 
 

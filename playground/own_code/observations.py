@@ -47,6 +47,7 @@ class NodeObservations(NamedTuple):
     refuses_cas: bool = False
     """Whether they have answered every `cas` with the error for an unknown type."""
     saves: bool = False
+    is_real_time: bool = False
 
     def updated(self, evidence: Evidence) -> NodeObservations:
         """With what the runs under faults have shown since."""
@@ -81,6 +82,7 @@ def observe_node(
         serves_cas=requests.succeeded["cas"] > 0,
         refuses_cas=0 < requests.made["cas"] == run.unsupported,
         saves=run.saves(),
+        is_real_time=settings.mode == "real-time",
     )
 
 

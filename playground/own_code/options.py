@@ -22,8 +22,15 @@ SEARCH_TIME, SWEEP_TIME, SHORT_SHRINK_TIME = 18.0, 28.0, 10.0
 work on a failure may take the third in addition."""
 SHRINK_TIME = 30.0
 """Real seconds, if the user has set a limit."""
+REAL_TIME_JOBS = 4
+"""Runs in real time mostly wait, so this does not depend on the cores."""
 ENDLESS = 100_000
 """So many seeds stand for a sweep that only its time ends."""
+
+OF_THE_CODE = ("programs", "servers", "client", "scenario", "env", "test_file", "real_time")
+OF_THE_EFFORT = ("seed", "seeds", "steps", "time", "jobs", "keep_going")
+OF_THE_REPORT = ("to", "force", "json", "junit", "verbose", "pdb")
+"""Fields of `Options`. The others say what is tested."""
 
 
 class Options(Struct, frozen=True, kw_only=True):
@@ -94,6 +101,11 @@ class Options(Struct, frozen=True, kw_only=True):
     keep_going: bool = False
 
     @property
+    def is_exact(self) -> bool:
+        """Whether the user has said which runs to make, so that no earlier test may change the result."""
+        return bool(self.seeds or self.steps or self.keep_going) or self.seed is not None
+
+    @property
     def node_settings(self) -> dict[str, str]:
         """The keys and values of `--with`, with the flags that stand for one. Raises BadInput."""
         flags = {"workload": self.workload, "nodes": self.nodes}
@@ -122,6 +134,9 @@ class Limits(NamedTuple):
     """If it is finite, runs are broken off at the end of their phase, and the work on a failure at this time."""
     more_time: str = ""
     """The advice for work that was broken off."""
+    looks_for_worse: bool = False
+    """Whether the search goes on after a crash or a stall."""
+    real_time_jobs: int = 1
 
     def lack_of_time(self, fact: str) -> Remark:
         return Remark(OUT_OF_TIME, fact, self.more_time, ends_with_command=True)
@@ -157,6 +172,8 @@ def limits_of(options: Options, are_programs: bool, untimed: str) -> Limits:
         sweep_time=sweep_time,
         shrink_time=shrink_time,
         known=options.known,
+        looks_for_worse=True,
+        real_time_jobs=options.jobs or REAL_TIME_JOBS,
         keeps_going=options.keep_going,
         total_time=math.inf if options.steps and not seconds else sweep_time + for_a_failure,
         more_time=f"give it more time: {untimed} --time {math.ceil(max(seconds, SWEEP_TIME) / 6)}min",

@@ -42,6 +42,18 @@ class Experiment(NamedTuple):
     def is_of_programs(self) -> bool:
         return bool(self.plan.setup.lines)
 
+    @property
+    def is_in_real_time(self) -> bool:
+        return hosting.is_real_time(self.scenario.spec)
+
+    @property
+    def scope(self) -> tuple[str, ...]:
+        """What is tested, in words. A failure that a narrower test no longer sees has not been fixed."""
+        if self.is_of_programs:
+            return tuple(f"the check {check}" for check in self.plan.checks)
+        kinds = self.scenario.chaos.kinds if self.scenario.chaos else ()
+        return f"the workload {hosting.workload_of(self.scenario.spec)}", *(f"the fault {kind}" for kind in kinds)
+
 
 def prepare(options: Options, kind: Kind) -> Experiment:
     """Raises BadInput."""

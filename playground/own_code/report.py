@@ -16,9 +16,10 @@ from playground.own_code import coverage
 from playground.own_code.failure import Failure
 from playground.own_code.node_timeline import timeline_rows
 from playground.own_code.options import Limits, Options
+from playground.own_code.retrial import Retrial
 from playground.own_code.run_report import Row, cause_rows, run_rows
 from playground.own_code.saving import how_to_look
-from playground.own_code.search import Examination
+from playground.own_code.search import Examination, summary
 from playground.own_code.sweep import Found
 from playground.search.own_nodes import Counterexample, can_search
 from playground.search.sweeps.progress import span
@@ -28,11 +29,20 @@ from playground.session.plugin.catalogue import PROGRAM
 
 LONGEST_PASS = 8
 """Lines, with the opening. A pass has little to teach, and a long one hides what was not tried."""
+SIGNS = {"still-fails": ("", "failure"), "gone": ("✓ ", "success"), "unknown": ("? ", "fault")}
 NO_RUN = Remark("no-run", "no run has come to its end")
 
 
 def opening_rows(opening: Sequence[str]) -> list[Row]:
     return [Row(f"  {line}") if place else Row(line, "heading") for place, line in enumerate(opening)]
+
+
+def retrial_rows(retrial: Retrial | None) -> list[Row]:
+    """What has become of an earlier failure. After a pass, it is mentioned only if it comes back."""
+    if retrial is None or (retrial.was_gone and retrial.outcome != "still-fails"):
+        return []
+    sign, style = SIGNS[retrial.outcome]
+    return [Row(visible(sign * retrial.is_alone + Remark("earlier", retrial.fact).sentence), style)]
 
 
 def search_text(examination: Examination, verbose: bool = False) -> str:
@@ -45,6 +55,9 @@ def search_text(examination: Examination, verbose: bool = False) -> str:
 def result_rows(examination: Examination, options: Options, paths: Sequence[str], again: str) -> Iterator[Row]:
     """All that follows the opening. `paths` are the files of the failures, and `again` is the user's command."""
     experiment, failures = examination.experiment, examination.failures
+    if examination.is_only_a_retrial and not failures:
+        yield Row(f"  Nothing else was tried. To search for failures: {again}")
+        return
     if not failures:
         yield from verdict_rows(examination, options.verbose, len(experiment.opening))
         return
@@ -151,7 +164,7 @@ def verdict_rows(examination: Examination, verbose: bool = False, printed: int =
     if decision.outcome == "pass":
         covered = coverage.in_words(coverage.checked(examination.experiment, evidence))
         narrowing = (choice.sentence for choice in examination.experiment.plan.choices if choice.narrows)
-        lines = (*narrowing, f"No check failed in {tried}.")
+        lines = (*narrowing, f"No check failed in {tried}.", *_real_time_lines(examination))
         first = [Row(f"✓ {name} passes: {covered}.", "success"), *(Row(f"  {visible(line)}") for line in lines)]
     else:
         first = [*_undecided_rows(name, decision), Row(f"  No check failed in {tried}.")]
@@ -175,6 +188,12 @@ def _tried(examination: Examination) -> str:
     if seeds := examination.sweep.tried:
         parts.append(f"{counted(seeds, 'seed')} ({span(examination.sweep.outcomes.virtual_time / SECOND)} simulated)")
     return listed(parts)
+
+
+def _real_time_lines(examination: Examination) -> Iterator[str]:
+    if examination.experiment.is_in_real_time:
+        few = "real time allows few runs and no schedule search, so a rare bug would not have shown"
+        yield examination.limits.lack_of_time(few).sentence
 
 
 def _count_lines(examination: Examination, verbose: bool) -> Iterator[str]:
@@ -210,10 +229,13 @@ def _untold_rows(examination: Examination) -> Iterator[Row]:
 def _closing_rows(examination: Examination, again: str) -> Iterator[Row]:
     """What follows the failures of a sweep. `again` is the command that has made it."""
     yield from _untold_rows(examination)
+    for lesser in examination.lesser_failures:
+        seed = "" if lesser.seed is None else f" under seed {lesser.seed}"
+        yield Row(f"It also fails {lesser.check}{seed}: {summary(lesser.sentence)}", "fault")
     if examination.limits.keeps_going:
         yield from (Row(""), *cause_rows(examination.sweep))
-    elif examination.experiment.is_of_programs:
-        known = visible(as_argument(examination.sweep.found[0].cause))
+    elif examination.experiment.is_of_programs and isinstance(found := examination.failures[0].trace, Found):
+        known = visible(as_argument(found.cause))
         yield Row(f"To look for other failures, add --keep-going, or run: {again} --known {known}", "faint")
 
 
@@ -235,6 +257,10 @@ def facts(examination: Examination, paths: Sequence[str]) -> dict[str, Any]:
         "wall_seconds": round(examination.seconds, 3),
         "tried": examination.evidence.facts(),
         "failures": [failure | {"saved": path} for failure, path in failures],
+        "lesser_failures": [
+            {"check": lesser.check, "violation": lesser.sentence} for lesser in examination.lesser_failures
+        ],
+        "earlier_failure": examination.retrial and examination.retrial.outcome,
     }
 
 
@@ -277,7 +303,7 @@ class Unprepared:
     def facts(self) -> dict[str, Any]:
         """The same fields as for an examination."""
         nothing = {"concluded": [], "interrupted": False, "steps": 0, "seeds": 0, "wall_seconds": self._seconds}
-        nothing |= {"choices": [], "checked": []}
+        nothing |= {"choices": [], "checked": [], "lesser_failures": [], "earlier_failure": None}
         return {"code": self._name, **self.decision.facts(), **nothing, "tried": self._evidence.facts(), "failures": []}
 
     def suite(self, repeat: str) -> Suite:

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from time import monotonic
 
 from msgspec.structs import replace
@@ -10,14 +12,20 @@ from msgspec.structs import replace
 from playground.checks.decision import Decision, decide
 from playground.checks.evidence import Evidence, Remark
 from playground.checks.holds import Verdict
-from playground.io.deadline import OUT_OF_TIME, deadline
+from playground.io.deadline import OUT_OF_TIME, TimeIsUp, deadline
+from playground.io.escaping import brief
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import tell
 from playground.io.wording import listed
+from playground.own_code import coverage
+from playground.own_code.failed_run import FailedRun
 from playground.own_code.failure import Failure
+from playground.own_code.final_reads import stale_final_reads
 from playground.own_code.options import ENDLESS, Limits
 from playground.own_code.plan import Plan
 from playground.own_code.preparation import Experiment
+from playground.own_code.retrial import Retrial
+from playground.own_code.severity import is_outage
 from playground.own_code.sweep import SeedSweep
 from playground.runs.scenario import Scenario
 from playground.search.own_nodes import Searched, can_search, search_node
@@ -25,21 +33,29 @@ from playground.search.sweeps.progress import SweepProgress, span
 
 ALONE, MOST_STEPS_ALONE = 0.2, 4_000
 """The share of the schedule search that goes to a single server, if the plan has one. Little can happen there."""
+RETRIAL = 0.35
+"""The share of the time for the variants of an earlier full simulation."""
+OF_OUTAGES = {"no-crash", "progress", "liveness", "ends", "eventually"}
+LOOKING = "Looking for lost or contradictory data too; Ctrl-C reports this failure now..."
+LONGEST_SUMMARY = 200
 INTERRUPTED = Remark("interrupted", "Ctrl-C has ended the test early")
 
 
 class Examination:
-    """Call `run` once. Ctrl-C ends it with what it has."""
+    """Call `run` once, perhaps after `try_first`. Ctrl-C ends it with what it has."""
 
     def __init__(self, experiment: Experiment, limits: Limits) -> None:
         self.is_interrupted, self.seconds = False, 0.0
+        self.retrial: Retrial | None = None
+        self._remarks: tuple[Remark, ...] = ()
         self._begin(experiment, limits)
 
     def _begin(self, experiment: Experiment, limits: Limits) -> None:
         self.experiment, self.limits, self._began = experiment, limits, monotonic()
         self.searched: Searched | None = None
         """The result of the schedule search; None if the code is not of a kind that it takes."""
-        self.sweep = SeedSweep(experiment.scenario, limits.known, limits.keeps_going)
+        self.sweep = SeedSweep(experiment.scenario, limits.known, limits.keeps_going, self._may_find_worse)
+        self._lesser: list[Failure] = []
         self._wider: Experiment | None = None
         """Set once a run has shown something that the dry run has missed, such as a first save."""
         self._doing = ""
@@ -47,19 +63,38 @@ class Examination:
         seeds = math.inf if len(limits.seeds) >= ENDLESS else len(limits.seeds)
         self._progress = SweepProgress(seeds, limits.sweep_time)
 
-    def run(self) -> Examination:
-        """Returns itself. Raises BadInput, and RunFailed after a crash of the playground."""
+    def try_first(self, retrial: Retrial) -> None:
+        """Try an earlier failure. If it recurs, `run` has nothing left to do."""
+        self.retrial, self._doing = retrial, "Trying the earlier failure"
+        with self._at_work():
+            retrial.run(self.experiment, self._end(RETRIAL * self.limits.sweep_time))
+
+    @contextmanager
+    def _at_work(self) -> Iterator[None]:
+        """A run in real time cannot be hurried, and without one there is no verdict. So it has no deadline."""
+        end = math.inf if self.experiment.is_in_real_time else self._end(self.limits.total_time)
         try:
-            with deadline(self._end(self.limits.total_time), self._show_progress):
-                if can_search(self.experiment.scenario):
-                    self._search_schedules()
-                if not self._is_over and self._wider is None and not self.experiment.plan.is_futile:
-                    self._sweep()
+            with deadline(end, self._show_progress):
+                yield
         except KeyboardInterrupt:
             self.is_interrupted = True
         finally:
             self._progress.hide()
-            self.seconds += self._progress.elapsed
+
+    def run(self) -> Examination:
+        """Returns itself. Raises BadInput, and RunFailed after a crash of the playground."""
+        with self._at_work():
+            if not self._is_over and can_search(self.experiment.scenario):
+                self._search_schedules()
+            if not self._is_over and self._wider is None and not self.experiment.plan.is_futile:
+                self._sweep()
+            if not self._is_over and self._wider is None and self.limits.seeds:
+                with suppress(TimeIsUp):
+                    self._remarks = stale_final_reads(self.experiment.scenario)
+        self.seconds += self._progress.elapsed
+        if self.retrial is not None and self.retrial.awaits_search:
+            has_worked = self._has_failed or self.decision.outcome == "pass"
+            self.retrial.learn([*self.failures, *self.lesser_failures], self.sweep.tried * has_worked)
         if self._wider is None or self._is_over:
             return self
         added = (choice for choice in self._wider.plan.choices if choice not in self.experiment.plan.choices)
@@ -70,7 +105,14 @@ class Examination:
 
     @property
     def _is_over(self) -> bool:
-        return self.is_interrupted or self._has_failed
+        return self.is_interrupted or self._has_failed or self.is_only_a_retrial
+
+    @property
+    def is_only_a_retrial(self) -> bool:
+        return self.retrial is not None and self.retrial.is_alone
+
+    def _may_find_worse(self, evidence: Evidence) -> bool:
+        return self.limits.looks_for_worse and not OF_OUTAGES.issuperset(coverage.checked(self.experiment, evidence))
 
     def _must_widen(self, evidence: Evidence) -> bool:
         self._wider = self._wider or self.experiment.widened(evidence)
@@ -95,8 +137,27 @@ class Examination:
             self.searched = self._searched(experiment.alone, plan.alone, ALONE, steps)
         if not self._is_over and self._wider is None:
             self.searched = self._searched(experiment.scenario, plan, 1, self.limits.steps)
+        if self.searched is not None and self.limits.looks_for_worse and not self.is_interrupted:
+            self._look_for_worse(self.searched)
 
-    def _searched(self, scenario: Scenario, plan: Plan, share: float, steps: int) -> Searched:
+    def _look_for_worse(self, first: Searched) -> None:
+        """After a crash or a stall, search the remaining steps with neither counting as a failure."""
+        found, experiment, steps = first.failure, self.experiment, self.limits.steps - first.steps
+        if found is None or found.result is None or not is_outage(found.result) or steps <= 0:
+            return
+        self._progress.hide()
+        tell(f"A run fails {found.check}: {summary(found.sentence)}\n{LOOKING}")
+        scenario, plan = experiment.scenario, experiment.plan
+        if experiment.alone is not None and plan.alone is not None:  # Servers that never talk would only disagree.
+            scenario, plan = experiment.alone, plan.alone
+        later = self._searched(scenario, plan, 1, steps, is_for_worse=True)
+        if later.failure is not None:
+            self._lesser.append(Failure.of_schedule(found))
+            self.searched = first._replace(failure=later.failure, steps=first.steps + later.steps)
+
+    def _searched(
+        self, scenario: Scenario, plan: Plan, share: float, steps: int, is_for_worse: bool = False
+    ) -> Searched:
         """`share` is that of the search's time."""
         limits, progress, self._doing = self.limits, self._progress, "Searching"
         end = self._end(share * limits.search_time)
@@ -106,7 +167,8 @@ class Examination:
             self._doing = f"{so_far.steps:,} steps {doing}"
             self._show_progress()
             self.is_interrupted = interrupted()
-            if so_far.failure is None and self._must_widen(so_far.evidence):
+            mostly_crashes = 2 * so_far.evidence.broken_off > so_far.evidence.runs
+            if so_far.failure is None and (mostly_crashes if is_for_worse else self._must_widen(so_far.evidence)):
                 return False
             has_time = progress.elapsed < share * limits.search_time and so_far.cpu_seconds < share * limits.search_cpu
             awaits_failure = end < math.inf and so_far.failure is None  # A batch that is under way may have found one.
@@ -114,7 +176,16 @@ class Examination:
 
         with interrupts_noted() as interrupted:
             return search_node(
-                scenario, steps, plan.search_faults, plan.sizes, limits.seed, limits.jobs, goes_on, end=end
+                scenario,
+                steps,
+                plan.search_faults,
+                plan.sizes,
+                limits.seed,
+                limits.jobs,
+                goes_on,
+                checks_progress=not is_for_worse,
+                end=end,
+                ignores_crashes=is_for_worse,
             )
 
     def _sweep(self) -> None:
@@ -128,21 +199,33 @@ class Examination:
             has_time = progress.elapsed < limits.sweep_time or end < math.inf
             return has_time and not self._must_widen(sweep.outcomes.evidence)
 
-        def on_failure(seed: int) -> None:
+        def on_failure(failure: FailedRun, looks_on: bool) -> None:
             progress.hide()
-            tell(f"Seed {seed} fails after {span(progress.elapsed)}. Shrinking it...")
-            self._doing = "Shrinking"
+            fails, check = f"Seed {failure.run.seed} fails", failure.check
+            if looks_on or is_real_time:  # Its report is a long way off.
+                tell(f"{fails} {check.name}: {summary(check.findings[0].sentence if check.findings else check.detail)}")
+            tell(LOOKING if looks_on else f"{fails} after {span(progress.elapsed)}. Shrinking it...")
+            self._doing = "" if looks_on else "Shrinking"
 
-        sweep.run(limits.seeds, limits.jobs, limits.shrink_time, goes_on, on_failure, end)
+        is_real_time = self.experiment.is_in_real_time
+        jobs = limits.real_time_jobs if is_real_time else limits.jobs
+        sweep.run(limits.seeds, jobs, limits.shrink_time, goes_on, on_failure, end)
 
     # ------------------------------------------------------------ verdict
 
     @property
     def failures(self) -> list[Failure]:
         """The first of each cause."""
+        if self.retrial is not None and self.retrial.failure is not None:
+            return [self.retrial.failure]
         if self.searched is not None and self.searched.failure is not None:
             return [Failure.of_schedule(self.searched.failure)]
         return [Failure.of_simulation(found) for found in self.sweep.found]
+
+    @property
+    def lesser_failures(self) -> list[Failure]:
+        """The crashes and stalls that the search has gone past."""
+        return [*self._lesser, *map(Failure.of_simulation, self.sweep.lesser)]
 
     @property
     def _has_failed(self) -> bool:
@@ -150,7 +233,7 @@ class Examination:
 
     @property
     def evidence(self) -> Evidence:
-        evidence = Evidence(doubts=(INTERRUPTED,) if self.is_interrupted else ())
+        evidence = Evidence(doubts=(INTERRUPTED,) if self.is_interrupted else (), remarks=self._remarks)
         searched = self.searched.evidence if self.searched else Evidence()
         for part in (self.experiment.plan.evidence, searched, self.sweep.evidence, self._lack_of_time()):
             evidence = evidence.plus(part)
@@ -171,6 +254,8 @@ class Examination:
 
     @property
     def decision(self) -> Decision:
+        if (retrial := self.retrial) is not None and (retrial.is_alone or retrial.failure is not None):
+            return retrial.decision
         verdicts: list[Verdict] = [*self.sweep.outcomes.verdicts]
         if self.searched is not None and self.searched.failure is not None:
             verdicts.append("fail")
@@ -181,3 +266,8 @@ class Examination:
     @property
     def exit_code(self) -> int:
         return 130 if self.is_interrupted else self.decision.exit_code
+
+
+def summary(sentence: str) -> str:
+    """A failure in one line."""
+    return brief(sentence.partition("\n")[0], LONGEST_SUMMARY)

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import suppress
+from collections.abc import Callable, Generator, Iterator, Sequence
+from contextlib import closing, suppress
 from dataclasses import dataclass
 from math import inf
+from time import monotonic
 
 from msgspec.structs import replace
 
@@ -13,16 +14,18 @@ from algorithms.units import SECOND
 from playground.checks.evidence import Evidence, Remark
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import CheckResult
-from playground.io.deadline import OUT_OF_TIME, TimeIsUp
+from playground.io.deadline import OUT_OF_TIME, TimeIsUp, deadline
 from playground.io.errors import BadInput, RunFailed
 from playground.io.processes import processes
 from playground.io.wording import listed
 from playground.own_code.failed_run import TIME_LIMIT, FailedRun, failure_of, shrunk, without_drawn_settings
 from playground.own_code.options import SHRINK_TIME
+from playground.own_code.real_time import in_rounds
+from playground.own_code.severity import Severity, severity_of
 from playground.runs.chaos.profiles import PEERS
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
-from playground.search.causes import is_minor
+from playground.search.causes import CONSEQUENCES, new_causes
 from playground.search.sweeps.batch import SeedResult
 from playground.search.sweeps.outcomes import Outcomes
 from playground.search.sweeps.sweep import WORKERS_DIED, Sweep
@@ -32,12 +35,16 @@ from playground.session.own_code import programs_of
 from playground.session.plugin.catalogue import PROGRAM
 from playground.session.recording import changed
 from playground.session.spec import Spec
+from playground.systems.maelstrom.hosting import is_real_time
 from playground.systems.program.checks.elections import RUNAWAY
 
 NEVER_TRUE = "never-true"
 LONG_PATIENCE = 150 * SECOND
 DEADLINES = ("at-least-once", "eventually", "progress")
 """The checks that fail because something has not happened in time."""
+
+OnFailure = Callable[[FailedRun, bool], object]
+"""It is told a failure, and whether the search goes on for a worse one. If not, the failure is about to be shrunk."""
 
 
 @dataclass
@@ -47,17 +54,33 @@ class Found:
     cause: str
     first: FailedRun
     smallest: FailedRun
+    seeds_needed: int = 1
 
 
 class SeedSweep:
     """What the seeds so far have shown. It stays valid when Ctrl-C ends `run`.
 
-    It goes past failures whose cause contains a `known` text. With `keeps_going`, it goes past all. It also
-    goes past a minor one, which it reports only if it finds nothing worse.
+    It goes past failures whose cause contains a `known` text. With `keeps_going`, it goes past all. It also goes past
+    a minor one, and past a crash or a stall if the evidence says that it `may_find_worse`. It then keeps the worst.
     """
 
-    def __init__(self, scenario: Scenario, known: Sequence[str] = (), keeps_going: bool = False) -> None:
-        self._scenario, self._keeps_going = scenario, keeps_going
+    def __init__(
+        self,
+        scenario: Scenario,
+        known: Sequence[str] = (),
+        keeps_going: bool = False,
+        may_find_worse: Callable[[Evidence], bool] = lambda evidence: False,
+    ) -> None:
+        self._scenario, self._known, self._keeps_going = scenario, known, keeps_going
+        self._may_find_worse = may_find_worse
+        self._are_peers = scenario.chaos is not None and scenario.chaos.profile == PEERS
+        self._is_real_time = is_real_time(scenario.spec)
+        self._played: dict[str, FailedRun | None] = {}
+        """In real time: the failures of the newest seed, by cause."""
+        self._examined: set[str] = set()
+        self._worst = 0
+        self.lesser: list[Found] = []
+        """The failures that are no worse than the one that it has `found`."""
         self.outcomes = Outcomes(known)
         self.tried = 0
         self.found: list[Found] = []
@@ -86,20 +109,20 @@ class SeedSweep:
         jobs: int = 1,
         seconds: float = SHRINK_TIME,
         goes_on: Callable[[], bool] = lambda: True,
-        on_failure: Callable[[int], object] = lambda seed: None,
+        on_failure: OnFailure = lambda failure, goes_on: None,
         end: float = inf,
     ) -> None:
         """Find the lowest seed that fails, whatever the number of `jobs`, and shrink it for about `seconds`.
 
-        `goes_on` is asked after each seed. `on_failure` is told a seed before it is shrunk. Seeds that are under
-        way at the deadline `end` do not count. The work on a failure goes on until the caller's deadline.
+        `goes_on` is asked after each seed. Seeds that are under way at the deadline `end` do not count. The work on a
+        failure goes on until the caller's deadline. In real time, runs are not broken off, and count as they end.
         """
         is_over = False
         with suppress(TimeIsUp):
             while self.tried < len(seeds) and not is_over:
                 scenario = self._scenario
-                with processes(min(jobs, len(seeds) - self.tried)) as workers:
-                    for result in Sweep([scenario], next(_ranges(seeds[self.tried :])), workers).in_order(end):
+                with closing(self._results(seeds[self.tried :], jobs, end)) as results:
+                    for result in results:
                         self._examine_in_time(result, seconds, on_failure)
                         if self._scenario is not scenario:  # This seed is tried again, with more patience.
                             break
@@ -108,15 +131,26 @@ class SeedSweep:
                         is_over = (self._has_found_enough and not self._keeps_going) or not goes_on()
                         if is_over:
                             break
-        for found in self.found:
-            if is_minor(found.first.check):
-                self._shrink(found, seconds, on_failure)
+                is_over |= self._is_real_time
+        if self.found and not self._keeps_going:
+            with deadline(max(end, monotonic()) + seconds if self._is_real_time else inf):
+                self._shrink(self.found[0], seconds, on_failure)
+
+    def _results(self, seeds: Sequence[int], jobs: int, end: float) -> Generator[SeedResult]:
+        if self._is_real_time:
+            with closing(in_rounds(self._scenario, seeds, jobs, end)) as runs:
+                for result, failures in runs:
+                    self._played = failures
+                    yield result
+        else:
+            with processes(min(jobs, len(seeds))) as workers:
+                yield from Sweep([self._scenario], next(_ranges(seeds)), workers).in_order(end)
 
     @property
     def _has_found_enough(self) -> bool:
-        return self.flaky_seed is not None or not all(is_minor(found.first.check) for found in self.found)
+        return self.flaky_seed is not None or self._worst == Severity.FINAL
 
-    def _examine_in_time(self, result: SeedResult, seconds: float, on_failure: Callable[[int], object]) -> None:
+    def _examine_in_time(self, result: SeedResult, seconds: float, on_failure: OnFailure) -> None:
         try:
             self._examine(result, seconds, on_failure)
         except TimeIsUp:
@@ -128,33 +162,59 @@ class SeedSweep:
                 self.untold = self.outcomes.add(result)
             raise
 
-    def _examine(self, result: SeedResult, seconds: float, on_failure: Callable[[int], object]) -> None:
-        """If the seed has a new cause, play it again for the details, and shrink it unless it is minor or only late."""
-        cause = self.outcomes.cause(result)
-        if not cause or cause in self.outcomes.groups:
-            return
+    def _examine(self, result: SeedResult, seconds: float, on_failure: OnFailure) -> None:
+        """Examine the seed's most telling cause. If the search goes on past it, the same run may have a worse one."""
+        first = self.outcomes.cause(result)
+        causes = new_causes(result.details.causes, self._known)
+        worse = (cause for cause in causes if cause.partition(":")[0] not in (*DEADLINES, *CONSEQUENCES))
+        for cause in (first, *worse) if first else ():
+            if cause not in self._examined:
+                self._examine_cause(result, cause, seconds, on_failure)
+            if self._keeps_going or self._has_found_enough or cause not in self._examined:
+                break
+
+    def _examine_cause(self, result: SeedResult, cause: str, seconds: float, on_failure: OnFailure) -> None:
+        """Play the seed again for the details, and keep its failure unless the programs were only late."""
         if result.complaint == WORKERS_DIED:
             raise BadInput("a process of the search was killed, perhaps because memory ran out; try --jobs 1")
-        if (failure := failure_of(self._scenario, result.seed, cause)) is None:
+        if (failure := self._played.get(cause) or failure_of(self._scenario, result.seed, cause)) is None:
             self.flaky_seed = result.seed
+            self._examined.add(cause)
             return
         _refuse_own_failure(failure)
-        if _is_only_late(failure):
+        if is_only_late(failure):
             self._scenario = replace(self._scenario, spec=_patient(self._scenario.spec))
             fact = f"under seed {result.seed} the programs were slow to recover"
             slow = Remark("slow", f"{fact}, so later runs have waited up to {LONG_PATIENCE // SECOND} s")
             self.outcomes.evidence = self.outcomes.evidence.plus(Evidence(remarks=(slow,)))
             return
-        found = Found(cause, failure, failure._replace(stopped_by="Ctrl-C"))
-        if self._keeps_going or not self.found:
+        found = Found(cause, failure, failure._replace(stopped_by="Ctrl-C"), self.tried + 1)
+        if self._keeps_going:
             self.found.append(found)
-        elif not is_minor(failure.check):
-            self.found[:] = [found]
-        if not is_minor(failure.check):
             self._shrink(found, seconds, on_failure)
+        elif failure.check.verdict == "fail" or not self.found:
+            self._rank(found, self.outcomes.evidence.plus(result.details.evidence), on_failure)
+        else:  # A later seed may decide this check.
+            return
+        self._examined.add(cause)
 
-    def _shrink(self, found: Found, seconds: float, on_failure: Callable[[int], object]) -> None:
-        on_failure(int(found.first.run.seed))
+    def _rank(self, found: Found, evidence: Evidence, on_failure: OnFailure) -> None:
+        severity = severity_of(found.first, self._are_peers)
+        if severity == Severity.OUTAGE and not self._may_find_worse(evidence):
+            severity = Severity.FINAL
+        if severity <= self._worst:
+            self.lesser.append(found)
+            return
+        if severity != Severity.FINAL and not self.found:
+            on_failure(found.first, True)
+        self.lesser += self.found
+        self.found, self._worst = [found], severity
+
+    def _shrink(self, found: Found, seconds: float, on_failure: OnFailure) -> None:
+        if self._is_real_time and found.first.result.virtual_time > seconds * SECOND:  # No attempt would end.
+            found.smallest = found.first._replace(stopped_by=TIME_LIMIT)
+            return
+        on_failure(found.first, False)
         try:
             found.smallest = self._smallest(found.first, seconds)
         except TimeIsUp:
@@ -163,9 +223,9 @@ class SeedSweep:
     def _smallest(self, failure: FailedRun, seconds: float) -> FailedRun:
         chaos = self._scenario.chaos
         least_time = chaos.start + chaos.duration if chaos else failure.run.until
-        are_peers = chaos is not None and chaos.profile == PEERS
+        are_peers = self._are_peers
         smallest = without_drawn_settings(shrunk(failure, least_time, seconds, are_peers), self._scenario.spec)
-        if smallest.run != failure.run and _is_only_late(smallest):  # Shrinking has slipped from the bug to a delay.
+        if smallest.run != failure.run and is_only_late(smallest):  # Shrinking has slipped from the bug to a delay.
             patient = failure._replace(run=replace(failure.run, spec=_patient(failure.run.spec)))
             smallest = shrunk(patient, least_time, seconds, are_peers)
         return smallest._replace(waited=LONG_PATIENCE if _may_be_late(smallest) else 0)
@@ -203,7 +263,7 @@ def _may_be_late(failure: FailedRun) -> bool:
     return has_deadline(check) and not is_during_a_fault and _patient(run.spec) != run.spec
 
 
-def _is_only_late(failure: FailedRun) -> bool:
+def is_only_late(failure: FailedRun) -> bool:
     """Whether the programs do keep their promise, if they get far more time than their known timeouts suggest.
 
     A program that polls its clock has timeouts that nobody sees. Waiting so long in every attempt would be costly.

@@ -44,6 +44,8 @@ class Counterexample(NamedTuple):
     """What the check has said in the simulator."""
     other_faults: str = ""
     """The search's faults without those that this failure needs, for `--with faults=`; empty if it needs none."""
+    schedule: bytes = b""
+    """Its steps as JSON, in a form that survives an edit of the code."""
 
 
 class Searched(NamedTuple):
@@ -71,6 +73,7 @@ def search_node(
     goes_on: Callable[[Searched], bool] = lambda so_far: True,
     checks_progress: bool = True,
     end: float = inf,
+    ignores_crashes: bool = False,
 ) -> Searched:
     """Search the scenario's code until a check fails, for `steps` steps at most. Raises BadInput.
 
@@ -81,12 +84,15 @@ def search_node(
     Runs that are under way at the deadline `end` are dropped. The work on a failure may go on until the caller's own.
 
     If the story of a failure is long, the search goes on a while for a shorter one. With `checks_progress`, a cluster
-    that stops serving its clients although no fault is left fails `liveness`.
+    that stops serving its clients although no fault is left fails `liveness`. With `ignores_crashes`, no exception
+    counts as a failure.
 
     A class that `hosting().confined` has admitted is searched in a sandbox, by one process.
     """
     searching = import_module(f"playground.systems.{OWN_CODE}.search.searching")
-    results: Generator[Searched] = searching.search(scenario, steps, faults, sizes, seed, jobs, checks_progress, end)
+    results: Generator[Searched] = searching.search(
+        scenario, steps, faults, sizes, seed, jobs, checks_progress, end, ignores_crashes
+    )
     with closing(results):
         for so_far in results:
             if not goes_on(so_far):

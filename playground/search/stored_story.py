@@ -15,9 +15,10 @@ from playground.session.recording import Recording, StoredRun, save
 WHAT = "the story of the found run"
 
 
-def save_with_story(recording: Recording, told: Told) -> bytes:
+def save_with_story(recording: Recording, told: Told, recipe: str = "") -> bytes:
     """The content of the file."""
-    return save(recording, replace(origin_of(recording), story=PackedLines.of([msgspec.json.encode(told)])))
+    story = PackedLines.of([msgspec.json.encode(told)])
+    return save(recording, replace(origin_of(recording), story=story, recipe=recipe))
 
 
 def story_of(stored: StoredRun | None) -> Told | None:

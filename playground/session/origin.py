@@ -86,6 +86,8 @@ class Origin(Struct, frozen=True, omit_defaults=True):
     """By the name of each library that they need: its version."""
     story: PackedLines | None = None
     """Of a run that the search of a user's nodes has found: one line, which `search.stored_story` reads."""
+    recipe: str = ""
+    """Of a failure in a user's code: how to try it again after an edit. `own_code.recipe` reads it."""
 
     @property
     def digest(self) -> str:
@@ -101,4 +103,6 @@ class Origin(Struct, frozen=True, omit_defaults=True):
     def short(self) -> Origin:
         """The part that a share line has room for."""
         step = -(-len(self.checkpoints) // CHECKPOINTS_OF_A_LINE) or 1
-        return replace(self, checkpoints=self.checkpoints[::-step][::-1], history=None, events=None, story=None)
+        return replace(
+            self, checkpoints=self.checkpoints[::-step][::-1], history=None, events=None, story=None, recipe=""
+        )

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import time
 from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any
@@ -32,7 +33,7 @@ from playground.runs.run import Run
 from playground.runs.scenario import Scenario, load
 from playground.runs.what_if import edited
 from playground.session.debugging import before_each_stop, debugging_on_a_terminal
-from playground.session.own_code import node_of
+from playground.session.own_code import OPTIONS, node_of
 from playground.session.recording import save
 from playground.session.spec import Spec
 
@@ -90,6 +91,12 @@ class JointReports:
 def run_all(names: list[str], options: Options, profile: str | None = None, settings: Sequence[str] = ()) -> int:
     """Run every scenario. Returns the gravest exit code."""
     options.events.check()
+    if (node := OPTIONS.get().node) and len(names) == 1 and os.path.isfile(names[0]):
+        from playground.cli.handlers.test import retried
+
+        is_plain = not (profile or settings or OPTIONS.get().changes or options.events.wanted or options.json)
+        if is_plain and not _outputs(options, names) and (code := retried(names[0], node)) is not None:
+            return code
     scenarios = [edited(load(name).with_profile(profile), settings) for name in names]
     outputs = _outputs(options, names)
     if len(scenarios) > 1 and (options.json or options.history or options.save or options.given or options.events.file):

@@ -24,20 +24,24 @@ from playground.io.output_file import Output, outputs
 from playground.io.run_limits import without_real_io
 from playground.io.terminal import say_json, tell
 from playground.own_code import report
-from playground.own_code.options import Limits, Options, limits_of
-from playground.own_code.preparation import prepare
+from playground.own_code.failure import Failure
+from playground.own_code.memory import Memory
+from playground.own_code.options import OF_THE_EFFORT, OF_THE_REPORT, Limits, Options, limits_of
+from playground.own_code.preparation import Experiment, prepare
 from playground.own_code.programs.setup import setup_of, stem_of
+from playground.own_code.recipe import flags_of, is_a_failure_file, recipe_in, version_of
+from playground.own_code.retrial import Retrial
 from playground.own_code.run_report import Row
 from playground.own_code.saving import saved
 from playground.own_code.search import Examination
 from playground.own_code.sources import IN_WORDS, Kind, kind_of
 from playground.search.causes import refuse_empty
 from playground.search.sweeps.progress import SweepProgress, span
+from playground.session.own_code import NO_OPTIONS, node_options
 
 STYLES = {"heading": "bold", "failure": "bold red", "fault": "yellow", "faint": "dim", "success": "bold green", "": ""}
 
 OF_A_NODE = ("workload", "steps", "varied", "real_time")
-OF_THE_REPORT = ("to", "force", "json", "junit", "verbose", "pdb")
 FOR_ALL = ("programs", "kind", "seeds", "seed", "time", "jobs", "nodes", *OF_THE_REPORT)
 """The options that are in none of these tuples are for plain programs."""
 
@@ -47,6 +51,9 @@ def test_code(options: Options, given: dict[str, list[str]]) -> int:
     """Returns the exit code. `given` has the words of each option that the user has typed. Raises BadInput."""
     if options.pdb and os.path.isfile(options.pdb.split()[0]):  # As in `test --pdb raft.py`.
         options = replace(options, pdb="", programs=(options.pdb, *options.programs))
+    options, file = _without_failure_file(options, given)
+    retrial = Retrial(recipe_in(file), is_alone=True) if file else None
+    options = retrial.recipe.completing(options) if retrial else options
     if not options.programs and not options.servers:
         raise BadInput('name the code to test, as in "playground test raft.py"')
     kind = kind_of(options)
@@ -54,11 +61,13 @@ def test_code(options: Options, given: dict[str, list[str]]) -> int:
     refuse_empty(options.known)
     prints_json = options.json == STANDARD_OUTPUT
     paths = {"--json": None if prints_json else options.json, "--junit": options.junit, "--to": options.to}
-    if kind == "programs":
+    if kind == "programs" and not file:
         paths["--to"] = options.to or f"{stem_of(setup_of(options).lines[0])}-failure.toml"
-    files = outputs(paths, options.force, (*options.programs, options.scenario))
+    files = outputs(paths, options.force, (*options.programs, options.scenario, file))
     untimed = _command(options.programs, {name: words for name, words in given.items() if name != "time"})
     limits, began = limits_of(options, kind == "programs", untimed), monotonic()
+    if file:  # A regression test must not depend on the speed of the computer.
+        limits = limits._replace(total_time=math.inf)
     console, again = Report(stderr=prints_json), _command(options.programs, given)
     try:
         with _preparing(limits):
@@ -69,10 +78,19 @@ def test_code(options: Options, given: dict[str, list[str]]) -> int:
         _write(unprepared.facts, partial(unprepared.suite, again), files, prints_json)
         return unprepared.decision.exit_code
     _print(report.opening_rows(experiment.opening), console)
-    examination = Examination(experiment, limits.after(monotonic() - began)).run()
-    saved_at = list(_saved(examination, files.get("--to"), options.force))
-    rows = list(report.result_rows(examination, options, saved_at, again))
-    _print(rows, console)
+    examination, memory = Examination(experiment, limits.after(monotonic() - began)), Memory(options)
+    rows = _examine(examination, retrial or (None if options.is_exact else memory.recall()), console)
+    failures = [_of_this_test(failure, options, experiment, examination) for failure in examination.failures]
+    if file and not options.to:
+        saved_at = [file] * len(failures)
+    else:
+        saved_at = list(_saved(failures, experiment.name, files.get("--to"), options.force))
+    if not file:
+        _remember(memory, failures, examination)
+    command = f"{again} {visible(as_command((file,)))}" if file and failures else again
+    results = list(report.result_rows(examination, options, saved_at, command))
+    _print(results, console)
+    rows += results
     facts, suite = partial(report.facts, examination, saved_at), partial(report.suite, examination, rows, again)
     _write(facts, suite, files, prints_json)
     if options.pdb is not None and not examination.is_interrupted:
@@ -80,6 +98,34 @@ def test_code(options: Options, given: dict[str, list[str]]) -> int:
 
         debug(examination, options.pdb)
     return examination.exit_code
+
+
+def retried(path: str, node: str) -> int | None:
+    """For `playground run PATH --node NODE`: the exit code of a test of that saved failure, or None for a scenario.
+
+    A recording is no scenario, and nor are steps that name the messages of other code by their numbers.
+    """
+    try:
+        recipe = recipe_in(path)
+    except BadInput:
+        return None
+    if not path.lower().endswith(".json") and recipe.version in ("", version_of(node)):
+        return None
+    with node_options(NO_OPTIONS):
+        return test_code(Options(programs=(node, path)), {})
+
+
+def _examine(examination: Examination, retrial: Retrial | None, console: Report) -> list[Row]:
+    """Run it, and print what has become of the earlier failure as soon as that is known. Returns those rows."""
+    if retrial is not None:
+        examination.try_first(retrial)
+    is_known = retrial is not None and not retrial.awaits_search
+    if is_known:
+        _print(report.retrial_rows(retrial), console)
+    examination.run()
+    if not is_known:
+        _print(report.retrial_rows(retrial), console)
+    return report.retrial_rows(retrial)
 
 
 @contextmanager
@@ -95,6 +141,16 @@ def _preparing(limits: Limits) -> Iterator[None]:
 
 
 # ---------------------------------------------------------------- options
+
+
+def _without_failure_file(options: Options, given: dict[str, list[str]]) -> tuple[Options, str]:
+    """The options with only code as their programs, and the file among those; empty if there is none."""
+    files = [line for line in options.programs if is_a_failure_file(line)]
+    if files[1:]:
+        raise BadInput(f"one saved failure is tried at a time, so run a second test for {visible(files[1])}")
+    if files and (useless := [words[0] for name, words in given.items() if name in OF_THE_EFFORT and name != "jobs"]):
+        raise BadInput(f"{useless[0]} is for a search, and with {visible(files[0])} only that failure is tried")
+    return replace(options, programs=tuple(line for line in options.programs if line not in files)), "".join(files)
 
 
 def _refuse_useless_options(kind: Kind, programs: Sequence[str], given: dict[str, list[str]]) -> None:
@@ -117,11 +173,29 @@ def _command(programs: Sequence[str], given: dict[str, list[str]]) -> str:
 # ---------------------------------------------------------------- the result
 
 
-def _saved(examination: Examination, output: Output | None, force: bool) -> Iterator[str]:
+def _of_this_test(failure: Failure, options: Options, first: Experiment, examination: Examination) -> Failure:
+    """The failure with all that a later test needs. `first` is the experiment before any run has widened it."""
+    retrial = examination.retrial
+    was_widened = examination.experiment is not first or bool(
+        retrial and retrial.failure and retrial.recipe.was_widened
+    )
+    version = version_of(options.programs[0]) if failure.recipe.schedule else ""
+    known = {"flags": flags_of(options), "scope": first.scope, "was_widened": was_widened, "version": version}
+    return failure._replace(recipe=replace(failure.recipe, **known))
+
+
+def _remember(memory: Memory, failures: Sequence[Failure], examination: Examination) -> None:
+    if failures and examination.decision.outcome == "fail":
+        memory.keep(failures[0].recipe)
+    elif examination.retrial is not None and examination.decision.outcome == "pass":
+        memory.keep(examination.retrial.recipe, is_gone=True)
+
+
+def _saved(failures: Sequence[Failure], name: str, output: Output | None, force: bool) -> Iterator[str]:
     """The path of each failure. That is empty if it could not be saved: the report still counts."""
-    for number, failure in enumerate(examination.failures):
+    for number, failure in enumerate(failures):
         try:
-            yield saved(failure, _numbered(output, number, force), examination.experiment.name)
+            yield saved(failure, _numbered(output, number, force), name)
         except BadInput as error:
             tell(f"playground: {error}")
             yield ""

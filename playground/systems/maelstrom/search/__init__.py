@@ -9,4 +9,5 @@ faults and demands answers. A `batch` makes runs until one fails, and `shrinking
 once more, and `story` writes its trace. For that, `needs` finds the faults that it takes, `aftermath` chooses among the
 steps after the faults, and `waiting` describes a cluster that is stuck. Batches may run in other processes or in a
 sandbox. `searching` hands them out, and reports a failure only after `realization` has repeated it in the simulator.
+After an edit of the code, `following` takes the steps of an earlier failure again.
 """

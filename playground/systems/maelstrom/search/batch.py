@@ -31,6 +31,7 @@ from playground.systems.maelstrom.search.clients import FIRST_VALUE, WRITE, Requ
 from playground.systems.maelstrom.search.cluster import Abandoned, Broken, Cluster, Onlooker, Step, Stuck
 from playground.systems.maelstrom.search.coverage import Tally
 from playground.systems.maelstrom.search.driver import Driver, Experience
+from playground.systems.maelstrom.search.following import TIMINGS, Follower, Schedule, Timing, schedule_of
 from playground.systems.maelstrom.search.guests import Guests, guests_of
 from playground.systems.maelstrom.search.leases import Leases
 from playground.systems.maelstrom.search.moves import Move, moves_of
@@ -71,11 +72,14 @@ class Task(Record, frozen=True):
     """Whether half of its steps go to one long run without faults."""
     ends: tuple[float, float, float] | None = None
     """The deadlines for its runs, for shrinking, and for telling a failure."""
+    earlier: Schedule | None = None
+    """If it is given, the batch only follows these steps."""
 
 
 class Lead(Record, frozen=True):
     """A failure that the simulator has not repeated yet."""
 
+    schedule: Schedule
     sentence: str
     setting: Setting
     moves: tuple[Move, ...]
@@ -98,6 +102,8 @@ class Result(Record, frozen=True):
     """Whether a deadline has ended its runs."""
     untold: str = ""
     """The sentence of a failure that there was no time to repeat."""
+    obstacle: str = ""
+    """Why the code cannot follow the task's earlier steps."""
 
 
 class Batch:
@@ -110,6 +116,7 @@ class Batch:
         has_end_rules = any(rule.when == "in_the_end" for rule in declared_in(task.plan.settings).rules)
         self._with_recovery = WITH_RECOVERY[has_end_rules] if has_end_rules or task.plan.checks_progress else 0
         self._is_over = self._is_hurried = False
+        self._obstacle = ""
         self._runs_end, self._shrinking_ends, self._telling_ends = task.ends or (inf, inf, inf)
 
     def search(self) -> Result:
@@ -127,12 +134,14 @@ class Batch:
             return Result(self._tally, is_cut_short=True, untold=self._failures[0].broken.finding.sentence)
         if self._failures and lead is None:
             return Result(self._tally, unrepeated=self._failures[0].broken.check)
-        return Result(self._tally, lead)
+        return Result(self._tally, lead, obstacle=self._obstacle)
 
     def _make_runs(self) -> None:
         task = self._task
         if task.has_long_run and self._plan.settings.workload in CONVERGENT:
             self._spread_one_write()
+        if task.earlier is not None:
+            self._follow(task.earlier)
         if task.has_long_run and self._plan.checks_progress:
             self._search_until(task.steps // 2)
             if not self._failures:
@@ -145,6 +154,36 @@ class Batch:
             if not self._failures:
                 setting = Setting(nodes, self._plan.inits[0], 1, is_faultless=True)
                 self._try(_write_once, setting)
+
+    def _follow(self, earlier: Schedule) -> None:
+        """Take the steps as they were, and then with other timings and seeds, until they fail as they did."""
+        self._obstacle = self._try_earlier(earlier, TIMINGS[0], 0)
+        for number, timing in enumerate(2 * TIMINGS[1:]):
+            if not self._failures:
+                self._try_earlier(earlier, timing, number)
+
+    def _try_earlier(self, earlier: Schedule, timing: Timing, seed_offset: int) -> str:
+        """Returns why a pass of this run would not show that the failure is gone; empty if it would."""
+        obstacle = ""
+
+        def drive(cluster: Cluster) -> None:
+            nonlocal obstacle
+            obstacle = Follower(cluster, earlier, timing).follow()
+            if earlier.is_stuck:
+                self._progress(cluster).recover()
+
+        self._experience.worked.update(earlier.worked)
+        setting = replace(earlier.setting, seed=earlier.setting.seed + seed_offset)
+        cluster, broken = self._play(setting, drive)
+        self._tally.count(cluster)
+        if broken is None:
+            return obstacle or cluster.broken_off
+        if (broken.check, broken.finding.exception) != (earlier.check, earlier.exception):
+            return f"they now fail {broken.check} ({broken.finding.sentence.splitlines()[0]})"
+        self._failures.append(failing := Failing(setting, chosen(cluster.steps), broken))
+        if len(failing.steps) > len(earlier.steps) and earlier.exception not in OVER_LIMIT:
+            self._shrink(failing)
+        return ""
 
     def _search_until(self, effort: int) -> None:
         while self._tally.effort < effort and not self._is_over:
@@ -232,7 +271,10 @@ class Batch:
         folded, unfolded = (tuple(story.lines(folds)) for folds in (True, False))
         sentence, is_stuck = broken.finding.sentence, isinstance(broken, Stuck)
         moves = moves_of(cluster, aftermath.handover())
-        return Lead(sentence, failing.setting, moves, story.told(), folded, unfolded, is_stuck, self._is_hurried, needs)
+        schedule, told = schedule_of(cluster, broken, self._experience.worked), story.told()
+        return Lead(
+            schedule, sentence, failing.setting, moves, told, folded, unfolded, is_stuck, self._is_hurried, needs
+        )
 
     def _needs(self, failed: Cluster, broken: Broken, patience: int) -> Needs | None:
         """None if there is no time to find out."""

@@ -41,7 +41,7 @@ from playground.systems.maelstrom.guests.guest import Guest
 from playground.systems.maelstrom.relays import MOMENT
 from playground.systems.maelstrom.search.clients import NAMES, READ, Caller, Clients, Request
 from playground.systems.maelstrom.search.plan import Plan, Setting
-from playground.systems.maelstrom.server import FLOOD, HANDSHAKE, WAKE, Lives, Offence, Server
+from playground.systems.maelstrom.server import FLOOD, HANDSHAKE, NO_CRASH, WAKE, Lives, Offence, Server
 from playground.systems.maelstrom.settings import SERVICES_NODE, MaelstromClientSettings, Setup
 from playground.systems.maelstrom.shared import MembersChanged, Shared
 
@@ -485,11 +485,18 @@ class Cluster:
             elif isinstance(effect, Write):
                 host.write(effect)
         if host.lives.offences:
-            self._fail(host.lives.offences[0])
+            self._check_offences(host)
         if host.server.status is not host.status:
             host.status = host.server.status
             for check, finding in self.agreement.compare(host.name, host.status, self.now):
                 raise Broken(check, finding)
+
+    def _check_offences(self, host: Host) -> None:
+        for offence in host.lives.offences:
+            if offence.check != NO_CRASH or not self.plan.ignores_crashes:
+                self._fail(offence)
+        if host.server.end:
+            raise Abandoned(f"{host.name} has crashed")
 
     def _send(self, source: str, effect: Send) -> None:
         target, message = effect.target, effect.message

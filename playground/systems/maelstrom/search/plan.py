@@ -61,6 +61,8 @@ class Plan(Record, frozen=True):
     """How long servers may take to recover once the faults have ended (us)."""
     checks_progress: bool = True
     rules: Sources = Sources()
+    ignores_crashes: bool = False
+    """Whether a run goes on after an exception in the background, and is given up when a server dies."""
 
     def for_run(self, setting: Setting) -> Plan:
         """Without faults no request is lost, so no client has a reason to give up."""

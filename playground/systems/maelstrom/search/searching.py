@@ -34,6 +34,7 @@ from playground.systems.maelstrom.rules.rulebook import Sources
 from playground.systems.maelstrom.search.batch import Lead, Result, Searcher, Task, run_batch
 from playground.systems.maelstrom.search.cluster import CALM
 from playground.systems.maelstrom.search.coverage import Tally, evidence_of
+from playground.systems.maelstrom.search.following import Schedule
 from playground.systems.maelstrom.search.plan import Plan, Tolerance
 from playground.systems.maelstrom.search.realization import is_stuck, realized
 from playground.systems.maelstrom.search.unrepeated import unrepeated
@@ -42,6 +43,8 @@ from playground.systems.maelstrom.specs import hosted, settings_of
 
 OF_A_CLASS, IN_A_SANDBOX, OF_A_PROGRAM = (5_000, 60_000), (5_000, 30_000), (2_000, 12_000)
 """The steps of a batch, and the turns that it may spend on shrinking. A sandbox would end a much longer one."""
+AFTER_AN_EDIT = 2_000
+"""The turns for shrinking an earlier failure that has needed further steps."""
 SLACK = 6
 """A batch in a sandbox gets so many times the time of one server, which is far more than it needs."""
 LONG_RUNS = (0, 8, 32, 128)
@@ -70,6 +73,7 @@ def search(
     jobs: int,
     checks_progress: bool,
     end: float,
+    ignores_crashes: bool = False,
 ) -> Generator[Searched]:
     """Search the scenario's node for a failure, and yield the result so far after each batch.
 
@@ -80,7 +84,9 @@ def search(
         raise BadInput("only Python code in virtual time can be searched; for other programs, use playground sweep")
     code = CODE[node] if class_file(scenario.spec) else None
     sources = code.sources if code else PROGRAMS[node].sources
-    plan = replace(plan_for(scenario, sources, faults, sizes), checks_progress=checks_progress)
+    plan = replace(
+        plan_for(scenario, sources, faults, sizes), checks_progress=checks_progress, ignores_crashes=ignores_crashes
+    )
     if code is None:
         size, shrinking = OF_A_PROGRAM
     else:
@@ -101,6 +107,21 @@ def search(
                 return
     if ends is not None:
         yield findings.so_far()  # It may be the first result.
+
+
+def follow(scenario: Scenario, faults: str | None, earlier: Schedule) -> tuple[Searched, str]:
+    """Take the steps of an earlier failure. The text says why a lack of failure proves nothing; it may be empty."""
+    node = simulated_node(scenario.spec)
+    code = CODE[node] if class_file(scenario.spec) else None
+    plan = replace(plan_for(scenario, (), faults, ()), ignores_crashes=earlier.ignores_crashes)
+    task = Task(plan, seed="", steps=0, shrinking=AFTER_AN_EDIT, has_long_run=False, earlier=earlier)
+    result = run_batch(code.path, code.source, task) if code else run_batch(node, None, task)
+    findings = Findings(scenario.spec, plan, code.sources if code else ())
+    findings.take(result)
+    searched = findings.so_far()
+    doubts = [doubt.fact for doubt in searched.evidence.doubts]
+    doubts += ["the time ran out"] * result.is_cut_short + ["the cluster is slow to recover"] * bool(result.lead)
+    return searched, visible(next(iter(doubts), result.obstacle))
 
 
 def _ends_of_batches(end: float) -> tuple[float, float, float] | None:
@@ -189,6 +210,7 @@ class Findings:
             ),
             settle=self._plan.settle,
             told=lead.told,
+            schedule=msgspec.json.encode(lead.schedule),
             is_hurried=lead.is_hurried,
             other_faults=_faults_without(self._kinds, lead.needs.faults) if lead.needs and lead.needs.faults else "",
             result=next((check for check in run.result().checks if check.name == lead.told.check), None),

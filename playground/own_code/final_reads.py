@@ -1,0 +1,34 @@
+"""Warns of code that passes here, where final reads are repeated until they are right, and would fail in Maelstrom."""
+
+from __future__ import annotations
+
+from algorithms.maelstrom.protocol import CONVERGENT, LWW_KV, SEQ_KV
+from playground.checks.evidence import Remark
+from playground.io.escaping import as_argument
+from playground.runs.run import Run
+from playground.runs.scenario import Scenario
+from playground.session.own_code import node_of
+from playground.systems.maelstrom import hosting
+from playground.systems.maelstrom.consistency import CONSISTENCY
+from playground.systems.maelstrom.specs import settings_of
+
+AS_MAELSTROM = "recovery=10s"
+SEEDS = 3
+
+
+def stale_final_reads(scenario: Scenario) -> tuple[Remark, ...]:
+    """Make a few short runs with Maelstrom's single final read, if the code names a store whose reads may be stale."""
+    node = node_of(scenario.spec)
+    if not node or (settings := settings_of(scenario.spec)).workload not in CONVERGENT or settings.recovery:
+        return ()
+    store = next((name for name in (SEQ_KV, LWW_KV) for code in hosting.code_of(node) if name in code), None)
+    if store is None or len(scenario.lines) != 1:  # Further steps forbid these changes.
+        return ()
+    strict = hosting.varied(scenario, f"time=2s,faults=none,{AS_MAELSTROM}")
+    for seed in range(1 if hosting.is_real_time(scenario.spec) else SEEDS):
+        with Run.guarded(strict, seed) as run:
+            if run.play().is_broken(CONSISTENCY):
+                fact = f"Maelstrom would fail it: its only final read was wrong, and a read of {store} may be stale"
+                advice = f"to see that: playground test {as_argument(node)} --with {AS_MAELSTROM}"
+                return (Remark("stale-final-read", fact, advice, ends_with_command=True),)
+    return ()

@@ -1,0 +1,98 @@
+"""What it takes to try a failure again after the code has changed, and how a failure's file holds that.
+
+A recipe names no code, so reading somebody else's file starts nothing. A new field needs a default.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import textwrap
+from hashlib import blake2b
+from typing import Any
+
+import msgspec
+from msgspec.structs import asdict, replace
+
+from playground.io.errors import BadInput
+from playground.io.escaping import as_argument, visible
+from playground.io.input_file import RECORDING, read_text
+from playground.own_code.options import OF_THE_CODE, OF_THE_EFFORT, OF_THE_REPORT, Options
+from playground.session.origin import PackedLines
+from playground.session.recording import Intervention
+from playground.systems.maelstrom.hosting import code_of
+from playground.systems.maelstrom.search.following import Schedule
+
+HEADING = "# For `playground test CODE THIS-FILE`, which tries this failure again after an edit:"
+IN_A_FILE = re.compile(r'^#: (\S+)|"recipe": *"([^"]+)"', re.MULTILINE)
+"""A scenario has it in comments, and a recording in its origin. Earlier releases pass over both."""
+
+
+class Recipe(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """A failure is the same if `check` and `exception` are. Its sentence and its line change with unrelated edits."""
+
+    check: str
+    exception: str = ""
+    flags: dict[str, Any] = {}
+    """The fields of `Options` that have shaped the test."""
+    scope: tuple[str, ...] = ()
+    """`Experiment.scope` at that time."""
+    was_widened: bool = False
+    """Whether a run has widened the first plan."""
+    version: str = ""
+    """A hash of a node's code."""
+    schedule: Schedule | None = None
+    """From the schedule search. The remaining fields are for a full simulation."""
+    seed: int = 1
+    faults: tuple[Intervention, ...] = ()
+    until: int = 0
+    has_drawn_settings: bool = False
+    has_crash: bool = False
+    seeds_needed: int = 1
+    """How many seeds it took to find, which tells how rare it is."""
+
+    @property
+    def identity(self) -> tuple[str, str]:
+        return self.check, self.exception
+
+    @property
+    def packed(self) -> str:
+        return PackedLines.of([msgspec.json.encode(self)]).zlib
+
+    @property
+    def as_comments(self) -> str:
+        return "\n".join(("", HEADING, *(f"#: {line}" for line in textwrap.wrap(self.packed, 116)), ""))
+
+    def completing(self, options: Options) -> Options:
+        """The options with the flags of that test, where they have none of their own."""
+        return replace(options, **flags_of(msgspec.convert(self.flags, Options)) | flags_of(options))
+
+
+def flags_of(options: Options) -> dict[str, Any]:
+    usual, left_out = asdict(Options()), (*OF_THE_CODE, *OF_THE_EFFORT, *OF_THE_REPORT)
+    return {name: value for name, value in asdict(options).items() if value != usual[name] and name not in left_out}
+
+
+def version_of(node: str) -> str:
+    return blake2b(ascii(code_of(node)).encode(), digest_size=8).hexdigest()
+
+
+def is_a_failure_file(argument: str) -> bool:
+    """A command such as "app.py settings.toml" is none."""
+    return argument.lower().endswith((".json", ".toml")) and (os.path.isfile(argument) or " " not in argument)
+
+
+def recipe_in(path: str) -> Recipe:
+    """Raises BadInput."""
+    packed = "".join(map("".join, IN_A_FILE.findall(read_text(path, RECORDING))))
+    if not packed:
+        command = f"playground {'run' if path.lower().endswith('.toml') else 'replay'} {as_argument(path)}"
+        what = f"{path} is not a failure that playground test has saved since release 0.6.0"
+        raise BadInput(visible(f"{what}; to play it as it is, run: {command}"))
+    what = f"the saved failure in {visible(path)}"
+    try:
+        recipe = msgspec.json.decode(PackedLines(packed).content(what), type=Recipe)
+        msgspec.convert(recipe.flags, Options)
+    except (msgspec.DecodeError, RecursionError):
+        raise BadInput(f"{what} is damaged") from None
+    return recipe

@@ -1,0 +1,171 @@
+"""Tries an earlier failure on the code as it is now.
+
+One run that passes proves little, since even a new `print` shifts the timing and the random choices. So a failure
+counts as gone only if the code has taken its steps, and has passed with other timings too.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import suppress
+from random import Random
+from typing import Literal
+
+from msgspec.structs import replace
+
+from algorithms.machine import counted
+from playground.checks.decision import Decision
+from playground.checks.evidence import Evidence, Remark
+from playground.checks.verdict import CheckResult
+from playground.io.deadline import TimeIsUp, deadline
+from playground.io.errors import BadInput
+from playground.own_code.failed_run import FailedRun, played
+from playground.own_code.failure import Failure, exception_in
+from playground.own_code.preparation import Experiment
+from playground.own_code.recipe import Recipe
+from playground.own_code.severity import has_crash
+from playground.own_code.sweep import Found, is_only_late
+from playground.runs.scenario import Scenario
+from playground.search.causes import cause_of
+from playground.search.own_nodes import can_search
+from playground.session.recording import Recording
+from playground.systems.maelstrom.search.following import Schedule
+from playground.systems.maelstrom.search.searching import follow
+
+VARIANTS = 12
+"""Runs with the saved faults under other seeds."""
+SEEDS_PER_FIND = 4
+"""A bug that shows in one of N seeds stays hidden in four times as many with a chance of under 2%."""
+
+Outcome = Literal["still-fails", "gone", "unknown"]
+
+
+class Retrial:
+    """Call `run` once. If the failure is from a full simulation, further seeds must then confirm that it is gone.
+
+    `is_alone` says that no search follows, so it tries those itself. A failure that `was_gone` gets a single run.
+    """
+
+    def __init__(self, recipe: Recipe, is_alone: bool = False, was_gone: bool = False) -> None:
+        self.recipe, self.is_alone, self.was_gone = recipe, is_alone, was_gone
+        self.failure: Failure | None = None
+        self._obstacle = ""
+        """Why the code cannot follow the steps."""
+        self._is_followed = self._was_found_again = False
+        self._replays = self._seeds = 0
+        """The runs that have passed the check: with the saved faults, and with random ones."""
+
+    def run(self, experiment: Experiment, end: float) -> None:
+        """`end` is the deadline for all but the first run."""
+        recipe = self.recipe
+        if lacking := [part for part in recipe.scope if part not in experiment.scope]:
+            self._obstacle = f"the test no longer includes {lacking[0]}"
+            return
+        with suppress(TimeIsUp):
+            if recipe.schedule is not None:
+                self._follow(experiment, recipe.schedule)
+                return
+            if not experiment.is_in_real_time:
+                self._replay(experiment.scenario, end)
+            for seed in range(self._seeds_wanted * 2 if self.is_alone else 0):  # Some runs may show nothing.
+                if self.outcome == "unknown" and not self._obstacle:
+                    self._seeds += self._passes(experiment.scenario, recipe.seed + seed, experiment.scenario)
+
+    def _follow(self, experiment: Experiment, schedule: Schedule) -> None:
+        if not can_search(experiment.scenario):
+            self._obstacle = "only a node in virtual time can take them"
+            return
+        # The dry run misses a late first save, after which the earlier search has added restarts.
+        wider = experiment.widened(Evidence(saves=1)) if self.recipe.was_widened else None
+        chosen = wider or experiment
+        searched, self._obstacle = follow(chosen.scenario, chosen.plan.search_faults, schedule)
+        if wider is not None and not searched.evidence.saves:
+            self._obstacle = "the code has saved no state, so it gets no restarts"
+        elif searched.failure is not None:
+            self.failure = Failure.of_schedule(searched.failure)
+        self._is_followed = not self._obstacle
+
+    def _replay(self, scenario: Scenario, end: float) -> None:
+        saved, *variants = self._recordings(scenario)
+        try:
+            self._replays += self._passes(saved, saved.seed, scenario)
+        except BadInput as error:
+            self._obstacle = str(error)
+            return
+        with deadline(end):
+            for variant in () if self.was_gone else variants:
+                with suppress(BadInput):  # A fault may be impossible in another run.
+                    self._replays += self.failure is None and self._passes(variant, variant.seed, scenario)
+        if not self._replays:
+            self._obstacle = f"its runs crash, or give {self.recipe.check} nothing to check"
+
+    def _recordings(self, scenario: Scenario) -> Iterator[Recording]:
+        """The saved run on today's cluster, and then variants: with other seeds, and some faster or slower."""
+        recipe, rng = self.recipe, Random(0)
+        spec = scenario.under(recipe.seed).spec if recipe.has_drawn_settings else scenario.spec
+        for number in range(1 + VARIANTS):
+            stretch = rng.uniform(0.7, 2) if number % 2 else 1
+            faults = tuple(replace(fault, at=round(fault.at * stretch)) for fault in recipe.faults)
+            yield Recording(spec, recipe.seed + number // 2, faults, round(recipe.until * stretch))
+
+    def _passes(self, source: Scenario | Recording, seed: int | str, scenario: Scenario) -> bool:
+        """Play one run. It does not count if a new crash, or a lack of work, may have kept it from the bug."""
+        result, failed = played(source, seed, self._is_same, scenario.expect)
+        if failed is not None and not is_only_late(failed):
+            self._fail(failed, scenario)
+            return False
+        check = next((check for check in result.checks if check.name == self.recipe.check), None)
+        if check is None or check.saw_nothing or check.holds is None:
+            return False
+        is_idle = any(seen.if_never and not seen.times for seen in (check.seen or Evidence()).seen)
+        return not is_idle and (self.recipe.has_crash or not has_crash(result))
+
+    def _is_same(self, check: CheckResult) -> bool:
+        return check.verdict == "fail" and (check.name, exception_in(check)) == self.recipe.identity
+
+    def _fail(self, failed: FailedRun, scenario: Scenario) -> None:
+        if self.recipe.has_drawn_settings and not failed.settings:
+            draw = scenario.under(self.recipe.seed).swarm_draw
+            failed = failed._replace(settings=draw.settings if draw else ())
+        self.failure = Failure.of_simulation(Found(cause_of(failed.check), failed, failed, self.recipe.seeds_needed))
+
+    def learn(self, failures: list[Failure], seeds: int) -> None:
+        """Take the result of the search that has followed."""
+        self._seeds += seeds
+        self._was_found_again = any(failure.recipe.identity == self.recipe.identity for failure in failures)
+
+    @property
+    def awaits_search(self) -> bool:
+        return self.recipe.schedule is None and not (self.failure or self._obstacle or self.is_alone)
+
+    @property
+    def _seeds_wanted(self) -> int:
+        return SEEDS_PER_FIND * self.recipe.seeds_needed
+
+    @property
+    def outcome(self) -> Outcome:
+        if self.failure is not None or self._was_found_again:
+            return "still-fails"
+        return "gone" if self._is_followed or self._seeds >= self._seeds_wanted else "unknown"
+
+    @property
+    def decision(self) -> Decision:
+        """On this failure alone."""
+        if self.outcome == "unknown":
+            return Decision("undecided", (Remark("unfollowed", self.fact),))
+        return Decision("pass" if self.outcome == "gone" else "fail")
+
+    @property
+    def fact(self) -> str:
+        subject = f"the {'saved' if self.is_alone else 'earlier'} failure of {self.recipe.check}"
+        runs = counted(self._replays + self._seeds, "run")
+        if self.outcome == "still-fails":
+            return f"the code still fails: {subject} {'is back' if self.was_gone else 'has recurred'}"
+        if self.outcome == "gone":
+            how = (
+                "the code passes its steps, also with other timings" if self._is_followed else f"{runs} were without it"
+            )
+            return f"{subject} no longer occurs: {how}"
+        if self._obstacle:
+            return f"the code cannot follow the steps of {subject}, so it may not be fixed: {self._obstacle}"
+        return f"{subject} has not recurred in {runs}, which are too few to call it fixed"

@@ -1,0 +1,46 @@
+"""Ranks failures. A crash or a stall is easy to find, and would otherwise hide lost or contradictory data."""
+
+from __future__ import annotations
+
+from enum import IntEnum
+
+from playground.checks.verdict import CheckResult
+from playground.io.run_limits import OVER_LIMIT
+from playground.own_code.failed_run import FailedRun
+from playground.runs.results.run_result import LIVENESS, RunResult
+from playground.search.causes import is_minor
+from playground.session.own_code import is_hosted
+from playground.systems.program.no_crash import NO_CRASH
+
+STALLS = (LIVENESS, "progress", "eventually")
+
+
+class Severity(IntEnum):
+    MINOR = 1
+    """It may be harmless, as a thread that dies of a lost connection."""
+    OUTAGE = 2
+    """A crash or a stall."""
+    FINAL = 3
+    """It ends the search."""
+
+
+def is_outage(check: CheckResult) -> bool:
+    """A failed `assert` is the user's own check of data. An endless loop would take seconds in every further run."""
+    is_final = any(finding.exception in (AssertionError.__name__, *OVER_LIMIT) for finding in check.findings[:1])
+    return check.name.rpartition(":")[2] in (NO_CRASH, *STALLS) and not is_final
+
+
+def has_crash(result: RunResult) -> bool:
+    return any(
+        check.name.endswith(NO_CRASH) and check.holds is False and not is_minor(check) for check in result.checks
+    )
+
+
+def severity_of(failure: FailedRun, are_peers: bool) -> Severity:
+    """The death of a whole process explains the data that it leaves behind. Only a cluster of peers must bear that."""
+    if is_minor(failure.check):
+        return Severity.MINOR
+    is_stalled = any(check.name == LIVENESS and check.holds is False for check in failure.result.checks)
+    has_died = is_stalled if is_hosted(failure.run.spec) else bool(failure.background.crashes)
+    explains_more = failure.check.name.endswith(NO_CRASH) and has_died and not are_peers
+    return Severity.OUTAGE if is_outage(failure.check) and not explains_more else Severity.FINAL
