@@ -13,7 +13,7 @@ from playground.systems.maelstrom.consistency import CONSISTENCY
 from playground.systems.maelstrom.specs import settings_of
 
 AS_MAELSTROM = "recovery=10s"
-SEEDS = 3
+SEEDS = 10
 
 
 def stale_final_reads(scenario: Scenario) -> tuple[Remark, ...]:
@@ -24,7 +24,7 @@ def stale_final_reads(scenario: Scenario) -> tuple[Remark, ...]:
     store = next((name for name in (SEQ_KV, LWW_KV) for code in hosting.code_of(node) if name in code), None)
     if store is None or len(scenario.lines) != 1:  # Further steps forbid these changes.
         return ()
-    strict = hosting.varied(scenario, f"time=2s,faults=none,{AS_MAELSTROM}")
+    strict = hosting.varied(scenario, f"time=1s,rate=50,faults=none,{AS_MAELSTROM}")
     for seed in range(1 if hosting.is_real_time(scenario.spec) else SEEDS):
         with Run.guarded(strict, seed) as run:
             if run.play().is_broken(CONSISTENCY):

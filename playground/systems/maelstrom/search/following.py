@@ -28,6 +28,7 @@ from playground.systems.maelstrom.search.cluster import (
 )
 from playground.systems.maelstrom.search.plan import Setting
 from playground.systems.maelstrom.search.shrinking import chosen, take
+from playground.systems.maelstrom.server import HANDSHAKE
 
 MOST_ADDED = 30
 """The most timeouts, and the most new messages, that are added for one saved step."""
@@ -139,6 +140,8 @@ class Follower:
     def follow(self) -> str:
         """Returns a clause on the first step that was never possible; empty if all were. Raises as steps do."""
         cluster, put_off = self._cluster, list[SavedStep]()
+        if self._timing.grace:
+            self._let_start()
         for step in self._schedule.steps:
             if self._keeps_times and step.kind not in (STALL, WAIT):
                 cluster.now = max(cluster.now, round(step.at * self._timing.stretch) - STEP)
@@ -186,6 +189,13 @@ class Follower:
                 cluster.next_id, left = next(self._new_ids), left - 1
                 cluster.deliver(packet)
 
+    def _let_start(self) -> None:
+        """Wake the servers that sleep before they answer `init`."""
+        for name, host in self._cluster.hosts.items():
+            for _ in range(MOST_ADDED):
+                if HANDSHAKE in host.timers:
+                    self._time_out(name)
+
     def _let_finish(self, step: SavedStep, began: int) -> None:
         """Wake the server from a short sleep, and go on waking a program whose timeout has not come yet."""
         cluster, host = self._cluster, self._cluster.hosts.get(step.node)
@@ -205,7 +215,7 @@ class Follower:
 
     def _time_out(self, node: str) -> bool:
         cluster = self._cluster
-        if node not in cluster.hosts or not (timers := cluster.hosts[node].timers):
-            return False
+        timers = cluster.hosts[node].timers if node in cluster.hosts else {}
+        name = min(sorted(timers.keys() - {HANDSHAKE}), key=timers.__getitem__, default="")
         cluster.next_id = next(self._new_ids)
-        return cluster.fire(node, min(timers, key=timers.__getitem__), cluster.lateness(node, 0.5))
+        return bool(name) and cluster.fire(node, name, cluster.lateness(node, 0.5))

@@ -1,0 +1,172 @@
+"""From a failure to its fix: the worst failure comes first, and the next test says whether it is gone."""
+
+import json
+import shutil
+from pathlib import Path
+
+import pytest
+
+from playground.cli.main import _main
+from playground.own_code import options
+from playground.systems.maelstrom import hosting
+
+STORE, COUNTER = ("store.py",), ("counter.py", "--workload", "g-counter", "--nodes", "2")
+PEERS = ("election.py 0", "election.py 1", "election.py 2", "--spare", "n1", "--spare", "n2", "--spare", "n3")
+LOADING = "self.values = {}", "self.values = self.load('values') or {}"
+LOCKING = "with asyncio.Lock()", "with shared_lock"
+MAJORITY = 'kind in ("vote", "silence")', 'kind == "vote"'
+LATE_REPLY = """    def on_served(self, message):
+        print("served")
+        self.last = message
+        self.set_timer("reply", 0.02)
+
+    def on_timer(self, name):
+        message = self.last
+"""
+
+
+@pytest.fixture(autouse=True)
+def command(tmp_path, monkeypatch, capsys):
+    """An amount of work ends each test, although it has no flag for that."""
+    shutil.copytree(Path(__file__).with_name("bugs"), tmp_path, dirs_exist_ok=True)
+    monkeypatch.chdir(tmp_path)
+    limits = {"STEPS": 4_000, "SEEDS": 2, "SEARCH_TIME": 1e5, "SWEEP_TIME": 2e5, "SHORT_SHRINK_TIME": 1e5}
+    for name, value in limits.items():
+        monkeypatch.setattr(options, name, value)
+
+    def run(*arguments):
+        return _main(["test", "--jobs", "1", *arguments]), "".join(capsys.readouterr())
+
+    yield run
+    hosting.dismiss()
+
+
+def edit(code, old, new):
+    path = Path(code[0].split()[0])
+    assert path.read_text().count(old) == 1
+    path.write_text(path.read_text().replace(old, new))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("code", "unrelated", "fix"),
+    [
+        (STORE, ("    def on_served(self, message):\n", LATE_REPLY), LOADING),
+        (
+            COUNTER,
+            ("    reply = {", "    print(1, file=sys.stderr)\n    await asyncio.sleep(0.02)\n    reply = {"),
+            LOCKING,
+        ),
+        (PEERS, ("while True:", "print('up', random.random())\ntime.sleep(0.3)\nwhile True:"), MAJORITY),
+    ],
+    ids=["class", "program", "cluster"],
+)
+def test_a_failure_recurs_until_it_is_fixed_and_when_the_fix_is_undone(command, monkeypatch, code, unrelated, fix):
+    def outcome(*more):
+        exit_code, said = command(*code, *more, "--json", "result.json")
+        facts = json.loads(Path("result.json").read_text())
+        assert ("no longer occurs" in said) == (facts["earlier_failure"] == "gone")
+        assert ("still fails" in said) == (facts["earlier_failure"] == "still-fails")
+        return exit_code, facts["earlier_failure"], "searched" if facts["steps"] or facts["seeds"] else "at once"
+
+    monkeypatch.setattr(options, "SEEDS", 20 if code == PEERS else 2)
+    assert outcome("--to", "bug.toml") == (1, None, "searched")
+    assert outcome() == (1, "still-fails", "at once")
+    edit(code, *unrelated)
+    assert outcome("bug.toml") == (1, "still-fails", "at once")
+    edit(code, *reversed(unrelated))
+    edit(code, *fix)
+    assert outcome() == (0, "gone", "searched")
+    assert outcome("bug.toml") == (0, "gone", "at once")
+    edit(code, *reversed(fix))
+    assert outcome() == (1, "still-fails", "at once")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("change", "reason"),
+    [
+        (('self.send("n0", "serve", request=dict(request))', "pass"), "there is no"),
+        (("self.values[key] =", "self.missing[key] ="), "they now fail no-crash"),
+        (('"kill"', '"pause"'), "no longer includes the fault kill"),
+    ],
+)
+def test_code_that_cannot_follow_the_steps_is_not_called_fixed(command, change, reason):
+    edit(
+        STORE,
+        "    def on_read(self, request):\n",
+        "    def on_read(self, request):\n        if self.name == 'n0': return\n",
+    )
+    command(*STORE, "--to", "bug.json")
+    edit(STORE, *change)
+    code, said = command(*STORE, "bug.json")
+    assert code == 3
+    assert "cannot follow the steps" in said
+    assert reason in said
+
+
+@pytest.mark.slow
+def test_an_exact_amount_of_work_and_other_flags_ignore_what_is_stored(command):
+    assert command(*STORE, "--steps", "2000") == command(*STORE, "--steps", "2000")
+    assert "earlier failure" not in command(*STORE, "--nodes", "2")[1]
+    assert "earlier failure" in command("./store.py")[1]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("file", ["bug.json", "bug.toml"])
+def test_a_file_keeps_the_flags_of_its_test_and_run_takes_it_after_a_fix(command, capsys, file):
+    edit(STORE, '"kill"', '"pause"')
+    command(*STORE, "--with", "faults=kill", "--to", file)
+    assert command(*STORE, file)[0] == 1
+    edit(STORE, *LOADING)
+    assert _main(["run", file, "--node", "store.py"]) == 0
+    assert "no longer occurs" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize(("content", "complaint"), [("{}", "is not a failure"), ('{"recipe": "eJw"}', "is damaged")])
+def test_another_file_is_refused(command, content, complaint):
+    Path("other.json").write_text(content)
+    code, said = command(*STORE, "other.json")
+    assert code == 2
+    assert complaint in said
+
+
+DYING_THREAD = "import sys, threading\nthreading.Timer(0, lambda: 1 / 0).start()\n"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("code", "check"), [(COUNTER, "consistency"), (PEERS, "one-leader")], ids=["node", "cluster"])
+def test_a_crash_in_the_background_does_not_hide_a_worse_failure(command, code, check):
+    edit(code, "import sys\n", DYING_THREAD)
+    exit_code, said = command(*code, "--seeds", "20")
+    assert exit_code == 1
+    assert check in next(line for line in said.splitlines() if line.startswith("✗"))
+    assert "ZeroDivisionError" in next(line for line in said.splitlines() if line.startswith("It also fails no-crash"))
+
+
+@pytest.mark.slow
+def test_a_crash_is_reported_if_nothing_is_worse_and_is_the_same_on_another_line(command):
+    edit(COUNTER, *LOCKING)
+    edit(COUNTER, "import sys\n", DYING_THREAD)
+    assert "✗ counter.py fails no-crash" in command(*COUNTER)[1]
+    edit(COUNTER, "import json\n", "import json\n\n\n")
+    assert "still fails" in command(*COUNTER)[1]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_fresh", [False, True])
+def test_a_pass_says_if_maelstrom_would_fail_a_stale_final_read(command, is_fresh):
+    edit(COUNTER, *LOCKING)
+    edit(COUNTER, "lin-kv", "seq-kv")
+    if is_fresh:
+        edit(COUNTER, 'reply["value"]', 'await store(type="write", key="sync", value=next(numbers)); reply["value"]')
+    code, said = command(*COUNTER, "--steps", "500")
+    assert code == 0
+    assert ("Maelstrom would fail it" in said) != is_fresh
+
+
+@pytest.mark.long
+def test_runs_in_real_time_have_overlapping_requests_and_outlast_the_time_limit(command):
+    code, said = command(*COUNTER, "--real-time", "--jobs", "2", "--time", "8s")
+    assert code == 1
+    assert "breaks consistency" in said
