@@ -11,7 +11,7 @@ from playground.own_code import options
 from playground.systems.maelstrom import hosting
 
 STORE, COUNTER = ("store.py",), ("counter.py", "--workload", "g-counter", "--nodes", "2")
-PEERS = ("election.py 0", "election.py 1", "election.py 2", "--spare", "n1", "--spare", "n2", "--spare", "n3")
+PEERS = ("election.py 0", "election.py 1", "election.py 2", *(f"--spare=election{number}" for number in range(3)))
 LOADING = "self.values = {}", "self.values = self.load('values') or {}"
 LOCKING = "with asyncio.Lock()", "with shared_lock"
 MAJORITY = 'kind in ("vote", "silence")', 'kind == "vote"'
