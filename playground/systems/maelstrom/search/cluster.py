@@ -583,10 +583,19 @@ class Cluster:
             for name in self.shared.members:
                 if not self.ask(name, Request(READ, 0, 0)):
                     return None
-            self._run_calmly(self.now + MOMENT)
+            self._await_reads()
             finding, pause = self._violation(), 2 * pause
             if finding is None or self.now >= end:
                 return finding
+
+    def _await_reads(self) -> None:
+        """A server may sleep before it answers, and a read without an answer would prove nothing."""
+        readers, end = {step.client for step in self.steps[-len(self.shared.members) :]}, self.now + SECOND
+        self._run_calmly(self.now + MOMENT)
+        while (first := self.next_timer()) and first[0] <= end:
+            if not any(caller.call for name, caller in self.clients.callers.items() if name in readers):
+                return
+            self._run_calmly(first[0])
 
     def _run_calmly(self, until: int) -> None:
         while True:
