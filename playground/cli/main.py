@@ -375,7 +375,7 @@ def _run(arguments: list[str]) -> int:
             with error.second_attempt():
                 return _dispatch(arguments)
     except BadInput as error:
-        return _complain(str(error))
+        return _complain(str(error), *getattr(error, "__notes__", ()))
     except click.ClickException as error:
         return _complain(brief(" ".join(error.format_message().split()), LONGEST))
     except (KeyboardInterrupt, click.Abort):
@@ -391,8 +391,9 @@ def _dispatch(arguments: list[str]) -> int:
     return int(app.main(arguments, prog_name="playground", standalone_mode=False) or 0)
 
 
-def _complain(sentence: str) -> int:
-    tell(f"playground: {visible(sentence)}")
+def _complain(*sentences: str) -> int:
+    for sentence in sentences:
+        tell(f"playground: {visible(sentence)}")
     return 2
 
 

@@ -24,6 +24,7 @@ from playground.session.language.conditions import (
     ValueComparison,
     Word,
 )
+from playground.session.language.table import question_for
 from playground.session.language.write import write_term
 
 if TYPE_CHECKING:
@@ -84,7 +85,16 @@ def _sum(left: Value, sign: int, right: Value) -> Value:
 def explain(condition: Condition, session: Session, bound: Bound | None = None) -> str:
     """The current values of everything that the condition asks for: `role(n1) is follower, up(n2) is false`."""
     calls = dict.fromkeys(calls_in(condition))
-    return ", ".join(f"{write_term(call)} is {_with_unit(call, look_up(call, session, bound))}" for call in calls)
+    values = {call: look_up(call, session, bound) for call in calls}
+    told = ", ".join(f"{write_term(call)} is {_with_unit(call, value)}" for call, value in values.items())
+    return told + "".join(_misplaced_service(call, session) for call, value in values.items() if value is None)
+
+
+def _misplaced_service(call: Call, session: Session) -> str:
+    """A hint for `lag(broker)`, which asks for a group of that name."""
+    question = question_for(call.function, ())
+    names_service = any(call.arguments[:1] == (Word(service.name),) for service in session.spec.services)
+    return f"; the form is {question.form}" if names_service and question and "SERVICE" not in question.form else ""
 
 
 def _with_unit(call: Call, value: Value) -> str:

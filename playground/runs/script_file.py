@@ -25,6 +25,7 @@ from playground.session.spec import Spec
 from playground.session.variation import varied
 
 SCRIPT_SUFFIX = ".chaos"
+MOST_MISTAKES = 5
 
 WARM_UP = 1 * SECOND
 """The wait before a script that begins without one. At time 0 there is no leader to kill, and no client is sending."""
@@ -106,23 +107,37 @@ def without_comments(texts: Iterable[str], first: int = 1) -> Iterator[NumberedT
 
 
 def read_steps(texts: Iterable[NumberedText], spec: Spec, where: str, names: Names | None = None) -> Iterator[Line]:
-    """Each step may use the `names`, by default the cluster's, and those from earlier steps. Raises BadInput."""
-    names = names or names_of(spec)
+    """Each step may use the `names`, by default the cluster's, and those from earlier steps.
+
+    Raises BadInput. In a script, its notes are the next few mistakes, so that one run shows them all.
+    """
+    __tracebackhide__ = True
+    names, mistakes = names or names_of(spec), list[str]()
     for number, text in texts:
         try:
             step = parse_step(text, where, number, names)
             if spec.script_rules and asks_nothing(step, names):
                 raise BadInput(f"{where}, line {number}: this asks no question, so its outcome can never change")
         except BadInput as mistake:
-            raise _with_advice(mistake, text, spec, names) if spec.script_rules else mistake from None
-        names = names_after(step, names, spec)
-        yield Line(number, step)
+            if not spec.script_rules:
+                raise
+            mistakes.append(_with_advice(mistake, text, spec, names))
+            if len(mistakes) == MOST_MISTAKES:
+                break
+        else:
+            names = names_after(step, names, spec)
+            yield Line(number, step)
+    if mistakes:
+        first = BadInput(mistakes[0])
+        for later in mistakes[1:]:
+            first.add_note(later)
+        raise first
 
 
-def _with_advice(mistake: BadInput, text: str, spec: Spec, names: Names) -> BadInput:
+def _with_advice(mistake: BadInput, text: str, spec: Spec, names: Names) -> str:
     from playground.runs.console.script_advice import advise  # A correct script needs none of it.
 
-    return BadInput(advise(text, mistake, spec, names))
+    return advise(text, mistake, spec, names)
 
 
 def names_after(step: Step, names: Names, spec: Spec) -> Names:

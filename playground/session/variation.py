@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 
 from playground.io.errors import BadInput
-from playground.io.escaping import as_argument
+from playground.io.escaping import as_argument, brief
 from playground.io.ranges import NODES
 from playground.io.tables import Table
 from playground.session.plugin.catalogue import system_called
@@ -23,7 +23,35 @@ def varied(spec: Spec, settings: Sequence[str], where: str = "--set") -> Spec:
     So `nodes=3` also takes the vote from the nodes that are gone. Raises BadInput.
     """
     _refuse_other_systems(spec, settings, where)
-    return changed(spec, [*_implied(spec, settings), *settings], where)
+    try:
+        return changed(spec, [*_implied(spec, settings), *settings], where)
+    except BadInput:
+        for setting in settings:
+            _refuse_if_misplaced(spec, setting, where)
+        raise
+
+
+def _refuse_if_misplaced(spec: Spec, setting: str, where: str) -> None:
+    """Raise BadInput if the setting would work under another path, as `broker.acks=1` does under `broker.client`."""
+
+    def works(line: str) -> bool:
+        with suppress(BadInput):
+            return bool(changed(spec, [line]))
+        return False
+
+    key, _, value = (part.strip() for part in setting.partition("="))
+    *path, name = key.removeprefix("cluster.").split(".")
+    services = [each for each in spec.services if each.name in path] or spec.services
+    keys = [
+        f"{service.name}.{table}{name}"
+        for service in services
+        for table, record in (("", service.settings), ("client.", service.client))
+        if hasattr(record, name)
+    ]
+    if ".".join((*path, name)) in keys or hasattr(spec, name) or "workload" in path or works(setting):
+        return
+    if meant := next(filter(works, (f"{other}={value}" for other in keys)), None):
+        raise BadInput(f'{where}: there is no setting "{brief(key)}"; did you mean: {meant}')
 
 
 def _refuse_other_systems(spec: Spec, settings: Sequence[str], where: str) -> None:

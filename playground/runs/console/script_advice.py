@@ -6,6 +6,7 @@ The cluster has not started, so a suggestion is only checked against the grammar
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Iterator
 from contextlib import suppress
 from functools import reduce
@@ -32,6 +33,7 @@ EXAMPLES = (
 """By how a line begins. Other lines get the examples of their verb, or else `FIRST_LINES`."""
 FIRST_LINES = ("kill leader", "wait 2s", "partition n1 n2 | n3 n4 n5")
 MOST_EXAMPLES = 3
+CONDITION = re.compile(r"(expect|assert|check|wait) ")
 
 BARE_WORDS = {
     r"\b(?:an? |one |the )?(?:new )?(?:leader|election)(?: exists| elected)?(?![\w(])": "leader(raft)",
@@ -39,6 +41,9 @@ BARE_WORDS = {
     r"\b(?:healthy|stable|recovery|rebalance)(?![\w(])": "health() == ok",
     r"\b(outage|availability)(?![\w(])": r"\1()",
     r"\b(lost|stale)[_-](writes|reads)(?![\w(])": r"\1-\2()",
+    r"\b(p\d+)\((\w+)\)": r"latency(\2, \1)",
+    r"\b(elections|rebalances|hints)\((\w+)\)": r"recovery(\2, \1)",
+    r"\bleaders\((\w+)\)": r"count(leader(\1))",
     r"^wait (?:for|until) (?!.*\bwithin\b)(.*)": r"wait until \1 within 10s",
 }
 """What a word without its question most likely means in a condition. The patterns are applied in turn."""
@@ -56,6 +61,8 @@ def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
     line, problem = text.partition(" #")[0].strip(), refusal.place + refusal.fact
     if len(line) > LONGEST:
         return str(mistake)
+    if refusal.is_unknown("question"):  # The list of all would fill the screen.
+        problem = f'{refusal.place}there is no question "{refusal.word}"'
     if line.startswith(("//", ";", "--")):
         return f"{problem}; a comment begins with #"
     if setting := re.fullmatch(r"(?:set )?(nodes|\w+\.[\w.]+)[\s=:]+(\S+)", line):
@@ -63,20 +70,36 @@ def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
     situation = Situation(Session(spec, 1), names.services[0], (*spec.nodes, *spec.clients), names.services)
     if meant := next(filter(works, _meanings(situation, line, refusal)), None):
         return f"{problem}; did you mean: {meant}"
-    examples = [*filter(works, _examples(line.lower()))] or [*filter(works, FIRST_LINES)]
+    examples = [*filter(works, (*_related(line, names), *_examples(line.lower())))] or [*filter(works, FIRST_LINES)]
     return f"{problem}; lines that work: " + ", ".join(f'"{each}"' for each in examples[:MOST_EXAMPLES])
 
 
 def _meanings(situation: Situation, line: str, problem: Problem) -> Iterator[str]:
-    yield as_hinted(line, problem)
-    yield (line := tidied(situation, line))
-    if re.match(r"(expect|assert|check|wait) ", line):
+    hinted, line = as_hinted(line, problem), tidied(situation, line)
+    if CONDITION.match(line):
         yield reduce(lambda text, pattern: re.sub(pattern, BARE_WORDS[pattern], text), BARE_WORDS, line)
+    for service in situation.services:  # As in `put raft x 1`, for which the parser's hint would write the key "raft".
+        if (request := re.sub(rf"(?: on| in| to| from)? {re.escape(service)}(?= |$)", "", line, count=1)) != line:
+            yield f"{service}: {request}"
+    yield from (hinted, line)
     intent = intent_of(situation, line)
     for _, offer in intent.offers if intent else ():
         for parts in parts_of(situation, line):
             with suppress(KeyError):
                 yield offer.format_map(parts).replace(f"{KEY}grow", "add node").replace("go +", "wait ")
+
+
+def _related(line: str, names: Names) -> list[str]:
+    """Expectations with the questions that share the most words with a condition."""
+
+    def stems(text: str) -> set[str]:
+        return {word[:4] for word in re.findall(r"[a-z]{4,}", text.lower()) if word not in names.services}
+
+    typed = stems(line.partition(" ")[2]) if CONDITION.match(line) and not line.startswith("wait") else set()
+    scores = Counter[str]()
+    for question in language().questions:
+        scores[question.example] = 2 * len(typed & stems(question.name)) + len(typed & stems(question.help))
+    return [f"expect {example}" for example, score in scores.most_common(MOST_EXAMPLES - 1) if score]
 
 
 def _examples(line: str) -> tuple[str, ...]:

@@ -142,6 +142,8 @@ def next_command(result: RunResult) -> str:
     if not result.typed or result.interrupted or not failed:
         return ""
     violated = [check.name for check in failed if check.holds is False and check.name != STEPS]
+    if not violated and result.overview:  # A figure has its cause long before the step that expected it.
+        return f"playground play {result.arguments}"
     if not violated:
         around = " --around 1s" if any(check.findings for check in failed) else ""
         return f"{result.repeat} --events{around}"

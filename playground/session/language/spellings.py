@@ -205,6 +205,7 @@ _CONDITIONS = (
 _CLUSTER = r"(?:the )?(?:cluster|everything|all(?: systems| services)?)"
 _SUBJECT = r"(?:the )?\b(?!(?:expect|until|wait|for|and|or|not|no|is|an?|one|new)\b)(\w+)"
 _IS = r"(?: is| are| to be)?"
+_IN_SERVICE = r"(?: (?:in|on|at|for|from)(?: the)? ([a-z]\w*))?"
 
 _IN_ENGLISH = (
     Spelling(rf"{_SUBJECT}(?: has| to have)?(?: a)? leader{_ENDS}", r"leader(\1)"),
@@ -216,9 +217,10 @@ _IN_ENGLISH = (
     Spelling(rf"{_SUBJECT}{_IS} unavailable\b", r'health(\1) == "down"'),
     Spelling(r"\b([a-z]+\d+)(?: is)? (?:up|alive|running)\b", r"up(\1)"),
     Spelling(r"\b([a-z]+\d+)(?: is)? (?:down|dead)\b", r"not up(\1)"),
-    Spelling(r"\b(?:no (?:data )?loss|no lost (?:writes|data))\b", "lost-writes() == 0"),
+    Spelling(rf"\b(?:no (?:data )?loss|no lost (?:writes|data))\b{_IN_SERVICE}", r"lost-writes(\1) == 0"),
     Spelling(r"\b(?:nothing|no data|no writes?)(?: is| are| was| were)? lost\b", "lost-writes() == 0"),
-    Spelling(r"\bno stale reads\b", "stale-reads() == 0"),
+    Spelling(rf"\bno stale reads\b{_IN_SERVICE}", r"stale-reads(\1) == 0"),
+    Spelling(rf"\bno outage\b(?!\(){_IN_SERVICE}", r"outage(\1) == 0"),
     Spelling(r"\b(lost|stale)[ _](writes|reads)(?=\()", r"\1-\2"),
     Spelling(r"\b(lost|stale) (writes|reads)\b", r"\1-\2()"),
     Spelling(rf"{_SUBJECT}(?:'s)? (outage|availability|term){_ENDS}", r"\2(\1)"),

@@ -92,7 +92,7 @@ def is_held_back(f, names, why):
         "that needs a majority": 2 * len(away) >= len(f.ring.names),
         "another change is under way": f.ring.coming,
         f"each key needs {f.settings.n} nodes": len(f.ring.goal) <= f.settings.n,
-        "writes could be lost": len(away) >= f.settings.w,
+        "that could lose writes": len(away) >= f.settings.w,
         "all others must be up": len(away) > 1,
     }
     return reasons[why] and all(f.believes(name, "dead") for name in names or ())

@@ -5,6 +5,7 @@ import re
 from pathlib import Path
 
 import pytest
+from helpers.releases import playground
 from msgspec.structs import replace
 
 from playground.cli.handlers.shrink import shrink_run
@@ -79,6 +80,8 @@ def test_a_header_an_option_and_toml_give_the_same_cluster():
         ("seed x\nheal", "line 1: a seed is a whole number"),
         ("use dashbord\nheal", 'did you mean "dashboard"'),
         ("\nset ring.ww=1\nheal", "line 2: there is no setting"),
+        ("set broker.acks=1\nheal", "did you mean: broker.client.acks=1"),
+        ("set w=1\nheal", "did you mean: ring.w=1"),
         ("// why", "a comment begins with #"),
         ("nodes 3", '"set nodes=3"'),
     ],
@@ -94,6 +97,8 @@ def test_a_mistake_outside_the_steps_is_named(text, words):
         ("expect raft healthy", 'expect health(raft) == "ok"'),
         ("expect n1 is down", "expect not up(n1)"),
         ("expect no data loss", "expect lost-writes() == 0"),
+        ("expect no stale reads in raft", "expect stale-reads(raft) == 0"),
+        ("expect no data loss on the ring", "expect lost-writes(ring) == 0"),
         ("kill raft leader", "kill leader(raft)"),
         ("kill all nodes", "kill all"),
     ],
@@ -106,6 +111,10 @@ def test_english_with_one_meaning_is_accepted(typed, meant):
     ("typed", "meant"),
     [
         ("kil n1", "kill n1"),
+        ("put raft x 1", "raft: put x 1"),
+        ("get x from raft", "raft: get x"),
+        ("expect p99(broker) < 1s", "expect latency(broker, p99) < 1s"),
+        ("expect leaders(raft) == 1", "expect count(leader(raft)) == 1"),
         ("kill 2 nodes", "kill any 2 of random"),
         ("add a node", "add node"),
         ("expect leader", "expect leader(raft)"),
@@ -121,6 +130,18 @@ def test_any_other_mistake_gives_lines_that_work(typed):
     offered = re.findall(r'"([^"]+)"', mistake(typed).partition("lines that work: ")[2])
     assert offered
     assert sum(line.number > 0 for line in script("\n".join(offered)).lines) == len(offered)
+
+
+def test_one_run_names_several_mistakes():
+    Path("my.chaos").write_text("kil n1\nheal\nexpect duplicates(broker) == 0\n", "utf-8")
+    first, second = playground("run", "my.chaos").err.splitlines()
+    assert first.endswith("did you mean: kill n1")
+    assert 'line 3, column 8: there is no question "duplicates"; lines that work: "expect doubled(orders)' in second
+
+
+def test_a_service_in_the_place_of_a_group_gets_the_form_of_the_question():
+    (claim,) = played(script("wait 1ms\nexpect lag(broker) == 0")).script.claims
+    assert claim.detail.endswith("the form is lag(GROUP)")
 
 
 def test_a_command_waits_for_its_leader_and_a_request_for_its_answer():

@@ -410,7 +410,7 @@ FORMS = Forms(
             1,
             1,
             "doubled(TOPIC)",
-            "the number of records that the leaders have twice",
+            "the number of duplicates in the leaders' logs",
             "doubled(orders) == 0",
             gives=NUMBER,
         ),
