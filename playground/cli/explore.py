@@ -44,7 +44,7 @@ def explore(model: str | None, **options: Any) -> int:
     """Search your own node for bugs, or model-check a small cluster.
 
     FILE.py, or a scenario with --node FILE.py, gets thousands of short random runs. A failure is shrunk, repeated in
-    the simulator, told step by step and saved. Exit code 0 if there is none, 1 if there is one, 3 if the checks saw
+    the simulator, shown step by step and saved. Exit code 0 if there is none, 1 if there is one, 3 if the checks saw
     nothing.
 
     For a MODEL, every order of events is tried; without an argument, the models are listed. They run the same code as

@@ -276,7 +276,7 @@ def share(run: str, at: str | None) -> int:
 @click.option("--check", default="", metavar="NAME", help="Open at the violation of this check, with its causes.")
 @plantable
 def open_run(run: str, why: bool, check: str) -> int:
-    """Show a found bug as a film, or any other run at its end."""
+    """Replay a found bug step by step, or any other run at its end."""
     from playground.cli.handlers.screen import open_recording
 
     return open_recording(run, why, check)

@@ -36,7 +36,7 @@ GUARANTEES = {
     SAME_STORE: "servers that report the same `last_applied` report the same `store`",
     CONSISTENCY: "the answers are possible in the model of the workload",
     AVAILABILITY: "as many requests succeed as the setting `availability` demands",
-    TARGETS: "messages, latency and disk stay within the targets of the settings",
+    TARGETS: "messages, latency and disk stay within the performance goals",
 }
 """What each check guarantees, in the order of a report."""
 

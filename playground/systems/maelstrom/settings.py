@@ -27,7 +27,7 @@ REPEATABLE = ("class", "virtual-time")
 
 
 class MaelstromSettings(Record, frozen=True):
-    """A target of 0 is none."""
+    """A performance goal of 0 is none."""
 
     workload: Workload = "echo"
     """What the clients ask for. With `own`, the class or the lab says it."""
@@ -42,13 +42,13 @@ class MaelstromSettings(Record, frozen=True):
     availability: float = 0.0
     """The percentage of requests that must succeed."""
     messages_per_operation: float = 0.0
-    """A target: the most messages between servers and services for each request of a client."""
+    """A goal: the most messages between servers and services for each request of a client."""
     median_latency: Microseconds = 0
-    """A target: the median time of a request; in `broadcast` and `g-set`, the time until all reads have a value."""
+    """A goal: the median time of a request; in `broadcast` and `g-set`, the time until all reads have a value."""
     max_latency: Microseconds = 0
-    """A target: the longest such time."""
+    """A goal: the longest such time."""
     disk_bytes: int = 0
-    """A target: the most bytes of JSON on a server's disk at the end."""
+    """A goal: the most bytes of JSON on a server's disk at the end."""
     duplicates: Literal["", "never", "possible"] = ""
     """Whether a link that duplicates packets delivers a client's request twice, or a request to a shared service. Empty
     means `never` in a scenario, and `possible` in a lesson or a recording."""
