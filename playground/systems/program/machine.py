@@ -89,7 +89,7 @@ class ProgramMachine(WallClock):
         self._keyboard, self._crash_loop = Keyboard(launch), CrashLoop()
         self._is_at_prompt = False
         self._arguments = launch.arguments
-        """Those of the current start, which for a writer have a new key and value."""
+        """The arguments of the current start, which for a writer have a new key and value."""
         self._awaited = ""
         """The node whose program has to listen before this one starts."""
         self._due: int | None = None
@@ -337,7 +337,7 @@ class ProgramMachine(WallClock):
                 self.activity.breakpoints.append(passed_over(place, shlex.join(self._launch.arguments)))
             case calls.Raised(what, failure):
                 self.activity.raised.append(call)
-                self._network.note_giving_up()
+                self._network.note_exception()
                 self._effects.append(Note(f"a {what} has died: {failure}"))
 
     def _end(self, failure: str) -> None:
@@ -346,6 +346,8 @@ class ProgramMachine(WallClock):
         Many programs answer SIGTERM with an exit code such as 143, which is no crash.
         """
         self._process, self._due, self.reading = None, None, Reading()
+        if failure:
+            self._network.note_exception()
         self._network.close_all()
         self._set(TYPE, None)
         if self._launch.is_writer:

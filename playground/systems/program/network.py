@@ -58,8 +58,8 @@ UNKIND_RUNS = 0.5
 In the others a program gets past these, so that its other bugs can show."""
 SPLIT_WRITES = 0.25
 """The share of writes that do so in such a run."""
-SAME_MESSAGE = 10_000
-"""Bytes that follow others within this time (us) probably belong to them."""
+AT_ONCE = 10_000
+"""What follows the arrival of bytes within this time (us) probably has to do with them."""
 
 
 class Stream:
@@ -153,6 +153,7 @@ class Network:
         """The connection whose bytes this turn has brought."""
         self._given_up: tuple[Connection, int] | None = None
         """The last one on which the program gave up in such a turn, and when."""
+        self._loading_at: int | None = None
 
     @property
     def count(self) -> int:
@@ -169,7 +170,13 @@ class Network:
             self._activity.pitfalls.append(pitfall)
             self._effects.append(Note(pitfall.sentence))
 
-    def note_giving_up(self) -> None:
+    def note_exception(self) -> None:
+        """Programs that cope with LOADING must not be told to, so it counts only if an exception follows at once."""
+        if self._loading_at is not None and self.now - self._loading_at < AT_ONCE:
+            self.note_pitfall(pitfalls.loading(self._launch.node))
+        self._note_giving_up()
+
+    def _note_giving_up(self) -> None:
         """The program has raised an exception or closed a stream, perhaps because it took a part for the whole."""
         if self._just_read is not None:
             self._given_up = self._just_read, self.now
@@ -261,7 +268,7 @@ class Network:
             del self._by_connection[connection]
             self._leave_port(stream, call.is_reset)
             if connection is self._just_read:
-                self.note_giving_up()
+                self._note_giving_up()
             if not connection.is_over:
                 connection.close()
                 connection.error = errno.ECONNABORTED if call.is_reset else connection.error
@@ -293,7 +300,7 @@ class Network:
         connection = transport.connections.get(key)
         if self._given_up is not None and type(segment) is Data:
             abandoned, at = self._given_up
-            if connection is abandoned and now - at < SAME_MESSAGE and abandoned.is_next(segment):
+            if connection is abandoned and now - at < AT_ONCE and abandoned.is_next(segment):
                 self.note_pitfall(pitfalls.partial_read(self._launch.node, source))
         stream = self._by_connection.get(connection) if connection is not None and connection.is_established else None
         if stream is not None and type(segment) is not Syn:
@@ -352,7 +359,7 @@ class Network:
                 self._news.append(Bytes(line.stream, message.data))
                 self._activity.replies += 1
                 if message.data.startswith(b"-LOADING Redis"):
-                    self.note_pitfall(pitfalls.loading(self._launch.node))
+                    self._loading_at = now
         else:  # The gateway has hung up or aborted, or the switchboard has reset the connection.
             del self._connected[line.connection]
             self._news.append(End(line.stream) if type(message) is HungUp else Broken(line.stream, errno.ECONNRESET))

@@ -147,9 +147,9 @@ def test_two_writes_can_arrive_apart(read, is_cut):
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("_unkind")
-@pytest.mark.parametrize(("settings", "loads"), [("", True), (FIRST, False)])
-def test_redis_answers_loading_after_a_restart(settings, loads):
-    client = """
+@pytest.mark.parametrize(("settings", "copes", "loads"), [("", True, True), ("", False, True), (FIRST, True, False)])
+def test_redis_answers_loading_after_a_restart(settings, copes, loads):
+    client = f"""
     import redis, time
     server = redis.Redis(retry=None, socket_timeout=0.1)
     while True:
@@ -157,11 +157,13 @@ def test_redis_answers_loading_after_a_restart(settings, loads):
             print(server.rpush("jobs", "x") and "pushed")
         except redis.RedisError as error:
             print(type(error).__name__)
+            assert {copes} or type(error) is not redis.BusyLoadingError
         time.sleep(0.02)
     """
     lines = printed("", client, "at 200ms restart n1\nwait 2s", settings, '"redis_server", "program"')
-    assert ("BusyLoadingError" in lines) == any("retry, as after" in line for line in lines) == loads
-    assert lines[-1] == "pushed"
+    assert ("BusyLoadingError" in lines) == loads
+    assert (lines[-1] == "pushed") == copes
+    assert any("retry, as after" in line for line in lines) != copes
 
 
 @pytest.mark.slow
