@@ -98,7 +98,7 @@ class PeerSchedule:
         rounds = random.any(injector.profile.counts) * (1 if self._is_long else 2)
         while (rounds > 0 and not self._is_spent()) or injector.now < self._end:
             rounds -= 1
-            yield from self._linger(self._time(1 / 50, 2))
+            yield from self._linger(self._time(1 / 50, 2 if self._is_long else 1 / 2))
             self._look_at_programs()
             victims = {aim: self._victims(aim) for aim in drawn}
             possible = [aim for aim in drawn if victims[aim] for _ in range(aim.weight)]
