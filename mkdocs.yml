@@ -87,6 +87,7 @@ nav:
       - guide/planted-bugs.md
   - Test your own code:
       - guide/test-your-code.md
+      - guide/your-own-cluster.md
       - guide/python-services.md
       - guide/real-clients.md
       - guide/pytest-plugin.md
@@ -115,6 +116,7 @@ nav:
       - reference/protocols.md
       - reference/compared.md
       - reference/programs.md
+      - reference/variables.md
       - reference/grpc.md
       - reference/limits.md
       - reference/api.md

@@ -87,8 +87,12 @@ def test_a_fragment_of_a_line_is_no_transcript() -> None:
         assert_in_order(["5 seeds"], "5 of 5 seeds passed", "")
 
 
-MARKS = {"README.md": (), "docs/guide/python-services.md": pytest.mark.long}
-"""The commands of the second search for failures and shrink them, which takes a minute."""
+MARKS = {
+    "README.md": (),
+    "docs/guide/python-services.md": pytest.mark.long,
+    "docs/guide/your-own-cluster.md": pytest.mark.long,
+}
+"""The commands of the guides search for failures and shrink them, which takes a minute."""
 
 
 @pytest.mark.parametrize("warm", [True, pytest.param(False, marks=pytest.mark.long)], ids=["warm", "cold"])
@@ -96,6 +100,8 @@ MARKS = {"README.md": (), "docs/guide/python-services.md": pytest.mark.long}
     "page", [pytest.param(each, marks=MARKS.get(each, pytest.mark.slow)) for each in pages_with("console")]
 )
 def test_every_transcript_is_true(page: str, warm: bool, tmp_path: Path) -> None:
+    for folder in re.findall(r"a copy of the folder `(examples/\w+)`", PAGES[page]):
+        shutil.copytree(ROOT / folder, tmp_path, dirs_exist_ok=True)
     write_files(files(PAGES[page]), tmp_path)
     assert_transcripts(PAGES[page], tmp_path, warm)
 

@@ -80,3 +80,11 @@ def read_hints(text: str) -> Hints:
         raise ValueError(f"takes one name, and KEY=NAME for any of {', '.join(keys)}, {LEADER} and {CANDIDATE}")
     meanings = {name: keys[key] for key, name in pairs if key in keys}
     return Hints(next(iter(holders), AUTO), meanings, {value: key for key, value in pairs if key not in keys})
+
+
+COLUMNS = ("variable", "names, the preferred one first")
+
+
+def rows() -> Iterable[tuple[str, str]]:
+    """For the reference."""
+    return ((meaning, ", ".join(known)) for meaning, known in NAMES.items())

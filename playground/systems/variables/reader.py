@@ -41,9 +41,16 @@ def is_own_class(kind: type) -> bool:
     return not issubclass(kind, Enum) and is_own_module(sys.modules.get(str(kind.__module__)))
 
 
+@lru_cache(maxsize=512)
+def _class_variables(kind: type) -> list[tuple[type, str]]:
+    """A process has one server, so a `log = []` in the body of its class works like an attribute."""
+    found = ((base, *item) for base in reversed(kind.__mro__) if is_own_class(base) for item in vars(base).items())
+    return [(base, name) for base, name, value in found if name[0].islower() and not hasattr(type(value), "__get__")]
+
+
 def fields_in(value: Any) -> Mapping[Any, Any]:
     """What a dict, a module, a class or an object of the user's holds; nothing for any other value."""
-    kind: type = type(value)
+    kind: Any = type(value)
     if issubclass(kind, dict):
         return value if kind is dict else dict(dict.items(value))
     if kind in (ModuleType, SimpleNamespace, type):
@@ -51,7 +58,9 @@ def fields_in(value: Any) -> Mapping[Any, Any]:
     if not is_own_class(kind):
         return {}
     if kind.__dictoffset__:
-        return object.__getattribute__(value, "__dict__")  # type: ignore[no-any-return]
+        own: dict[str, Any] = object.__getattribute__(value, "__dict__")
+        shared = {name: vars(base).get(name) for base, name in _class_variables(kind)}
+        return shared | own if shared else own
     slots = {}
     for name, slot in (item for base in kind.__mro__ for item in vars(base).items()):
         if type(slot) is MemberDescriptorType:
@@ -84,18 +93,23 @@ class Reader:
         self.others: dict[str, Path] = {}
         self._paths: dict[str, Path] = {}
         """Both together, by their dotted names."""
-        self._copier = Copier(as_data)
+        self._copier, self._log_copier = Copier(as_data), Copier(as_data)
+        self._entries: list[int] | None = None
+        """The identities of the log's entries when it was last copied."""
 
     def locate(self, holder: object) -> Reader:
         """Look for the variables that are still missing. The nearest of several wins. Returns itself."""
-        ranked = []
-        for path, value in _variables(holder):
+        ranked, variables = [], dict(_variables(holder))
+        # Once the server's term is known, whatever else has a term is a message that it has kept, or a peer's record.
+        terms = (path for path in variables if path[1:] and normal(path[-1]) in NAMES[TERM])
+        foreign = {path[:-1] for path in terms} - {self.meanings[TERM][:-1]} if TERM in self.meanings else set()
+        for path, value in variables.items():
             if path[-1] in self._wanted:
                 self.others.setdefault(path[-1], path)
             meaning, rank = MEANINGS.get(normal(path[-1]), ("", 0))
             if path[-1] in self._hints.meanings:
                 ranked.append((0, len(path), self._hints.meanings[path[-1]], path))
-            elif meaning and self._fits(meaning, path[-1], value):
+            elif meaning and path[:-1] not in foreign and self._fits(meaning, path[-1], value):
                 ranked.append((len(path), rank, meaning, path))
             elif len(path) == 1 and _is_unusual_role(path[0], value):
                 ranked.append((DEEPEST_PATH + 1, 0, ROLE, path))
@@ -136,13 +150,25 @@ class Reader:
         """As `Reading.meanings`."""
         return {meaning: ".".join(path) for meaning, path in self.meanings.items()} if self.is_raft else {}
 
-    def changes(self, holder: object) -> list[tuple[str, str]]:
-        """As `Copier.changes`, by dotted name. The role comes as `ROLE_WORD`, however the server writes it."""
+    def changes(self, holder: object, is_thorough: bool = True) -> list[tuple[str, str]]:
+        """As `Copier.changes`, by dotted name. The role comes as `ROLE_WORD`, however the server writes it.
+
+        A long log is costly to compare. Unless this `is_thorough`, a change inside one of its entries is noticed only
+        together with the next other change.
+        """
         top, role = fields_in(holder), self.meanings.get(ROLE)
         values = {name: _at(top, path) for name, path in self._paths.items() if path != role or path[-1] in self.others}
         if role and self.is_raft:
             values[names.ROLE_WORD] = self._role_in(role[-1], _at(top, role))
-        return self._copier.changes(values)
+        name = ".".join(self.meanings.get(LOG, ()))
+        if name not in values:
+            return self._copier.changes(values)
+        log = values.pop(name)
+        changed, entries = self._copier.changes(values), [*map(id, log)] if type(log) is list else None
+        if changed or is_thorough or entries is None or entries != self._entries:
+            self._entries = entries
+            changed += self._log_copier.changes({name: log})
+        return changed
 
     def role_and_term(self, fields: Mapping[str, Any]) -> tuple[str, Any]:
         """For a caller that has no time for copies. Both must have been found."""

@@ -39,7 +39,8 @@ class Reading(NamedTuple):
     def after(
         self, holder: str, meanings: Mapping[str, str], changes: Iterable[tuple[str, str]], is_midway: bool
     ) -> Reading:
-        copies = {name: copy for name, copy in {**self.copies, **dict(changes)}.items() if copy}
+        kept = self.copies if holder == self.holder else {}
+        copies = {name: copy for name, copy in {**kept, **dict(changes)}.items() if copy}
         return Reading(holder, meanings, copies, is_midway)
 
     def value(self, meaning: str) -> Any:

@@ -24,6 +24,9 @@ GUARANTEES = {
 ONE_VOTE, SAME_COMMITS, COMMITS_STAY, COMPLETE_LEADER = GUARANTEES
 OF_LOGS = (SAME_COMMITS, COMMITS_STAY, COMPLETE_LEADER)
 
+FRONT = 2
+"""A snapshot changes one of so many first entries of a log. The very first may be a dummy that stays."""
+
 Counting = Literal["", "position", "length"]
 """What the commit index is: the position of the last committed entry in the list, or how many are committed."""
 Violations = Iterator[tuple[str, Finding]]
@@ -99,7 +102,7 @@ class Logs:
         _, node, reading, before = step
         if (log := reading.log) is None:
             return
-        self.is_compacted |= _is_compacted(self._latest.get(node, reading), step)
+        self.is_compacted |= self._has_lost_its_front(self._latest.get(node, reading), step, log)
         self._latest[node] = reading
         if self.is_compacted or reading.is_midway:
             return
@@ -111,6 +114,18 @@ class Logs:
         yield from self._take_commits(step, len(known))
         if step.is_elected:
             yield from self._check_leader(step, log)
+
+    def _has_lost_its_front(self, latest: Reading, step: Step, log: list[Any]) -> bool:
+        """Whether a snapshot may have replaced entries. The variable that counts those may have any name."""
+        bases = step.reading.value(BASE), latest.value(BASE) or 0
+        if all(type(base) is int for base in bases) and bases[0] > max(0, bases[1]):
+            return True
+        is_short = max(step.reading.commit or 0, step.before.commit or 0) + self._offset > len(log)
+        old = latest.log or []
+        if (place := _first_missing(old[:FRONT], log)) is not None:
+            return is_short or any(entry in old[place + 1 :] for entry in log[place : place + FRONT])
+        front = [entry for entry, _ in self._committed[: min(FRONT, len(log))]]
+        return is_short and _first_missing(front, log) is not None  # It has been sent a snapshot.
 
     def _committed_in(self, reading: Reading) -> list[Any]:
         """A follower may take over its leader's commit index before it has all those entries."""
@@ -149,19 +164,6 @@ class Logs:
 
     def _entry(self, entries: list[Any], place: int) -> str:
         return f"{_text(entries[place])} at index {self._index(place)}"
-
-
-def _is_compacted(latest: Reading, step: Step) -> bool:
-    """Whether the log may have lost entries at its front. The variable that counts them may have any name."""
-    old, new = latest.log or [], step.reading.log or []
-    if (step.reading.value(BASE) or 0) > max(0, latest.value(BASE) or 0):
-        return True
-    commit = max(step.reading.commit or 0, step.before.commit or 0)
-    if len(old) <= 1 and new != old and commit > len(new):  # A new server has been sent a snapshot.
-        return True
-    if commit <= 0 or (place := _first_missing(old, new)) is None or place > 1:  # A dummy entry may stay in front.
-        return False
-    return commit >= len(new) + (place == 0) or any(entry in old[place + 1 :] for entry in new[place : place + 2])
 
 
 def _first_missing(entries: list[Any], log: list[Any]) -> int | None:

@@ -168,6 +168,34 @@ def test_a_correct_raft_is_not_accused(command, script, options):
     assert (code, "no committed entry lost or changed" in report) == (0, True), report
 
 
+SNAPSHOTS = """
+class Log:
+    def __init__(self, entries):
+        self.gone, self.entries = [], entries
+    def __len__(self):
+        return len(self.gone) + len(self.entries)
+    def __getitem__(self, place):
+        return (self.gone + self.entries)[place]
+    def __setitem__(self, tail, entries):
+        self.entries = (self[: tail.start] + entries)[len(self.gone) :]
+    def append(self, entry):
+        self.entries.append(entry)
+    def compact(self, length):
+        if length > len(self.gone) + 3:
+            self.gone, self.entries = self[:length], self[length:]
+"""
+
+
+@pytest.mark.long
+def test_a_log_that_is_cut_under_an_unknown_name_is_skipped_and_the_pass_says_so(command):
+    plant("raft.py", "class Server", f"{SNAPSHOTS}class Server")
+    plant("raft.py", "self.log], file", "self.log[:]], file")
+    plant("raft.py", "= Role.FOLLOWER, -1", "= Role.FOLLOWER, -1; self.log = Log(self.log)")
+    plant("raft.py", "sleep(HEARTBEAT)", "sleep(HEARTBEAT); self.log.compact(self.commit_index + 1)")
+    code, report = command("raft.py", *WRITE, seeds=6)
+    assert (code, "cut by snapshots" in report) == (0, True), report
+
+
 BUGS = {
     "votes twice": ("self.voted_for in (None, peer) and ", ""),
     "forgets its vote": ("dump([self.current_term, self.voted_for,", "dump([self.current_term, None,"),

@@ -249,6 +249,7 @@ TABLES: Mapping[str, Callable[[], str]] = {
     "Kafka settings without effect": lambda: served("broker.kafka.without_effect"),
     "Redis server's settings": lambda: served("redis_server.served"),
     "differences from Linux": lambda: served("program.differences"),
+    "names of variables": lambda: served("variables.names"),
     "Redis commands": lambda: served("store.redis.served"),
     "ZooKeeper requests": lambda: served("keeper.zookeeper.served"),
     "stable API": lambda: described(STABLE),

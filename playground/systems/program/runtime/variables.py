@@ -9,6 +9,7 @@ import sys
 import threading
 import weakref
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from types import ModuleType
 from typing import Any
 
@@ -18,7 +19,7 @@ from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.threads import Lock, RLock
 from playground.systems.program.runtime.tree import TREE
 from playground.systems.variables.copies import written
-from playground.systems.variables.names import AUTO, ESSENTIAL, Hints, read_hints, role_called
+from playground.systems.variables.names import AUTO, ESSENTIAL, ROLE, Hints, read_hints, role_called
 from playground.systems.variables.reader import Reader, as_data, fields_in, is_own_class, is_own_module, role_constants
 
 MOST_OF_A_CLASS = 10
@@ -42,13 +43,15 @@ class Watcher:
     def look(self) -> None:
         self._rests += 1
         is_due = self._rests.bit_count() == 1  # A search is costly, and most programs are complete at their first rest.
-        if self._holder() is None and (is_due or self._size):
+        # Without a role, the holder may be only the saved part of a server that was still being built.
+        is_incomplete = self._holder() is None or (self._reader.is_raft and ROLE not in self._reader.meanings)
+        if (is_incomplete and is_due) or (self._size and self._holder() is None):
             self._search()
         if (holder := self._holder()) is None:
             return
         if len(fields_in(holder)) != self._size or is_due:
             self._locate(holder)
-        changes = self._reader.changes(holder)
+        changes = self._reader.changes(holder, is_thorough=self._is_midway or bool(self._wanted))
         if changes or self._is_midway:
             was_midway = self._is_midway
             self._is_midway = TREE.is_syncing or switches.is_stalled() or any(lock.locked() for lock in self._locks)
@@ -71,15 +74,16 @@ class Watcher:
             self._holder = weakref.ref(best) if type(best).__weakrefoffset__ else lambda: best
 
     def _candidates(self, modules: list[ModuleType]) -> Iterator[tuple[str, object]]:
+        by_class: dict[type, list[object]] = {}
+        for value in gc.get_objects():
+            by_class.setdefault(type(value), []).append(value)
+        with_objects = {kind.__name__ for kind in by_class}
         for module in modules:
             file = os.path.basename(module.__file__ or "")
             if self._name in (AUTO, file, file.removesuffix(".py")):
                 yield f"the globals of {file}", module
-            if self._name != AUTO and not callable(value := vars(module).get(self._name, callable)):
-                yield f"{self._name} in {file}", value
-        by_class: dict[type, list[object]] = {}
-        for value in gc.get_objects():
-            by_class.setdefault(type(value), []).append(value)
+            if self._name != AUTO and self._name in vars(module) and self._name not in with_objects:
+                yield f"{self._name} in {file}", vars(module)[self._name]
         for kind, objects in by_class.items():
             # An object of a class such as `Follower` is replaced when the role changes, so its owner is the holder.
             if is_own_class(kind) and self._name in (AUTO, kind.__name__) and not role_called(kind.__name__):
@@ -115,6 +119,7 @@ def begin(launch: Launch) -> None:
 
         def at_rest() -> None:
             earlier()
-            watcher.look()
+            with suppress(RecursionError, TypeError, ValueError):  # A value that we cannot copy must not crash it.
+                watcher.look()
 
         SCHEDULER.at_each_rest = at_rest

@@ -35,6 +35,10 @@ HISTORIES = {
     "the vote of the term before": (f"{RIVALS}, c follower 0 a - 0, c follower 1 a - 0, c follower 1 b - 0", ""),
     "a vote that was never sent": (f"{RIVALS}, c follower 1 a - 0, c follower 0 - - 0 new, c follower 1 b - 0", ""),
     "different commits": ("a leader 1 a xy 2, b follower 1 a xz 2", "same-commits"),
+    "an early conflict, which is no snapshot": (
+        "b follower 1 a xq 1, b follower 2 a xy 2, c follower 2 a xz 2",
+        "same-commits",
+    ),
     "a different tail": ("a leader 1 a xy 2, b follower 1 a xz 1", ""),
     "a commit index beyond the log": ("a leader 1 a xy 2, b follower 1 a x 2, b follower 1 a xy 2", ""),
     "an overwritten entry": ("b follower 1 a wxy 3, b follower 1 a wxz 3", "commits-stay"),

@@ -35,6 +35,7 @@ SHAPES = {
     "a role with an unusual name": "LEADER = 'leader'\nwho_i_am = LEADER" + REST,
     "a store called state": "state, role = {'x': 'follower'}, 'leader'" + REST,
     "a dict": "me = {'role': 'leader', 'currentTerm': 3, 'votedFor': '1', 'logs': {1: 'a'}, 'commitLength': 0}",
+    "variables of a class": "class N: role, term, vote, log, commit = 'L', 0, 1, ['a'], 0\nnode = N()\nnode.term = 3",
     "private parts": """
 class Log:
     __slots__ = ("entries", "commit_idx", "unset")
@@ -65,6 +66,13 @@ def test_the_user_can_name_variables_and_roles(read):
     assert (found.role, found.term) == ("leader", 3)
     with pytest.raises(ValueError, match="any of term, role, vote, log, commit"):
         read_hints("turn=mandat")
+
+
+def test_a_message_that_is_kept_later_is_not_taken_for_the_state():
+    state = {"role": "follower", "term": 1, "log": []}
+    reader = Reader({}).locate(state)
+    state |= {"message": {"term": 1, "commit": 5}, "voted_for": 2}
+    assert {*reader.locate(state).names.values()} == {"role", "term", "log", "voted_for"}
 
 
 def test_reading_runs_no_code_of_the_program(read):
