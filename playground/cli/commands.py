@@ -6,6 +6,7 @@ from typing import Any
 
 import click
 
+from playground.cli.sections import Sectioned
 from playground.io.errors import BadInput, nearest
 from playground.io.notices import warn
 from playground.io.ranges import WHOLE
@@ -76,7 +77,7 @@ class Commands(click.Group):
         return super().resolve_command(context, arguments)
 
 
-class WarnsOfRepeats(click.Command):
+class WarnsOfRepeats(Sectioned):
     """Of an option that is given twice, the last counts. For a pattern, that drops a check, which deserves a word."""
 
     def parse_args(self, context: click.Context, arguments: list[str]) -> list[str]:

@@ -289,6 +289,7 @@ def open_run(run: str, why: bool, check: str) -> int:
 @click.option("--variables", default="", metavar="NAME", help="For programs: what has a server's state, as in test.")
 @one_seed
 @settings_option
+@click.option("--profile", metavar="NAME", help="Add random faults to a script or a scenario, as in run.")
 @click.option("--speed", type=float, help="Simulated seconds per real second; 0.005 is slow enough to watch messages.")
 @click.option("--glyphs", metavar="unicode|ascii", help="The characters that the screen uses.")
 @click.option("--from-zero", is_flag=True, help="Start at time zero, so that the first elections are visible.")
@@ -304,6 +305,7 @@ def play(
     programs: tuple[str, ...] = (),
     writes: tuple[str, ...] = (),
     variables: str = "",
+    profile: str | None = None,
 ) -> int:
     """Watch a cluster in a terminal UI, and inject faults by hand.
 
@@ -311,13 +313,15 @@ def play(
     systems run side by side, and the screen opens when each has answered a client. To watch a cluster of your own,
     give the start line of each server: playground play "raft.py 0" "raft.py 1" "raft.py 2".
     """
+    if profile is not None and (programs or not scenario):
+        raise click.UsageError('--profile needs a script or a scenario, as in "play outage.chaos --profile leaders"')
     if scenario and programs:
         from playground.cli.handlers.screen import show_programs
 
         return show_programs((scenario, *programs), writes, variables, seed, speed, glyphs, settings)
     if writes or variables:
         raise click.UsageError('--write and --variables need the start lines of servers, as in "raft.py 0" "raft.py 1"')
-    return open_screen(scenario, seed, speed, glyphs, from_zero, settings=settings)
+    return open_screen(scenario, seed, speed, glyphs, from_zero, settings=settings, profile=profile)
 
 
 @app.command(hidden=True)
@@ -342,11 +346,12 @@ def open_screen(
     from_zero: bool = False,
     coach: bool = False,
     settings: tuple[str, ...] = (),
+    profile: str | None = None,
 ) -> int:
     """Show the screen until the person leaves it. Returns the exit code."""
     from playground.cli.handlers.screen import show_cluster
 
-    return show_cluster(scenario, seed, speed, glyphs, from_zero, coach, settings)
+    return show_cluster(scenario, seed, speed, glyphs, from_zero, coach, settings, profile)
 
 
 def main() -> None:

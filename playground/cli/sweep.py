@@ -24,7 +24,7 @@ a_count = click.IntRange(1, 10**9)
 @click.command()
 @scenarios_argument
 @click.option("--seeds", metavar="N|A..B", help="A number of seeds, or a range such as 0..9999.")
-@click.option("--from", "first", type=a_seed, metavar="NUMBER", help="The first of N seeds; 1 by default.")
+@click.option("--from", "--seed", "first", type=a_seed, metavar="NUMBER", help="The first of N seeds; 1 by default.")
 @settings_option
 @click.option("--profile", metavar="NAME", help=PROFILE)
 @unfair_option

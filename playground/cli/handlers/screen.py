@@ -37,11 +37,12 @@ def show_cluster(
     from_zero: bool,
     coach: bool,
     settings: Sequence[str] = (),
+    profile: str | None = None,
 ) -> int:
     """Show the screen until the person leaves it. Returns the exit code."""
     if scenario == "-":
         raise BadInput('the screen reads its keys from standard input; name a file, as in "playground play my.chaos"')
-    loaded = load(scenario) if scenario else None
+    loaded = load(scenario).with_profile(profile) if scenario else None
     if settings:
         _try(loaded, settings)
     _needs_terminal(f"playground run {scenario or 'raft-leader-crash'}")
@@ -49,7 +50,7 @@ def show_cluster(
     from tui.app import play as show
 
     seed = (loaded.seed if loaded else 1) if seed is None else seed
-    if loaded and scenario and (spec := _cluster_to_watch(scenario, loaded)):
+    if loaded and scenario and profile is None and (spec := _cluster_to_watch(scenario, loaded)):
         return show(spec, seed, speed, glyphs=glyphs, from_zero=from_zero, settings=settings)
     return show(None, seed, speed, loaded, None, glyphs, from_zero, coach=coach, settings=settings)
 

@@ -1,6 +1,7 @@
 """A file of commands runs on the ring, Raft and the broker, and a mistake in it shows a line that works."""
 
 import io
+import json
 import re
 from pathlib import Path
 
@@ -130,6 +131,20 @@ def test_any_other_mistake_gives_lines_that_work(typed):
     offered = re.findall(r'"([^"]+)"', mistake(typed).partition("lines that work: ")[2])
     assert offered
     assert sum(line.number > 0 for line in script("\n".join(offered)).lines) == len(offered)
+
+
+def test_play_adds_the_random_faults_that_run_does(monkeypatch):
+    shown, expected = [], script(OUTAGE).with_profile("leaders")
+    monkeypatch.setattr("playground.cli.handlers.screen._needs_terminal", lambda instead: None)
+    monkeypatch.setattr("tui.app.play", lambda spec, seed, speed, scenario, *_, **__: shown.append(scenario) or 0)
+    assert playground("play", "my.chaos", "--profile", "leaders").code == 0
+    assert shown == [expected]
+
+
+def test_a_sweep_begins_with_the_given_seed():
+    script("wait 1ms")
+    ran = playground("sweep", "my.chaos", "--seed", 7, "--seeds", 1, "--jobs", 1, "--json")
+    assert [run["seed"] for run in json.loads(ran.out)["runs"]] == [7]
 
 
 def test_one_run_names_several_mistakes():
