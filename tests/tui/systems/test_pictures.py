@@ -275,8 +275,9 @@ def test_records_that_a_new_leader_lacks_are_marked_on_the_old_leaders_disk():
 def test_a_store_that_uses_hash_mod_n_shows_its_figure_and_the_ring_beside_it_does_not():
     with played("two-designs-ring-and-modulo") as board:
         board.do(then=6_000 * MS)
-        moved = re.search(r"(\d+) of 720", text_of(board, "modulo", TILE))[1]
-        assert any(f"{moved} of 720" in each.text for each in board.run.monitor.story)
+        story = " ".join(each.text for each in board.run.monitor.story if each.service == "modulo")
+        moved = int(re.search(r"(\d+) of 720", story)[1])
+        assert f"{moved / 720:.0%} of" in text_of(board, "modulo", TILE)
         assert "hash mod n" not in text_of(board, "ring", TILE)
 
 
