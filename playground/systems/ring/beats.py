@@ -57,7 +57,7 @@ class Beats(NamedTuple):
         goal = {"joins": f"to {node}", "leaves": f"away from {node}", "": "to other nodes"}
         go = "moved" if is_done else "must move"
         if self._counts_copies:
-            who = self.movement.words()
+            who = self.movement.words() + (" of that time" if total > keys_now else "")
         return f"{who} {go} {goal['' if self.settings.placement == 'modulo' else verb]}."
 
     def headlines(self, is_done: bool, with_rival: bool) -> tuple[str, ...]:

@@ -330,4 +330,4 @@ def test_a_log_that_is_only_shorter_is_behind_even_if_its_end_is_uncommitted():
 def test_keys_that_were_deleted_after_a_move_are_said_to_be_of_that_time():
     with played("ring-double-view") as board:
         board.do(then=15_000 * MS)
-        assert re.search(r"\d+ of the \d+ keys of that time", text_of(board, "ring", ZOOM))
+        assert re.search(r"\d+ of \d+ copies of that time", text_of(board, "ring", ZOOM))
