@@ -104,6 +104,7 @@ class ConsoleControl:
     def close(self) -> None:
         self._screen.remove_class("typing")
         self._refocus()
+        self._screen.call_next(self._voice.paint)  # The tour selects no tile while the console is open.
 
     def on_console_said(self, event: Console.Said) -> None:
         """Carry out the typed line."""

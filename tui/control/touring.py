@@ -46,7 +46,8 @@ class Touring:
         self._spotlight = Spotlight()
         self._subjects: list[tuple[int, str]] = []
         self._commands = 0
-        self._subject = ""
+        self._subject = self._tile = ""
+        """The node and the service that the tour has selected last."""
         playback.before_new_run.append(self._went_elsewhere)
 
     def begin(self) -> bool:
@@ -57,7 +58,7 @@ class Touring:
         if not (service and self._selection.able("grow") and consumers(run.session)):
             return False
         self.tour, self._left = self._left or Tour(service, self._keys), None
-        self._commands, self._subject = len(run.session.interventions), ""
+        self._commands, self._subject, self._tile = len(run.session.interventions), "", ""
         self._screen.add_class("coached")
         return True
 
@@ -79,10 +80,11 @@ class Touring:
     def aim(self, view: Viewpoint) -> None:
         """Show and select what the tour speaks of. Where there has been none, the spotlight may be a lesson's."""
         if self._subjects:
-            is_new = self._spotlight.service not in ("", view.spotlight.service)
+            is_new = self._spotlight.service not in ("", self._tile)
             # A zoom stays where the user has put it, and the console keeps the service to which its requests go.
             if is_new and not view.zoom and not self._screen.has_class("typing"):
-                self._selection.look_at(self._spotlight.service)
+                self._tile = self._spotlight.service
+                self._selection.look_at(self._tile)
             view.spotlight, view.subjects = self._spotlight, self._subjects
 
     def _light(self, spotlight: Spotlight) -> None:
