@@ -24,9 +24,20 @@ Examples:
 A PATTERN is a regular expression that is searched in each line of output.
 Its first group names the record, the lock or the term.
 """
+SECTIONS = {
+    "Common options": "--time --nodes --pdb --verbose",
+    "For a class or a Maelstrom program": "--workload --with --steps --real-time",
+    "For a cluster of plain programs": "--write --client --variables --rules --applied --leader --server",
+    "For clients of Kafka, ZooKeeper or Redis": "--service --topic --input --record --lossy --real-timings",
+    "What plain programs must print": "--acknowledged --processed --exactly-once --in-order --acquired --released "
+    "--never --eventually --sometimes --progress",
+    "Faults and failures of plain programs": "--profile --duration --restart --spare --patience --env --scenario "
+    "--allow --known --keep-going",
+    "The search and its files": "--as --seeds --seed --jobs --json --junit --to --force",
+}
 
 
-@click.command("test", cls=WarnsOfRepeats, epilog=EPILOG)
+@click.command("test", cls=WarnsOfRepeats, sections=SECTIONS, epilog=EPILOG)
 @click.argument("programs", nargs=-1, metavar="PROGRAM...")
 @click.option(
     "--as",
@@ -34,16 +45,16 @@ Its first group names the record, the lock or the term.
     type=click.Choice(("node", "programs")),
     help="Take it for a node that speaks Maelstrom's protocol, or for plain programs, whatever it looks like.",
 )
-@click.option("--workload", metavar="NAME", help="For a node: what clients ask for; by default it is found by trying.")
+@click.option("--workload", metavar="NAME", help="What clients ask for; by default it is found by trying.")
 @click.option(
     "--steps",
     type=click.IntRange(1, 10**15),
     metavar="N",
-    help="For a node: search this many steps, however long it takes.",
+    help="Search this many steps, however long it takes.",
 )
 @with_option
 @real_time_option
-@click.option("--verbose", "-v", is_flag=True, help="Tell every step of a failure, and all that a pass has tried.")
+@click.option("--verbose", "-v", is_flag=True, help="Show every step of a failure, and all that a pass has tried.")
 @click.option(
     "--pdb",
     is_flag=False,
