@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+import shlex
 import shutil
 from collections.abc import Iterable, Sequence
 from pathlib import Path
@@ -15,6 +16,7 @@ from playground.io.python_sources import MOST_FILES, own_sources
 from playground.io.python_syntax import bare_code
 from playground.io.ranges import NODES
 from playground.own_code.options import Options
+from playground.own_code.programs.setup import words_of
 from playground.systems.maelstrom.dry_run import mentions
 from playground.systems.maelstrom.recognition import recognise, without_comments
 from playground.systems.program.start_line import StartLine, start_line
@@ -66,6 +68,8 @@ def _candidates(folder: Path) -> str:
 def _kind_of(line: str, is_node: bool) -> Kind:
     if kind := recognise(line):
         return kind
+    if line.startswith(("env ", "nohup ")) and (is_node or recognise(shlex.join(words_of(line)))):
+        return "other-program"  # Only plain programs get their variables inside the simulation.
     files = _files_in_another_language(line)
     if files is None:
         return "programs"

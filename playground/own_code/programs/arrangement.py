@@ -41,8 +41,9 @@ def observe_programs(setup: Setup) -> tuple[Plan, ProgramObservations]:
         raise BadInput(f"{brief(setup.client)} must define get(key) and put(key, value), and then come to its end")
     plan = with_leader(as_cluster(_if_started(plan, run), run.seen), run.seen)
     setup, nodes = plan.setup, {*plan.setup.program_nodes()}
-    if setup.one_host and setup.warm_up and nodes - {*setup.peers} and not (setup.writes and run.seen.prompts):
-        run = DryRun(setup)  # The other programs now start when the servers are ready.
+    has_latecomers = nodes - {*setup.peers} or setup.has_input
+    if setup.one_host and setup.warm_up and has_latecomers and not (setup.writes and run.seen.prompts):
+        run = DryRun(setup)  # The other programs and the typing now start when the servers are ready.
     if setup.writes:
         plan = with_writes(plan, run.seen)
         run = DryRun(plan.setup)

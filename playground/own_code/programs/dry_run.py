@@ -107,7 +107,7 @@ class DryRun:
         """Whether to ask if a cluster works. Its variables tell that sooner than its traffic does."""
         seen = self.seen
         if seen.steps and (elected := seen.first_election) is not None:
-            return seen.now > elected + max(SECOND, elected // 2)
+            return seen.now > max(elected, self._setup.warm_up) + max(SECOND, elected // 2)
         return seen.turns > ENOUGH and seen.now > QUIET + LOOK
 
     def _has_taken_writes(self) -> bool:

@@ -23,11 +23,15 @@ WATCHED = 2_000
 """For so many turns a busy cluster is watched after it has recovered, but for at least one election timeout."""
 LONG_EVERY = 6
 """A broken election or log shows at once, so only one seed in so many needs to wait for a lack of progress."""
+START = 40
+"""A write that starts a process costs about as much as so many turns."""
 ELECTIONS = 4
 """A cluster may need so many times as long to recover as it has needed to start."""
 FIRST_EPHEMERAL = 32_768
 """A datagram to such a port is a reply."""
 MOST_ADDRESSES = 3
+FLOOD = 500
+"""Messages a second. Heartbeats do not make so many, and the dry run may end before the first election."""
 
 
 def as_cluster(plan: Plan, seen: ProgramObservations) -> Plan:
@@ -67,6 +71,9 @@ def with_leader(plan: Plan, seen: ProgramObservations) -> Plan:
         if seen.has_elections and not seen.has_roles and seen.first_talk is not None:
             fact = "the programs seem to elect a leader, but no line says who leads which term"
             advice = r"""print "became leader in term 3", or add --leader 'PATTERN (\d+)'"""
+            if (messages := sum(life.heard.total() for _, life in seen.lives)) * SECOND > FLOOD * seen.now:
+                fact = f"without faults, {messages:,} messages in {seen.now / SECOND:.1f} s have brought no leader"
+                advice = "look for messages that answer each other for ever"
             plan = plan.remarking(
                 Remark("no-leader", fact, advice), forbids_a_pass=not setup.client and not setup.states_more
             )
@@ -90,7 +97,8 @@ def with_lasting_progress(plan: Plan, seen: ProgramObservations, has_properties:
     setup = plan.setup
     if setup.is_cluster:
         busy_time = seen.now - (seen.first_talk or 0)
-        lasting = max(setup.pace, min(max(lasting, 2 * setup.warm_up), WATCHED * busy_time // max(1, seen.turns)))
+        turns = seen.turns + START * len(setup.commands) * (seen.now // setup.write_gap)
+        lasting = max(setup.pace, min(max(lasting, 2 * setup.warm_up), WATCHED * busy_time // max(1, turns)))
         if seen.first_election is not None:
             plan = plan.demanding(long_every=LONG_EVERY)
         if (needed := ELECTIONS * setup.warm_up) > LEAST_PATIENCE:  # A program that polls its clock shows no timeouts.

@@ -153,6 +153,11 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
         """All command lines."""
         return *self.programs, *self.servers, *filter(None, [self.client])
 
+    @property
+    def has_input(self) -> bool:
+        """Whether a command line has `< FILE`."""
+        return any(start_line(line).input for line in self.lines)
+
     def in_words(self) -> str:
         """What is tested, for a heading."""
         servers = [f"{self.servers[0]} on each server"] if len(self.servers) == 1 else self.servers
@@ -270,6 +275,7 @@ def scenario_of(setup: Setup, with_faults: bool) -> Scenario:
         "in_turn": setup.in_turn,
         "typed": [f"{node}: {line}" for node, line in setup.typed],
         "writers": [*writers],
+        "typing_start": write_duration(setup.warm_up),
         "write_gap": write_duration(setup.write_gap),
         "env": setup.env,
         "start": write_duration(setup.start),
@@ -425,7 +431,8 @@ def _system(word: str) -> str:
     return known[word.lower()]
 
 
-def _words(line: str) -> list[str]:
+def words_of(line: str) -> list[str]:
+    """The script of a command line, and its arguments. Raises BadInput."""
     try:
         words = [*start_line(line).words]
     except ValueError as error:
@@ -436,7 +443,7 @@ def _words(line: str) -> list[str]:
 
 
 def _script(line: str) -> str:
-    first, *rest = _words(line)
+    first, *rest = words_of(line)
     if first != "-m":
         return first.partition("::")[0]
     path = rest[0].replace(".", os.sep)

@@ -13,7 +13,6 @@ from playground.io.wording import listed
 from playground.own_code.plan import Choice, Plan
 from playground.own_code.programs.observations import ProgramObservations
 from playground.own_code.programs.setup import is_command
-from playground.systems.program.start_line import start_line
 
 PORT = re.compile(r"(?<![\w.])[0-9]{4,5}(?![\w.])")
 AT_A_PROMPT = "--write 'set {key} {value}'"
@@ -56,10 +55,11 @@ def without_writes(plan: Plan, seen: ProgramObservations) -> Plan:
     """Say how to send writes to a cluster that elects a leader, and gets no request."""
     setup = plan.setup
     has_clients = setup.client or setup.writes or {*seen.programs} - {*setup.peers, *seen.servers} - {*seen.prompts}
-    has_data = setup.promises.get("commit_index") or any(start_line(line).input for line in setup.lines)
+    has_data = setup.promises.get("commit_index") or setup.has_input
     if not setup.is_cluster or seen.first_election is None or has_clients or has_data:
         return plan
     flag = AT_A_PROMPT if seen.prompts else BY_A_COMMAND
+    plan = replace(plan, choices=tuple(choice for choice in plan.choices if choice.topic != "logs"))  # This is why.
     return plan.choosing(Choice("writes", "no client writes", "only elections were tested", flag, narrows=True))
 
 

@@ -98,6 +98,7 @@ class PeerSchedule:
         rounds = random.any(injector.profile.counts) * (1 if self._is_long else 2)
         while (rounds > 0 and not self._is_spent()) or injector.now < self._end:
             rounds -= 1
+            yield from self._wait_for_a_commit(0.5)
             yield from self._linger(self._time(1 / 50, 2 if self._is_long else 1 / 2))
             self._look_at_programs()
             victims = {aim: self._victims(aim) for aim in drawn}
@@ -116,6 +117,7 @@ class PeerSchedule:
                 break
             yield from injector.end(earlier if random.sometimes(0.5) and not _is_crash(aim) else None)
         yield from injector.end()
+        yield from self._wait_for_a_commit(1)  # Logs that have diverged meet only now.
 
     def _round(self, aim: Aim, victims: Names) -> Lines:
         """Begin a fault, and wait until it has lasted long enough."""
@@ -211,6 +213,12 @@ class PeerSchedule:
             return victims if len(ranked) > 2 and self._may_return(victims) and not is_barred else ()
         return () if _is_crash(aim) and is_barred else victims
 
+    def _may_tear(self, victims: Names) -> bool:
+        """Whether a power loss would do more than a kill. Few learners sync, so most runs look for other bugs."""
+        lives = dict(Lives[Life](self._world, self._service).look())
+        is_unsynced = any(lives[node].unsynced for node in victims if node in lives)
+        return is_unsynced and self._is_long and "power-loss" in self._chaos.kinds
+
     def _may_return(self, victims: Names) -> bool:
         return self._may_forget or self._savers.issuperset(victims)
 
@@ -224,6 +232,8 @@ class PeerSchedule:
         match aim.kind:
             case "kill" if len(victims) == 1 and random.sometimes(injector.profile.graceful_runs):
                 yield from shut_down(injector, self._service, victims[0])
+            case "kill" if aim.hits != "leader" and self._may_tear(victims) and random.sometimes(0.5):
+                yield from injector.begin("power-loss", victims)
             case "kill" | "power-loss" | "pause":
                 yield from injector.begin(aim.kind, victims)
             case "isolate" | "halves":  # Clients still reach both sides.
@@ -273,6 +283,17 @@ class PeerSchedule:
     def _linger(self, time: int) -> Lines:
         """Let time pass that no fault depends on."""
         return self._wait_until(lambda: self._is_spent() and self._injector.now >= self._end, time)
+
+    def _wait_for_a_commit(self, chance: float) -> Lines:
+        """Faults that follow each other too closely leave the logs empty."""
+        if getattr(self._settings, "commit_index", "") and self._random.sometimes(chance):
+            before = self._highest_commit()
+            yield from self._wait_until(lambda: self._highest_commit() > before, 4 * self._pace)
+            yield from self._injector.wait(self._time(1 / 50, 1 / 2))
+
+    def _highest_commit(self) -> int:
+        readings = (getattr(self._world.machine(node, self._service), "reading", None) for node in self._servers)
+        return max((reading.commit for reading in readings if reading and reading.commit is not None), default=-1)
 
     def _wait_until(self, holds: Callable[[], bool], limit: int) -> Lines:
         yield from self._injector.wait_until(holds, limit, max(MS, self._pace // 50))

@@ -80,6 +80,7 @@ class Launch(NamedTuple):
     typed: tuple[str, ...] = ()
     """The templates of the lines that are typed after that."""
     is_writer: bool = False
+    typing_start: int = 0
     write_gap: int = 0
     after: tuple[str, ...] = ()
     """The nodes before this one in the setting `in_turn`."""

@@ -119,6 +119,7 @@ def situated(launch: Launch, service: ServiceSpec, spec: Spec, seed: str) -> Lau
         one_host=settings.one_host,
         typed=tuple(each.partition(":")[2].lstrip(" ") for each in settings.typed if _alias(each)[0] == launch.node),
         is_writer=launch.node in settings.writers,
+        typing_start=settings.typing_start,
         write_gap=settings.write_gap,
         after=settings.in_turn[: settings.in_turn.index(launch.node)] if launch.node in settings.in_turn else (),
         ports_of_clients=_ports_of_clients(spec, ports),

@@ -31,6 +31,9 @@ class Keyboard:
     def has_more(self) -> bool:
         return bool(self._file or self._templates)
 
+    def pause(self, now: int) -> int:
+        return max(self._launch.write_gap, self._launch.typing_start - now)
+
     def next_line(self, now: int) -> bytes:
         if self._file:
             return self._file.popleft()

@@ -222,7 +222,7 @@ class ProgramMachine(WallClock):
             self._type()
         elif self._keyboard.has_more:
             self._set(INTERRUPT, None)
-            self._set(TYPE, self._now + self._launch.write_gap)
+            self._set(TYPE, self._now + self._keyboard.pause(self._wall - EPOCH))
 
     def _type(self) -> None:
         self.activity.writes += not self._keyboard.is_in_file

@@ -72,6 +72,8 @@ class ServerSettings(PromiseSettings, frozen=True):
     """Lines that are typed again and again at a node's prompt, as in `n1: set {key} {value}`."""
     writers: tuple[str, ...] = ()
     """Clients whose programs are run again and again, with a new `{key}` and `{value}`, and may fail."""
+    typing_start: Microseconds = 0
+    """Before this time of the run, only a program that has not used the network gets lines typed."""
     write_gap: Microseconds = 200_000
     """The pause before each line that is typed, and between two runs of a writer."""
     runtime_edition: int = editions.LATEST_RUNTIME
@@ -106,7 +108,7 @@ RANGES = {
     "long_every": Range(1, 1_000),
     "write_gap": Range(1_000, TIME.most),
     "compute_limit": Range(100_000, 3_600_000_000),
-    **dict.fromkeys(("start", "restart", "run_time", "patience", "lasting"), Range(0, TIME.most)),
+    **dict.fromkeys(("start", "typing_start", "restart", "run_time", "patience", "lasting"), Range(0, TIME.most)),
 }
 
 

@@ -17,6 +17,7 @@ from playground.own_code.failed_run import failure_of
 from playground.own_code.options import Options
 from playground.own_code.preparation import prepare
 from playground.own_code.programs.transcript import Transcript
+from playground.own_code.sources import kind_of
 from playground.runs.run import Run
 from playground.runs.scenario import read_scenario
 from playground.systems.program import curl
@@ -262,3 +263,18 @@ def test_a_leader_that_steps_down_must_get_a_successor():
     Path("elect.py").write_text(source)
     failure = failure_of(electors("", "wait 8s\nhold * -> *\nwait 8s\nrelease * -> *\nwait 1s"), 1)
     assert "no program has become leader since" in failure.check.findings[0].sentence
+
+
+def test_a_node_behind_env_stays_a_node():
+    line = "env A=1 python store.py"
+    assert kind_of(Options(programs=(line,))) == "programs"
+    assert kind_of(Options(programs=(line,), workload="echo")) == "other-program"
+
+
+@pytest.mark.slow
+def test_typed_lines_are_compared_and_a_failure_opens_with_what_is_simulated(command):
+    Path("lines").write_text("apple\npear\n")
+    Path("prompt_node.py").write_text("import grpc\n" + Path("prompt_node.py").read_text())
+    code, report = command(*(f"{line} < lines" for line in PROMPTS), "--applied", r"applied (\d+): (.*)")
+    opening, _, failure = report.partition("✗")
+    assert (code, "gRPC is simulated" in opening, "apple from 1" in failure) == (1, True, True), report
