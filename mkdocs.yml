@@ -115,6 +115,7 @@ nav:
       - reference/checks.md
       - reference/protocols.md
       - reference/compared.md
+      - reference/nodes.md
       - reference/programs.md
       - reference/variables.md
       - reference/grpc.md

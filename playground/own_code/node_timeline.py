@@ -19,6 +19,7 @@ from playground.session.session import replay
 from playground.systems.maelstrom.rules.declared import ASSERTIONS
 from playground.systems.maelstrom.search.values import Writer
 from playground.systems.maelstrom.server import NO_CRASH, PROTOCOL
+from playground.systems.maelstrom.specs import settings_of
 
 MOST_REQUESTS = 8
 MOST_BETWEEN = 6
@@ -45,6 +46,8 @@ def timeline_rows(failure: FailedRun) -> Iterator[Row]:
         turns = _turns_of(failure)
         some = f", the last {MOST_REQUESTS} of {len(proof)}" if len(proof) > MOST_REQUESTS else ""
         heading = f"The requests and replies that contradict each other{some}:"
+        if settings_of(run.spec).workload.endswith("counter"):  # A sum cannot tell which add is missing.
+            heading = "The wrong read, and the last of the adds that it must count:"
         lines = {line for operation in proof[-MOST_REQUESTS:] for line in _of_request(operation, turns)}
     elif check.name in (NO_CRASH, PROTOCOL, ASSERTIONS) and finding.nodes and finding.at is not None:
         heading = f"The last that {finding.nodes[0]} got and logged:"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from textwrap import wrap
 from typing import Any
 
 from algorithms.machine import counted
@@ -27,6 +28,8 @@ from playground.serving.remedies import remedy_for
 from playground.session.own_code import RUN_PROGRAMS
 from playground.session.plugin.catalogue import PROGRAM
 
+WIDTH = 100
+"""Of a trace."""
 LONGEST_PASS = 8
 """Lines, with the opening. A pass has little to teach, and a long one hides what was not tried."""
 SIGNS = {"still-fails": ("", "failure"), "gone": ("✓ ", "success"), "unknown": ("? ", "fault")}
@@ -102,8 +105,9 @@ def _step_rows(examination: Examination, trace: Counterexample, questions: list[
     more = "" if lines == trace.unfolded else " (-v shows every step)"
     yield Row(f"✗ {visible(examination.experiment.name)} fails {trace.check}, in {size}{more}", "failure")
     yield from map(Row, lines)
-    if trace.told.needs:
-        yield Row(f"  {visible(trace.told.needs)}", "fault")
+    yield from (
+        Row(f"  {line}", "fault") for line in wrap(visible(trace.told.needs), WIDTH - 2, break_on_hyphens=False)
+    )
     yield from questions
     if trace.is_hurried:
         advice = examination.limits.more_time

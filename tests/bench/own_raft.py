@@ -17,11 +17,11 @@ from time import process_time
 
 from figures import Figure
 
-sys.path.append(str(Path(__file__).parents[1]))
-from helpers import own_bugs
-
 from playground.own_code.preparation import prepare_scenario
 from playground.search.own_nodes import Searched, search_node
+
+sys.path.append(str(Path(__file__).parents[1]))  # Not earlier, or tests/playground could hide the package.
+from helpers import own_bugs
 
 CORRECT = Path(__file__).with_name("scripts") / "mini_raft.py"
 

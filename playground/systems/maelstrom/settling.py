@@ -219,7 +219,7 @@ class Settling:
         clients, nodes, asked = self._session.spec.clients, self._nodes, dict[int, str]()
         operations = self._ledger.history.operations
         if self._ledger.settings.waits_for_lock:
-            operations = [operation for operation in operations if operation.ended is not None]
+            operations = tuple(operation for operation in operations if operation.ended is not None)
         for client, granter in possible_holders(operations).items():
             node = nodes[((nodes.index(granter) if granter in nodes else clients.index(client)) + attempt) % len(nodes)]
             asked[self._send("rpc", node, ("release",), client)] = node

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -13,6 +14,14 @@ from playground.own_code.preparation import prepare_scenario
 from playground.runs.measuring import run_scenario
 from playground.search.own_nodes import search_node
 from playground.session.session import replay
+from playground.systems.maelstrom.search.aftermath import Aftermath
+from playground.systems.maelstrom.search.clients import WRITE, Request
+from playground.systems.maelstrom.search.cluster import Broken, Cluster
+from playground.systems.maelstrom.search.guests import BareGuest, SharedCode
+from playground.systems.maelstrom.search.narrator import Narrator
+from playground.systems.maelstrom.search.plan import Setting
+from playground.systems.maelstrom.search.searching import plan_for
+from playground.systems.maelstrom.search.story import Story
 
 COUNTER = """
 from playground import Node
@@ -200,3 +209,17 @@ def test_a_full_simulation_shows_the_replies_that_contradict_each_other_and_noth
     assert first.split()[-1] == second.split()[-1]
     assert rows[-1] == second
     assert sum(" asks " in row for row in rows) == 2
+
+
+def test_a_long_trace_leaves_out_the_steps_that_do_not_lead_to_the_failure():
+    plan, narrator = plan_for(scenario("unique-ids", IMPATIENT), (), "pause", ()), Narrator({}, shows_keys=False)
+    guest = partial(BareGuest, SharedCode("node.py", IMPATIENT))
+    cluster = Cluster(plan, Setting(("n0", "n1", "n2"), "{}", 1), guest, narrator.observe)
+    cluster.start()
+    for node in ("n0", *["n1", "n2"] * 15):
+        cluster.ask(node, Request(WRITE, 0, 0))
+    with pytest.raises(Broken) as raised:
+        cluster.fire("n0", "late")
+    story = Story(cluster, narrator, raised.value, Aftermath(cluster, narrator, raised.value), None)
+    assert [line.split()[0] for line in story.lines(folds=True)[:3]] == ["1", "2-31", "32"]
+    assert len(story.lines(folds=False)) > 32
