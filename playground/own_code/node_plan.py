@@ -25,7 +25,9 @@ STATED_BY = {
 """What full simulations vary, unless `--with` has one of these keys."""
 OF_THE_LOAD = ("concurrency", "rate", "messages_per_operation", "median_latency", "max_latency")
 """The keys that set the load, and the goals that depend on it."""
-CLIENTS_PER_SERVER, MOST_CLIENTS, RATE_IN_REAL_TIME = 3, 15, 100
+CLIENTS_PER_SERVER, MOST_CLIENTS = 3, 15
+USUAL_RATE, RATES = 60, {"broadcast": 30, "g-set": 30}
+"""Requests a second in real time. A read of a set grows with every write, so those get fewer."""
 EASIER_VARIANTS = {
     "g-counter": ("the counter only grows", "--workload pn-counter"),
     "txn-rw-register": ("transactions need only be read committed", "--with consistency=serializable"),
@@ -48,7 +50,7 @@ def plan_node(stated: Mapping[str, str], syntax: NodeSyntax, seen: NodeObservati
         reason, what = "no schedule search can make requests overlap in real time", "each server gets several clients"
         clients = min(CLIENTS_PER_SERVER * seen.servers, max(MOST_CLIENTS, seen.servers))
         choice = Choice("load", reason, what, f"--with concurrency={seen.servers}")
-        plan = plan.choosing(choice, concurrency=str(clients), rate=str(RATE_IN_REAL_TIME))
+        plan = plan.choosing(choice, concurrency=str(clients), rate=str(RATES.get(seen.workload, USUAL_RATE)))
     return plan if "faults" in stated else _with_faults(plan, stated, seen, seen.saves or syntax.saves)
 
 

@@ -12,6 +12,7 @@ from time import monotonic
 from playground.io.deadline import check_time
 from playground.io.processes import processes
 from playground.own_code.failed_run import FailedRun, failure_of
+from playground.own_code.severity import distinct_causes
 from playground.runs.scenario import Scenario
 from playground.search.sweeps.batch import SeedResult, pack, run_batch, version
 from playground.search.sweeps.sweep import PULSE, WORKERS_DIED
@@ -41,5 +42,5 @@ def in_rounds(scenario: Scenario, seeds: Sequence[int], jobs: int, end: float) -
 def _play(scenario: Scenario, packed: bytes, seed: int) -> Played:
     """This process remembers what the programs wrote, so playing the seed again needs neither them nor real time."""
     (result,) = run_batch(packed, range(seed, seed + 1), version())
-    causes = result.details.causes if result.verdict == "fail" else ()
+    causes = distinct_causes(result.details.causes) if result.verdict == "fail" else ()
     return result, {cause: failure_of(scenario, seed, cause) for cause in causes}

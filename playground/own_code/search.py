@@ -190,7 +190,8 @@ class Examination:
 
     def _sweep(self) -> None:
         limits, progress, sweep = self.limits, self._progress, self.sweep
-        self._doing, end = "", self._end(limits.sweep_time)
+        is_real_time, end = self.experiment.is_in_real_time, self._end(limits.sweep_time)
+        self._doing = "Waiting for the first runs, which take real time" if is_real_time else ""
 
         def goes_on() -> bool:
             progress.done, progress.failed = sweep.tried, sum(group.runs for group in sweep.outcomes.groups.values())
@@ -207,7 +208,6 @@ class Examination:
             tell(LOOKING if looks_on else f"{fails} after {span(progress.elapsed)}. Shrinking it...")
             self._doing = "" if looks_on else "Shrinking"
 
-        is_real_time = self.experiment.is_in_real_time
         jobs = limits.real_time_jobs if is_real_time else limits.jobs
         sweep.run(limits.seeds, jobs, limits.shrink_time, goes_on, on_failure, end)
 

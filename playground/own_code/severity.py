@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from enum import IntEnum
 
 from playground.checks.verdict import CheckResult
 from playground.io.run_limits import OVER_LIMIT
 from playground.own_code.failed_run import FailedRun
 from playground.runs.results.run_result import LIVENESS, RunResult
-from playground.search.causes import is_minor
+from playground.search.causes import CONSEQUENCES, is_minor
 from playground.session.own_code import is_hosted
 from playground.systems.program.no_crash import NO_CRASH
 
@@ -28,6 +29,12 @@ def is_outage(check: CheckResult) -> bool:
     """A failed `assert` is the user's own check of data. An endless loop would take seconds in every further run."""
     is_final = any(finding.exception in (AssertionError.__name__, *OVER_LIMIT) for finding in check.findings[:1])
     return check.name.rpartition(":")[2] in (NO_CRASH, *STALLS) and not is_final
+
+
+def distinct_causes(causes: Sequence[str]) -> list[str]:
+    """A run's most telling cause, and those that it cannot explain. What never happens may well follow from a crash."""
+    consequences = (*CONSEQUENCES, *STALLS, "at-least-once")
+    return [*causes[:1], *(cause for cause in causes[1:] if cause.partition(":")[0] not in consequences)]
 
 
 def has_crash(result: RunResult) -> bool:

@@ -21,11 +21,11 @@ from playground.io.wording import listed
 from playground.own_code.failed_run import TIME_LIMIT, FailedRun, failure_of, shrunk, without_drawn_settings
 from playground.own_code.options import SHRINK_TIME
 from playground.own_code.real_time import in_rounds
-from playground.own_code.severity import Severity, severity_of
+from playground.own_code.severity import Severity, distinct_causes, severity_of
 from playground.runs.chaos.profiles import PEERS
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
-from playground.search.causes import CONSEQUENCES, new_causes
+from playground.search.causes import new_causes
 from playground.search.sweeps.batch import SeedResult
 from playground.search.sweeps.outcomes import Outcomes
 from playground.search.sweeps.sweep import WORKERS_DIED, Sweep
@@ -165,9 +165,7 @@ class SeedSweep:
     def _examine(self, result: SeedResult, seconds: float, on_failure: OnFailure) -> None:
         """Examine the seed's most telling cause. If the search goes on past it, the same run may have a worse one."""
         first = self.outcomes.cause(result)
-        causes = new_causes(result.details.causes, self._known)
-        worse = (cause for cause in causes if cause.partition(":")[0] not in (*DEADLINES, *CONSEQUENCES))
-        for cause in (first, *worse) if first else ():
+        for cause in distinct_causes(new_causes(result.details.causes, self._known) or [first]) if first else ():
             if cause not in self._examined:
                 self._examine_cause(result, cause, seconds, on_failure)
             if self._keeps_going or self._has_found_enough or cause not in self._examined:

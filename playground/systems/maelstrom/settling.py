@@ -37,7 +37,7 @@ if TYPE_CHECKING:
     from playground.session.plugin.running import Running
     from playground.session.spec import Spec
 
-ROUND = 250_000
+ROUND, LONGEST_ROUND = 250_000, 1_000_000
 """Between two rounds of requests, microseconds."""
 GRACE = 2_000_000
 """How long the workload's last requests are waited for (us), unless a share of all requests must succeed."""
@@ -263,13 +263,15 @@ class Settling:
             yield f"{listed(awaited)} had not answered" if has_succeeded else missing
 
     def _converge(self) -> Iterator[str]:
-        missing = "some server had not answered a read"
+        missing, pause = "some server had not answered a read", ROUND
         while True:
             if len((yield from self._ask("rpc", self._nodes, ("read",), missing))) == len(self._nodes):
                 if consistency(self._ledger.settings, self._ledger.history.operations).verdict != "fail":
                     break
                 missing = "the reads were still wrong"
-            yield from self._wait(ROUND, missing)
+            yield from self._wait(pause, missing)
+            if self._ledger.settings.mode == "real-time":  # Each check of the history holds the programs up.
+                pause = min(2 * pause, LONGEST_ROUND)
 
     def _read_once(self) -> Iterator[str]:
         for node in self._nodes:
