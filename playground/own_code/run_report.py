@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-import os
 import re
-import sysconfig
 from collections.abc import Iterator, Sequence
 from functools import reduce
-from itertools import groupby
+from itertools import compress, groupby
 from typing import NamedTuple
 
 from algorithms.machine import counted
@@ -16,7 +14,6 @@ from playground.checks.evidence import Evidence
 from playground.checks.verdict import LINEARIZABLE
 from playground.io.amounts import duration
 from playground.io.escaping import brief, visible
-from playground.io.release import PACKAGES
 from playground.io.wording import listed
 from playground.own_code.failed_run import FailedRun, Fault
 from playground.own_code.programs.setup import LOSSES
@@ -25,6 +22,7 @@ from playground.own_code.programs.transcript import Printed
 from playground.own_code.sweep import SeedSweep, has_deadline
 from playground.session.plugin.catalogue import PROGRAM
 from playground.session.recording import Intervention
+from playground.systems.program.tracebacks import outside_libraries
 from playground.systems.variables.safety import OF_LOGS
 
 BEFORE, AFTER = 3, 2
@@ -34,10 +32,8 @@ MOST_CRASHES = 3
 MOST_SWITCHES = 3
 LONGEST_TRACEBACK = 40
 LONGEST_LINE = 200
-FRAME = re.compile(r'[ |]+File "(.+)", line [0-9]+, in ')
 ACCESS_LINE = re.compile(r'[A-Z]+ \S+ HTTP/1\.[01]\S*" [1-4][0-9][0-9]\b')
 """What web servers log for each request. The trace shows the requests that matter."""
-LIBRARIES = (sysconfig.get_path("stdlib"), os.path.join(PACKAGES, "playground", ""))
 
 
 class Row(NamedTuple):
@@ -211,16 +207,14 @@ def _claims(moments: list[Moment], failure: FailedRun) -> set[int]:
 
 def _moments(failure: FailedRun) -> list[Moment]:
     """Output, faults and the violation by time. A fault or a violation comes after the output of its instant."""
-    lines = _without_library_frames(_with_few_switches(failure))
+    printed = _with_few_switches(failure)
+    lines = compress(printed, outside_libraries(line.text for line in printed))
     moments = [Moment(line.at, line.node, line.text) for line in lines if not ACCESS_LINE.search(line.text)]
     commands = (command for fault in failure.faults for command in fault if command is not None)
     moments += (Moment(command.at, "fault", _short(command, failure), "fault") for command in commands)
     for finding in failure.check.violations[:1]:
-        at = (
-            max((moment.at for moment in (*moments, *failure.happenings)), default=0)
-            if finding.at is None
-            else finding.at
-        )
+        times = [0, *(moment.at for moment in moments), *(last.at for last in failure.happenings[-1:])]
+        at = max(times) if finding.at is None else finding.at
         moments.append(Moment(at, "✗", finding.sentence, "failure"))
     return sorted((moment for moment in moments if failure.has_led_to_it(moment.at)), key=lambda moment: moment.at)
 
@@ -230,18 +224,6 @@ def _with_few_switches(failure: FailedRun) -> list[Printed]:
     switches, at = failure.background.switches, next((finding.at for finding in failure.check.violations), None)
     last = [line for line in failure.lines if line.text in switches and (at is None or line.at <= at)][-MOST_SWITCHES:]
     return [line for line in failure.lines if line.text not in switches or line in last]
-
-
-def _without_library_frames(lines: list[Printed]) -> Iterator[Printed]:
-    """The lines without the frames of libraries in tracebacks, among which the user's own would drown."""
-    is_hidden = False
-    for line in lines:
-        if frame := FRAME.match(line.text):
-            is_hidden = frame[1].startswith(("<", *LIBRARIES)) or "-packages" in frame[1]
-        elif not line.text.startswith("    "):
-            is_hidden = False
-        if not is_hidden:
-            yield line
 
 
 def _mentions(moments: list[Moment]) -> set[int]:
