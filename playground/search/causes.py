@@ -15,7 +15,7 @@ from playground.session.plugin.catalogue import PROGRAM
 CONSEQUENCES = (LIVENESS, STEPS)
 """These checks often fail only because another one has."""
 
-OF_RAFT = ("one-leader", "one-vote", "same-commits", "commits-stay", "complete-leader")
+OF_CONSENSUS = ("one-leader", "one-vote", "same-commits", "commits-stay", "complete-leader")
 
 
 def particulars(check: CheckResult) -> str:
@@ -40,7 +40,7 @@ def failed_checks(checks: Iterable[CheckResult]) -> list[CheckResult]:
 
     def rank(check: CheckResult) -> tuple[bool, bool, bool, int]:
         is_of_programs = check.service == PROGRAM
-        is_root = check.name.endswith("no-crash") or (is_of_programs and check.name.endswith(OF_RAFT))
+        is_root = check.name.endswith("no-crash") or (is_of_programs and check.name.endswith(OF_CONSENSUS))
         at = check.findings[0].at if is_root and is_of_programs and check.findings else None
         return is_minor(check), not is_root, not is_of_programs, at or 0
 

@@ -112,7 +112,7 @@ class DryRun:
 
     def _has_taken_writes(self) -> bool:
         """Whether several were sent, and committed if that can be seen. The first entry may be the leader's own."""
-        commits = {step.reading.commit for step in self.seen.raft_steps} - {None}
+        commits = {step.reading.commit for step in self.seen.consensus_steps} - {None}
         return sum(life.writes for _, life in self.seen.lives) > STEADY and (not commits or len(commits) > 2)
 
     def _look(self) -> None:
@@ -170,7 +170,7 @@ class DryRun:
             claims = (text for _, life in self.seen.lives for text in life.claiming_lines)
             first = next(claims, None)
             self.seen.leader = next((Proposal(pattern, line) for line in self.seen.lines if line.text == first), None)
-        elif not any(step.is_elected for step in self.seen.raft_steps):
+        elif not any(step.is_elected for step in self.seen.consensus_steps):
             self.seen.leader = leader_pattern(self.seen.lines)
 
     def meets_at_localhost(self) -> bool:

@@ -53,20 +53,21 @@ class ProgramObservations:
     """Each change of a program's variables."""
 
     @property
-    def raft_steps(self) -> list[Step]:
+    def consensus_steps(self) -> list[Step]:
+        """The steps of the programs that have Raft's variables."""
         return [step for step in self.steps if step.reading.meanings and step.node in self.programs]
 
     @property
     def has_roles(self) -> bool:
         """Whether the variables say who leads, so that the output need not."""
-        return any(step.reading.role for step in self.raft_steps)
+        return any(step.reading.role for step in self.consensus_steps)
 
     @property
     def first_election(self) -> int | None:
         """When a program has first become leader."""
         if self.leader:
             return self.leader.example.at
-        return next((step.at for step in self.raft_steps if step.reading.leads), None)
+        return next((step.at for step in self.consensus_steps if step.reading.leads), None)
 
     @property
     def listeners(self) -> set[str]:

@@ -284,7 +284,9 @@ def scenario_of(setup: Setup, with_faults: bool) -> Scenario:
         **setup.promises,
     }
     # Raft's checks exist only once the dry run has found its variables.
-    absent = () if setup.promises.get("commit_index") else (*OF_LOGS, *[ONE_VOTE] * (not setup.promises.get("raft")))
+    absent = (
+        () if setup.promises.get("commit_index") else (*OF_LOGS, *[ONE_VOTE] * (not setup.promises.get("consensus")))
+    )
     allowed = (
         *(check for check in setup.allow if check not in absent),
         *(LOSSES if setup.lossy else ()),

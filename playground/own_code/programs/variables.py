@@ -34,27 +34,29 @@ def with_variables(plan: Plan, seen: ProgramObservations) -> Plan:
                 f"no single object, module or global dict{where} has {what}; name it and them, as in {EXAMPLE}"
             )
         return plan
-    plan, steps = plan.demanding(variables=name), seen.raft_steps
-    is_raft = plan.setup.is_cluster and len({step.node for step in steps}) > 1
-    if not is_raft and not promises.get("rules"):
+    plan, steps = plan.demanding(variables=name), seen.consensus_steps
+    has_consensus = plan.setup.is_cluster and len({step.node for step in steps}) > 1
+    if not has_consensus and not promises.get("rules"):
         return plan
     reading = (steps or seen.steps)[-1].reading
     meanings = [APPLIED if meaning == COMMIT and COMMIT not in reading.meanings else meaning for meaning in ESSENTIAL]
     names = [reading.meanings[meaning] for meaning in meanings if meaning in reading.meanings] or [*reading.variables()]
     what = f"we read {brief(listed(names), 200)} in {reading.holder}"
-    reason = "the servers have Raft's variables" if is_raft else "the rules name variables"
+    reason = "the servers have Raft's variables" if has_consensus else "the rules name variables"
     checks, flag = ("one-leader", "always", *GUARANTEES), f"{FLAG}, or --variables {NOWHERE}"
     plan = plan.choosing(
         Choice("variables", reason, what, flag, is_announced=True, suspect_in="no-fault", checks=checks)
     )
-    return _checking_raft(plan, seen) if is_raft else plan
+    return _checking_consensus(plan, seen) if has_consensus else plan
 
 
-def _checking_raft(plan: Plan, seen: ProgramObservations) -> Plan:
-    steps = seen.raft_steps
+def _checking_consensus(plan: Plan, seen: ProgramObservations) -> Plan:
+    steps = seen.consensus_steps
     if doubt := _doubt_about_terms(seen):
-        return plan.choosing(Choice("raft", doubt, "Raft's guarantees are not checked on them", FLAG, narrows=True))
-    plan = plan.demanding(raft=True)
+        return plan.choosing(
+            Choice("consensus", doubt, "Raft's guarantees are not checked on them", FLAG, narrows=True)
+        )
+    plan = plan.demanding(consensus=True)
     if seen.has_roles and seen.first_election is None and seen.first_talk is not None:
         return plan.remarking(UNELECTED, forbids_a_pass=seen.first_success is None)
     if not seen.has_roles and seen.leader is None:
@@ -75,11 +77,11 @@ def _checking_raft(plan: Plan, seen: ProgramObservations) -> Plan:
 
 
 def _doubt_about_terms(seen: ProgramObservations) -> str:
-    elected = [step for step in seen.raft_steps if step.is_elected]
-    if elected and len({step.reading.term for step in seen.raft_steps}) == 1:
+    elected = [step for step in seen.consensus_steps if step.is_elected]
+    if elected and len({step.reading.term for step in seen.consensus_steps}) == 1:
         return "a server leads although the term in the variables never changes"
     links = {frozenset((node, source)) for node, life in seen.lives for source in life.heard}
-    servers = {step.node for step in seen.raft_steps}
+    servers = {step.node for step in seen.consensus_steps}
     for one, other in combinations({step.node for step in elected}, 2):
         groups = [{peer for peer in servers if {leader, peer} in links} | {leader} for leader in (one, other)]
         if groups[0].isdisjoint(groups[1]) and min(map(len, groups)) > 1:

@@ -15,7 +15,10 @@ BASE, VOTES, NEXT, MATCH = "snapshot index", "votes", "next index", "match index
 NAMES = {
     TERM: ("currentterm", "term", "curterm", "currterm", "termnumber", "termnum", "termid", "electionterm"),
     ROLE: ("role", "currentrole", "state", "currentstate", "status", "type", "mode", "isleader", "leading", "leader"),
-    VOTE: ("votedfor", "votefor", "votedforid", "votedfornode", "votedid", "votedto", "vote", "voted", "hasvoted"),
+    VOTE: (
+        "votedfor", "votefor", "votedforid", "votedfornode", "votedid", "votednode", "votedcandidate", "votedto",
+        "lastvote", "vote", "voted", "hasvoted",
+    ),
     LOG: ("log", "logs", "logentries", "entries", "logtable", "loglist"),
     COMMIT: (
         "commitindex", "commitidx", "commitlength", "commitlen", "committedindex", "commitedindex", "lastcommitindex",

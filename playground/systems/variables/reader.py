@@ -93,13 +93,15 @@ class Reader:
         self.others: dict[str, Path] = {}
         self._paths: dict[str, Path] = {}
         """Both together, by their dotted names."""
+        self._unset: list[tuple[str, Path]] = []
+        """Variables with the right name for a missing meaning, whose values do not fit yet, as in `role = None`."""
         self._copier, self._log_copier = Copier(as_data), Copier(as_data)
         self._entries: list[int] | None = None
         """The identities of the log's entries when it was last copied."""
 
     def locate(self, holder: object) -> Reader:
         """Look for the variables that are still missing. The nearest of several wins. Returns itself."""
-        ranked, variables = [], dict(_variables(holder))
+        ranked, unset, variables = [], [], dict(_variables(holder))
         # Once the server's term is known, whatever else has a term is a message that it has kept, or a peer's record.
         terms = (path for path in variables if path[1:] and normal(path[-1]) in NAMES[TERM])
         foreign = {path[:-1] for path in terms} - {self.meanings[TERM][:-1]} if TERM in self.meanings else set()
@@ -111,13 +113,19 @@ class Reader:
                 ranked.append((0, len(path), self._hints.meanings[path[-1]], path))
             elif meaning and path[:-1] not in foreign and self._fits(meaning, path[-1], value):
                 ranked.append((len(path), rank, meaning, path))
+            elif meaning and path[:-1] not in foreign:
+                unset.append((meaning, path))
             elif len(path) == 1 and _is_unusual_role(path[0], value):
                 ranked.append((DEEPEST_PATH + 1, 0, ROLE, path))
         for _, _, meaning, path in sorted(ranked):
             self.meanings.setdefault(meaning, path)
+        self._unset = [(meaning, path) for meaning, path in unset if meaning not in self.meanings]
         of_raft = self.meanings.values() if self.is_raft else ()
         self._paths = {".".join(path): path for path in (*of_raft, *self.others.values())}
         return self
+
+    def can_locate_more(self, fields: Mapping[str, Any]) -> bool:
+        return any(self._fits(meaning, path[-1], _at(fields, path)) for meaning, path in self._unset)
 
     def _fits(self, meaning: str, name: str, value: object) -> bool:
         if meaning == ROLE:

@@ -9,7 +9,7 @@ from helpers.programs import failures, played, scenario
 
 from playground.cli.main import _main
 from playground.io.errors import BadInput
-from playground.search.causes import OF_RAFT
+from playground.search.causes import OF_CONSENSUS
 
 TESTS = Path(__file__).parents[2]
 WRITE = ("--write", "put.py {key} {value}")
@@ -46,7 +46,9 @@ def generate_stubs():
 def test_reading_changes_no_digest():
     servers = "one_host = true\non = ['n1: threads.py 0', 'n2: threads.py 1', 'n3: threads.py 2']\n"
     steps = "at 1s restart n1\nwait 1s"
-    plain, read = (played(scenario(steps=steps, settings=servers + more, nodes=3))[0] for more in ("", "raft = true"))
+    plain, read = (
+        played(scenario(steps=steps, settings=servers + more, nodes=3))[0] for more in ("", "consensus = true")
+    )
     assert plain.digest == read.digest
     assert [check.saw_nothing for check in read.checks if check.name == "one-vote"] == [False]
 
@@ -215,5 +217,5 @@ BUGS = {
 def test_a_classic_bug_is_found_in_a_raft_that_prints_nothing(command, bug):
     plant("raft.py", *BUGS[bug])
     code, report = command("raft.py", *WRITE, seeds=100)
-    assert (code, any(f"breaks {check}" in report for check in OF_RAFT)) == (1, True), report
+    assert (code, any(f"breaks {check}" in report for check in OF_CONSENSUS)) == (1, True), report
     assert _main(["run", "raft-failure.toml"]) == 1

@@ -54,7 +54,7 @@ def test_a_raft_is_drawn_from_its_variables(tmp_path, monkeypatch):
         "import sys, time\nrole = 'leader' if sys.argv[1] == '9' else 'follower'\n"
         "term, log, commit_index = 4, [None, (4, 'x=1'), (4, 'y=2')], 1\ntime.sleep(9)\n"
     )
-    (tmp_path / "two.toml").write_text(f"{SCENARIO}raft = true\ncommit_index = 'position'")
+    (tmp_path / "two.toml").write_text(f"{SCENARIO}consensus = true\ncommit_index = 'position'")
     run = Replay(load("two.toml").spec, 1)
     run.session.run_until(500_000)
     text = paint_board(Board().take(run, Viewpoint(("program",), service="program")), Size(120, 34), Look()).plain()

@@ -26,7 +26,7 @@ def tile(canvas: Canvas, scene: Scene) -> None:
     assert isinstance(servers, ServerSettings), "These are the system's settings."
     clients = ((each, spec.client_settings(each)) for each in scene.moment.aim.clients)
     nodes = [name for name, own in clients if isinstance(own, ClientSettings) and own.program]
-    if servers.raft and isinstance(state := scene.state, ProgramState):
+    if servers.consensus and isinstance(state := scene.state, ProgramState):
         draw_cluster(canvas, scene, scene.lately(canvas, lambda: cluster_of(scene, state, nodes)))
     elif servers.program or servers.on:
         _with_servers(canvas, scene, nodes)

@@ -183,7 +183,7 @@ class PromiseChecker:
     def _take_step(self, step: Step) -> None:
         if self._rules is not None:
             self._rules.take(step)
-        if self._settings.raft and step.node in self._peers:
+        if self._settings.consensus and step.node in self._peers:
             self._raft.take(step)
             if sentence := self._elections.take(step, self._faults.are_over):
                 cause = "None of them got a leader. See that a candidate resets its election timer"

@@ -63,10 +63,10 @@ class PromiseSettings(Record, frozen=True, kw_only=True):
     """How long programs may take to recover. By default a little more than the longest timeout of their clients."""
     variables: str = ""
     """Where the servers' variables are, as `--variables` takes it. `auto` looks for them, and `none` does not."""
-    raft: bool = False
-    """Whether leaders and votes are checked on those variables."""
+    consensus: bool = False
+    """Whether Raft's leaders and votes are checked on those variables."""
     commit_index: Counting = ""
-    """With `raft`, checks the logs too: it is the `position` of the last committed entry in the list, or a `length`."""
+    """With `consensus`, checks the logs too: it is the `position` of the last committed entry in the list, or a `length`."""
     rules: str = ""
     """A Python file with `@always` rules about the variables. Quote it as in a shell if its path has spaces."""
     applied: str = ""
@@ -74,11 +74,11 @@ class PromiseSettings(Record, frozen=True, kw_only=True):
 
     @property
     def raft_checks(self) -> tuple[str, ...]:
-        return (ONE_VOTE, *OF_LOGS * bool(self.commit_index)) if self.raft else ()
+        return (ONE_VOTE, *OF_LOGS * bool(self.commit_index)) if self.consensus else ()
 
     @property
     def requested_checks(self) -> tuple[str, ...]:
-        """Those of `ON_REQUEST` that these settings ask for."""
+        """The checks of `ON_REQUEST` that these settings ask for."""
         return *[SAME_APPLIED] * bool(self.applied), *self.raft_checks
 
     @property
@@ -88,7 +88,7 @@ class PromiseSettings(Record, frozen=True, kw_only=True):
     @property
     def holder(self) -> str:
         """As in `Launch`."""
-        return "" if self.variables == NOWHERE else self.variables or (AUTO if self.raft or self.rules else "")
+        return "" if self.variables == NOWHERE else self.variables or (AUTO if self.consensus or self.rules else "")
 
     def is_long(self, seed: int | str) -> bool:
         return not str(seed).isdecimal() or (int(seed) - 1) % self.long_every == 0

@@ -47,7 +47,7 @@ class Steps:
 
 
 class RaftChecks:
-    """The checks that the settings `raft` and `commit_index` switch on. Leaders are compared in `leaders`."""
+    """The checks that the settings `consensus` and `commit_index` switch on. Leaders are compared in `leaders`."""
 
     def __init__(self, findings: Findings, settings: PromiseSettings) -> None:
         self._findings, self._has_logs = findings, bool(settings.commit_index)
@@ -55,9 +55,9 @@ class RaftChecks:
         self.names = settings.raft_checks
 
     def take(self, step: Step) -> None:
-        for check, finding in (*self._votes.take(step), *(self._logs.take(step) if self._has_logs else ())):
-            if check == ONE_VOTE or not any(map(self._findings.count, OF_LOGS)):  # The first one causes the others.
-                self._findings.add(check, finding.sentence, finding.nodes, leads=finding.leads)
+        are_sound = self._has_logs and not any(map(self._findings.count, OF_LOGS))  # One violation causes many more.
+        for check, finding in (*self._votes.take(step), *(self._logs.take(step) if are_sound else ())):
+            self._findings.add(check, finding.sentence, finding.nodes, leads=finding.leads)
 
     def results(self) -> Iterator[CheckResult]:
         for name in self.names:

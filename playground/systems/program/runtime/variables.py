@@ -49,7 +49,7 @@ class Watcher:
             self._search()
         if (holder := self._holder()) is None:
             return
-        if len(fields_in(holder)) != self._size or is_due:
+        if len(fields := fields_in(holder)) != self._size or is_due or self._reader.can_locate_more(fields):
             self._locate(holder)
         changes = self._reader.changes(holder, is_thorough=self._is_midway or bool(self._wanted))
         if changes or self._is_midway:

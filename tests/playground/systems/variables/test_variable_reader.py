@@ -75,6 +75,13 @@ def test_a_message_that_is_kept_later_is_not_taken_for_the_state():
     assert {*reader.locate(state).names.values()} == {"role", "term", "log", "voted_for"}
 
 
+def test_a_role_that_is_set_late_is_noticed_at_once():
+    state = {"role": None, "term": 1, "log": [], "vote": None}
+    reader = Reader({}).locate(state)
+    assert not reader.can_locate_more(state)
+    assert reader.can_locate_more(state | {"role": "follower"})
+
+
 def test_reading_runs_no_code_of_the_program(read):
     found = read("""
 def trap(*arguments):
