@@ -245,7 +245,7 @@ def test_another_thread_runs_while_one_spins(loop):
 
 def electors(arguments, steps):
     lines = [f"n{number + 1}: elect.py {number} {arguments}" for number in range(3)]
-    settings = f"on = {lines}\none_host = true\nvariables = 'auto'\nraft = true"
+    settings = f"on = {lines}\none_host = true\nvariables = 'auto'\nconsensus = true"
     cluster = f"[cluster]\nnodes = 3\nservices = ['program']\n[cluster.program]\n{settings}"
     return read_scenario(f"title = 't'\nsteps = '''{steps}'''\n{cluster}", "s", "s.toml")
 

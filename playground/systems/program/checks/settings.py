@@ -66,7 +66,7 @@ class PromiseSettings(Record, frozen=True, kw_only=True):
     consensus: bool = False
     """Whether Raft's leaders and votes are checked on those variables."""
     commit_index: Counting = ""
-    """With `consensus`, checks the logs too: it is the `position` of the last committed entry in the list, or a `length`."""
+    """With `consensus`, logs are checked too: it is the last committed `position` in the list, or a `length`."""
     rules: str = ""
     """A Python file with `@always` rules about the variables. Quote it as in a shell if its path has spaces."""
     applied: str = ""
