@@ -116,6 +116,7 @@ nav:
       - reference/protocols.md
       - reference/compared.md
       - reference/nodes.md
+      - reference/playground-test.md
       - reference/programs.md
       - reference/variables.md
       - reference/grpc.md
