@@ -42,6 +42,8 @@ class Activity:
         """The client libraries that it has imported, unless its warm parent had."""
         self.stand_ins: list[str] = []
         """The libraries in whose place it has got the runtime's own."""
+        self.has_finished = False
+        """Whether it has run to its end, by itself and without a failure."""
         self.crashes: list[str] = []
         """What has ended the program each time. A supervisor may have started it again."""
         self.raised: list[Raised] = []

@@ -24,7 +24,8 @@ REPEATABLE = "A run must be the same on every computer."
 
 DIFFERENCES = (
     Difference(
-        "Threads do not switch in the middle of a computation. A loop that only spins on a variable is refused.",
+        "Threads do not switch in the middle of a computation. A loop of a plain program that only spins on a "
+        "variable is made to sleep.",
         "CPython does that by a real timer, which no seed could repeat.",
         cpython="test_can_interrupt_tight_loops",
     ),

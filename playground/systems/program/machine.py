@@ -356,6 +356,7 @@ class ProgramMachine(WallClock):
         is_stopped = any(type(command) is Terminate for command in self._asked.values())
         exception = exception_of(failure)
         failure = "" if is_stopped and exception == SystemExit.__name__ else failure
+        self.activity.has_finished = not (failure or is_stopped)
         self.activity.crashes += filter(None, [failure])
         self.activity.fatal_file = self._crash_loop.end(failure if self._launch.edition > 1 else "")
         self._role = "failed" if failure else "ended"

@@ -42,7 +42,9 @@ def evidence_in(lives: Sequence[tuple[str, Activity]], must_talk: bool, may_talk
     ]
     if activities and not has_work and not has_tried:
         traces = sum(life.lines + life.has_saved for life in activities)
-        seen.append(Seen("output", "lines and files written", traces, if_never=IDLE))
+        # A server that nobody asks has shown nothing, unless its whole work was to open its port and close it.
+        is_done = any(life.addresses and life.has_finished for life in activities)
+        seen.append(Seen("output", "lines and files written", traces, if_never=None if is_done else IDLE))
     return Evidence(seen=tuple(seen), remarks=tuple(remark for node, life in lives for remark in _remarks(node, life)))
 
 
