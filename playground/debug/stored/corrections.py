@@ -64,6 +64,9 @@ CORRECTIONS = (
     Correction("0.5.0", ("broker",), "snapshots of the metadata with a client's topic settings", real_clients=True),
     Correction("0.5.0", ("maelstrom",), "the checks of unanswered requests, assertions and locks"),
     Correction("0.5.0", ("program",), "exceptions in threads and tasks, and a put that returns False"),
+    Correction("0.6.0", ("broker",), "the check of lost writes, for a record that its leader has not committed yet"),
+    Correction("0.6.0", ("ring",), "the check of the settle phase's own read under a sloppy quorum"),
+    Correction("0.6.0", ("maelstrom",), "servers that shared a package's globals, and rules that read old values"),
 )
 
 
