@@ -329,6 +329,8 @@ class Raised(Message):
     failure: str
     is_own: bool
     is_network: bool
+    own_frames: tuple[tuple[str, int, str], ...] = ()
+    """The file, the line and the function of each call in the program's own code, the innermost last."""
 
 
 class Timeout(Message):

@@ -5,6 +5,7 @@ Each life is a fresh process. If the runtime refuses the program, that life and 
 
 from __future__ import annotations
 
+import linecache
 import marshal
 import os
 import platform
@@ -46,6 +47,8 @@ from playground.systems.variables.reading import Reading
 
 COMPUTE_LIMIT = 5 * SECOND
 """Processor time of one turn."""
+MOST_FRAMES = 8
+"""Of an exception in a task or a thread. Python prints no traceback for a task that the program keeps."""
 LATER_IMPORTS = ("concurrent.futures.thread", "json")
 CANNOT_LOAD = ("ModuleNotFoundError", "ImportError", "SyntaxError", "IndentationError", "TabError")
 UNDER_OURS = f"under the playground's Python {platform.python_version()}"
@@ -332,7 +335,11 @@ class _Turn(msgspec.Struct):
     def take_exception(self, raised: calls.Raised) -> None:
         """A handler that gives up when its call to a peer times out has done nothing wrong."""
         if raised.is_own and not raised.is_network:
-            self.errors += (f"raised {raised.failure} in a {raised.what}",)
+            frames = "".join(
+                f"\n    line {line}, in {function}: {linecache.getline(file, line).strip()}"
+                for file, line, function in raised.own_frames[-MOST_FRAMES:]
+            )
+            self.errors += (f"raised {raised.failure} in a {raised.what}{frames}",)
         else:
             whose = "" if raised.is_own else " of a library"
             self.remarks += (Remark(f"{raised.what}-ended", f"a {raised.what}{whose} raised {raised.failure}"),)

@@ -561,7 +561,9 @@ class Cluster:
         """Mend the disks. What is under way between servers is lost if that is allowed, and else is `fresh` again."""
         self.cuts_power = None
         for name in [host.name for host in self.hosts.values() if host.is_stalled]:
-            self.restart(name)
+            if not self.restart(name):  # No disk has any data, so the stall has held up nothing, and is undone.
+                self.hosts[name].is_stalled = False
+                self.steps.remove([step for step in self.steps if (step.kind, step.node) == (STALL, name)][-1])
         self.fresh = deque(self.bound_to_arrive())
 
     def bound_to_arrive(self) -> list[Packet]:

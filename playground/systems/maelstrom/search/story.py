@@ -217,7 +217,7 @@ class Story:
                 mark=self._mark(entry.first, packet) if packet else "",
                 sent_in=sent_in,
                 changes=tuple(changes(scene.before, scene.after, with_old=step.kind == RESTART)),
-                printed=tuple(scene.printed),
+                printed=tuple(compress(scene.printed, outside_libraries(scene.printed))),
                 sent=tuple((send.target, _type_of(send), "lost" * (send in lost)) for send in scene.sent),
                 attributes=as_json(state.after),
                 timers=state.timers,

@@ -63,10 +63,11 @@ def _tell(what: Casualty, error: BaseException) -> None:
     first = first_of(error)
     if not isinstance(first, SystemExit | asyncio.CancelledError) and TOLD not in vars(error):
         vars(error)[TOLD] = True
-        has_own_frame = any(is_own(file) for file, _ in frames_of(first))
+        frames = ((frame.f_code, line) for frame, line in traceback.walk_tb(first.__traceback__))
+        own_frames = tuple((code.co_filename, line, code.co_name) for code, line in frames if is_own(code.co_filename))
         reasons = (first,) if isinstance(first, SLIPS) else (first, first.__cause__, first.__context__)
         is_network = any(isinstance(reason, ABSENCES) for reason in reasons)
-        SCHEDULER.calls.append(Raised(what, described(first), has_own_frame, is_network))
+        SCHEDULER.calls.append(Raised(what, described(first), bool(own_frames), is_network, own_frames))
 
 
 # ---------------------------------------------------------------- tasks and futures

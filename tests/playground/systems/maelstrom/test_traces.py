@@ -223,3 +223,12 @@ def test_a_long_trace_leaves_out_the_steps_that_do_not_lead_to_the_failure():
     story = Story(cluster, narrator, raised.value, Aftermath(cluster, narrator, raised.value), None)
     assert [line.split()[0] for line in story.lines(folds=True)[:3]] == ["1", "2-31", "32"]
     assert len(story.lines(folds=False)) > 32
+
+
+def test_no_disk_stays_stalled_after_the_faults_even_if_its_server_may_not_restart():
+    plan = plan_for(scenario("unique-ids", IMPATIENT), (), "crash", ())
+    cluster = Cluster(plan, Setting(("n0", "n1", "n2"), "{}", 1), partial(BareGuest, SharedCode("node.py", IMPATIENT)))
+    cluster.start()
+    assert (cluster.restart("n1"), cluster.stall("n0")) == (True, True)
+    cluster.heal()
+    assert ([step.kind for step in cluster.steps], cluster.hosts["n0"].is_stalled) == (["restart"], False)

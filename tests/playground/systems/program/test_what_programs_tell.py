@@ -51,7 +51,9 @@ def in_a_loop(failing: str, statements: str) -> str:
     ],
 )
 def test_an_exception_that_nobody_reads_is_told_once_with_its_line(started, text: str, what: str) -> None:
-    assert of_type(Raised, started(text)[1]) == [Raised(what, "KeyError: 'x' (a.py, line 2)", True, False)]
+    (raised,) = of_type(Raised, started(text)[1])
+    assert raised == Raised(what, "KeyError: 'x' (a.py, line 2)", True, False, raised.own_frames)
+    assert raised.own_frames[-1][1] == 2
 
 
 @pytest.mark.parametrize(
