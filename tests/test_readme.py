@@ -100,8 +100,6 @@ MARKS = {
     "page", [pytest.param(each, marks=MARKS.get(each, pytest.mark.slow)) for each in pages_with("console")]
 )
 def test_every_transcript_is_true(page: str, warm: bool, tmp_path: Path) -> None:
-    for folder in re.findall(r"a copy of the folder `(examples/\w+)`", PAGES[page]):
-        shutil.copytree(ROOT / folder, tmp_path, dirs_exist_ok=True)
     write_files(files(PAGES[page]), tmp_path)
     assert_transcripts(PAGES[page], tmp_path, warm)
 

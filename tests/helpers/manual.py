@@ -20,9 +20,11 @@ def blocks(kind: str, text: str) -> list[str]:
 
 
 def files(text: str) -> dict[str, str]:
-    """The blocks that follow "`NAME.EXTENSION`:", by that name."""
+    """The blocks that follow "`NAME.EXTENSION`:", by that name, and the examples that the page says to copy."""
     found = re.findall(r"`((?:[\w-]+/)*[\w-]+\.\w+)`:\n\n(`{3,})\w+\n(.*?)^\2$", text, re.DOTALL | re.MULTILINE)
-    return {name: content for name, _, content in found}
+    folders = (Path(__file__).parents[2] / name for name in re.findall(r"a copy of the folder `(examples/\w+)`", text))
+    copied = {path.name: path.read_text("utf-8") for folder in folders for path in sorted(folder.glob("*.py"))}
+    return copied | {name: content for name, _, content in found}
 
 
 def write_files(contents: dict[str, str], folder: Path) -> None:
