@@ -31,7 +31,6 @@ class Life(Protocol):
     """`systems.program.activity.Activity` explains the fields."""
 
     has_saved: bool
-    unsynced: set[int]
     heard: Counter[str]
     replies: int
     imported: list[str]

@@ -67,13 +67,16 @@ def with_leader(plan: Plan, seen: ProgramObservations) -> Plan:
     setup = plan.setup
     if setup.promises.get("leader") or not setup.is_cluster:
         return plan
+    messages = sum(life.heard.total() for _, life in seen.lives)
+    is_unelected = seen.has_roles and seen.first_election is None and seen.first_success is None
+    if is_unelected and messages * SECOND > FLOOD * seen.now:
+        fact = f"the dry run was stopped after {messages:,} messages in {seen.now / SECOND:.1f} s"
+        flood = Remark("flood", fact, "look for messages that answer each other for ever")
+        return plan.remarking(flood, forbids_a_pass=True)
     if seen.leader is None:
         if seen.has_elections and not seen.has_roles and seen.first_talk is not None:
             fact = "the programs seem to elect a leader, but no line says who leads which term"
             advice = r"""print "became leader in term 3", or add --leader 'PATTERN (\d+)'"""
-            if (messages := sum(life.heard.total() for _, life in seen.lives)) * SECOND > FLOOD * seen.now:
-                fact = f"without faults, {messages:,} messages in {seen.now / SECOND:.1f} s have brought no leader"
-                advice = "look for messages that answer each other for ever"
             plan = plan.remarking(
                 Remark("no-leader", fact, advice), forbids_a_pass=not setup.client and not setup.states_more
             )

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable
+from typing import Literal
 
 from algorithms.machine import Send
 from algorithms.units import MS, SECOND
@@ -28,6 +29,8 @@ from playground.session.language.values import OnLinks
 
 CHEAP = 3_000
 """A wait that takes more turns of the cluster is rare. A busy one may have set itself a timeout of a minute."""
+RUNAWAY = 100
+"""Terms."""
 FORGETFUL_RUNS = 0.25
 """The share of seeds in which a program that saves nothing returns amid the faults. Otherwise its loss of memory would
 hide every other bug."""
@@ -136,7 +139,8 @@ class PeerSchedule:
         if choice == 0:
             yield from injector.wait(self._time(1 / 8, 1))
         elif choice <= 2 and self._is_long and (timeout := self._a_timeout()):
-            yield from injector.wait(timeout + timeout * random.between(0, 49) // 100 + self._time(1 / 8, 1))
+            time = timeout + timeout * random.between(0, 49) // 100 + self._time(1 / 8, 1)
+            yield from injector.wait_until(self._terms_run_away, time, self._pace // 4)
         elif aim.hits == "servers" and aim.kind in ("lose", "slow-link"):
             yield from self._linger(self._time(1, self._longest_wait))
         else:
@@ -157,7 +161,7 @@ class PeerSchedule:
         for name, half in halves.items():
             yield from injector.hold(name, half, voter)
         yield from injector.begin("kill", voter)
-        yield from injector.wait(self._time(2, 4))
+        yield from injector.wait_until(self._terms_run_away, self._time(2, 4), self._pace // 4)
         for name in halves:
             yield from injector.end(voter)
             yield from injector.wait(self._time(1 / 32, 1 / 16))
@@ -213,12 +217,6 @@ class PeerSchedule:
             return victims if len(ranked) > 2 and self._may_return(victims) and not is_barred else ()
         return () if _is_crash(aim) and is_barred else victims
 
-    def _may_tear(self, victims: Names) -> bool:
-        """Whether a power loss would do more than a kill. Few learners sync, so most runs look for other bugs."""
-        lives = dict(Lives[Life](self._world, self._service).look())
-        is_unsynced = any(lives[node].unsynced for node in victims if node in lives)
-        return is_unsynced and self._is_long and "power-loss" in self._chaos.kinds
-
     def _may_return(self, victims: Names) -> bool:
         return self._may_forget or self._savers.issuperset(victims)
 
@@ -232,8 +230,6 @@ class PeerSchedule:
         match aim.kind:
             case "kill" if len(victims) == 1 and random.sometimes(injector.profile.graceful_runs):
                 yield from shut_down(injector, self._service, victims[0])
-            case "kill" if aim.hits != "leader" and self._may_tear(victims) and random.sometimes(0.5):
-                yield from injector.begin("power-loss", victims)
             case "kill" | "power-loss" | "pause":
                 yield from injector.begin(aim.kind, victims)
             case "isolate" | "halves":  # Clients still reach both sides.
@@ -278,25 +274,35 @@ class PeerSchedule:
         return getattr(settings, "patience", 0) or max(self._patience.patience, getattr(settings, "lasting", 0))
 
     def _is_spent(self) -> bool:
-        return self._world.turns > 3 * CHEAP
+        return self._world.turns > 3 * CHEAP or self._terms_run_away()
+
+    def _terms_run_away(self) -> bool:
+        """Whether far more terms have begun than timeouts explain. What matters then is if it stops without faults."""
+        if self._world.turns < CHEAP:  # This is asked at every look.
+            return False
+        return self._highest("term") > RUNAWAY + 10 * self._world.now // self._pace
 
     def _linger(self, time: int) -> Lines:
         """Let time pass that no fault depends on."""
-        return self._wait_until(lambda: self._is_spent() and self._injector.now >= self._end, time)
+        injector = self._injector
+        yield from injector.wait_until(lambda: self._is_spent() and injector.now >= self._end, time, self._pace // 4)
 
     def _wait_for_a_commit(self, chance: float) -> Lines:
         """Faults that follow each other too closely leave the logs empty."""
         if getattr(self._settings, "commit_index", "") and self._random.sometimes(chance):
-            before = self._highest_commit()
-            yield from self._wait_until(lambda: self._highest_commit() > before, 4 * self._pace)
+            before = self._highest("commit")
+            yield from self._wait_until(lambda: self._highest("commit") > before, 4 * self._pace)
             yield from self._injector.wait(self._time(1 / 50, 1 / 2))
 
-    def _highest_commit(self) -> int:
+    def _highest(self, variable: Literal["term", "commit"]) -> int:
         readings = (getattr(self._world.machine(node, self._service), "reading", None) for node in self._servers)
-        return max((reading.commit for reading in readings if reading and reading.commit is not None), default=-1)
+        values = (getattr(reading, variable, None) for reading in readings)
+        return max((value for value in values if value is not None), default=-1)
 
     def _wait_until(self, holds: Callable[[], bool], limit: int) -> Lines:
-        yield from self._injector.wait_until(holds, limit, max(MS, self._pace // 50))
+        yield from self._injector.wait_until(
+            lambda: holds() or self._terms_run_away(), limit, max(MS, self._pace // 50)
+        )
 
 
 def _is_crash(aim: Aim) -> bool:

@@ -245,15 +245,17 @@ def test_another_thread_runs_while_one_spins(loop):
 
 def electors(arguments, steps):
     lines = [f"n{number + 1}: elect.py {number} {arguments}" for number in range(3)]
-    settings = f"on = {lines}\none_host = true\nvariables = 'auto'\nconsensus = true"
+    settings = f"on = {lines}\ntalking = 'some'\nlasting = '5s'\none_host = true\nvariables = 'auto'\nconsensus = true"
     cluster = f"[cluster]\nnodes = 3\nservices = ['program']\n[cluster.program]\n{settings}"
     return read_scenario(f"title = 't'\nsteps = '''{steps}'''\n{cluster}", "s", "s.toml")
 
 
 @pytest.mark.slow
 def test_elections_that_run_away_after_a_fault_break_progress():
-    steps = "hold * -> *\nwait 7500ms\nrelease * -> *\nwait 500ms"
-    assert "the elections do not end" in failure_of(electors("storm", steps), 1).check.findings[0].sentence
+    steps = "hold * -> *\nwait 7500ms\nrelease * -> *"
+    failure = failure_of(electors("storm", steps), 1)
+    assert "the elections do not end" in failure.check.findings[0].sentence
+    assert failure.whole.until < 9_000_000  # It is not watched for `lasting`.
     assert failure_of(electors("", steps), 1) is None
 
 

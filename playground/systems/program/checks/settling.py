@@ -32,7 +32,7 @@ class PromiseSettling:
             watched_until = world.now + lasting
             while world.now < watched_until and checker.lasting:
                 yield "their progress had yet to last"
-            yield from _until_paid(checker, since, watched_until)
+            yield from _until_paid(checker, since, min(world.now, watched_until))
 
     def look(self) -> str | None:
         self._reason = next(self._reasons, "")
