@@ -66,7 +66,8 @@ def without_writes(plan: Plan, seen: ProgramObservations) -> Plan:
 def doubting_idleness(plan: Plan, seen: ProgramObservations) -> Plan:
     """Forbid a pass if the writes do not work, or if the programs do nothing until somebody asks them."""
     setup, lives = plan.setup, [life for _, life in seen.lives]
-    has_work = setup.client or setup.writes or setup.states_more or seen.has_called()
+    holds_elections = len({step.reading.term for step in seen.consensus_steps}) > 1
+    has_work = holds_elections or setup.client or setup.writes or setup.states_more or seen.has_called()
     if seen.has_crashed:
         return plan
     if setup.writes and not any(life.writes for life in lives):
