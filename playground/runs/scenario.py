@@ -38,7 +38,7 @@ from playground.session.language.validity import checks_of
 from playground.session.own_code import OPTIONS, hosting, is_hosted, listed, programs_of
 from playground.session.plugin.catalogue import HOSTS, INTRODUCTIONS, OWN_CODE, PROGRAM, other_names, system_called
 from playground.session.plugin.faults import write_list
-from playground.session.recording import cluster_table, workload_table
+from playground.session.recording import FORMAT, cluster_table, workload_table
 from playground.session.saved_files import keep_new
 from playground.session.spec import Spec
 from playground.session.spec_tables import read_names, read_spec, with_workloads
@@ -214,6 +214,10 @@ def _nearest_scenario(name: str) -> str:
 
 def _read_file(source: str, path: str) -> Scenario:
     """A script or a TOML scenario."""
+    if source.startswith("{") and f'"{FORMAT}"' in source:
+        file = as_argument(path)
+        commands = f"playground replay {file}, or to try its failure on your code, playground test CODE {file}"
+        raise BadInput(visible(f"{path} is a recording, not a scenario; use {commands}"))
     if not is_script(source, path):
         return read_scenario(source, visible(Path(path).stem), visible(path))
     script, name = read_script(source, visible(path)), visible(Path(path).name)

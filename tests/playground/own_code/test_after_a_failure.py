@@ -131,6 +131,12 @@ def test_another_file_is_refused(command, content, complaint):
     assert complaint in said
 
 
+def test_run_without_code_names_the_commands_for_a_recording(capsys):
+    Path("bug.json").write_text('{"format": "cluster-playground recording"}')
+    assert _main(["run", "bug.json"]) == 2
+    assert "playground test CODE bug.json" in capsys.readouterr().err
+
+
 DYING_THREAD = "import sys, threading\nthreading.Timer(0, lambda: 1 / 0).start()\n"
 
 
