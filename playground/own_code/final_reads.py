@@ -12,7 +12,7 @@ from playground.systems.maelstrom import hosting
 from playground.systems.maelstrom.consistency import CONSISTENCY
 from playground.systems.maelstrom.specs import settings_of
 
-AS_MAELSTROM = "recovery=10s"
+ONE_FINAL_READ = "recovery=10s"
 SEEDS = 10
 
 
@@ -24,11 +24,11 @@ def stale_final_reads(scenario: Scenario) -> tuple[Remark, ...]:
     store = next((name for name in (SEQ_KV, LWW_KV) for code in hosting.code_of(node) if name in code), None)
     if store is None or len(scenario.lines) != 1:  # Further steps forbid these changes.
         return ()
-    strict = hosting.varied(scenario, f"time=1s,rate=50,faults=none,{AS_MAELSTROM}")
+    strict = hosting.varied(scenario, f"time=1s,rate=50,faults=none,{ONE_FINAL_READ}")
     for seed in range(1 if hosting.is_real_time(scenario.spec) else SEEDS):
         with Run.guarded(strict, seed) as run:
             if run.play().is_broken(CONSISTENCY):
                 fact = f"Maelstrom would fail it: its only final read was wrong, and a read of {store} may be stale"
-                advice = f"to see that: playground test {as_argument(node)} --with {AS_MAELSTROM}"
+                advice = f"to see that: playground test {as_argument(node)} --with {ONE_FINAL_READ}"
                 return (Remark("stale-final-read", fact, advice, ends_with_command=True),)
     return ()
