@@ -120,7 +120,9 @@ def test_the_contracts_name_every_system_and_everything_that_must_not_know_one(p
     bound, forbidden = contract(f"{package}.systems.replicated")
     packages = {f"{package}.systems.{system}" for system in BUILT_IN} & modules(ROOT / package / "systems")
     shared = modules(ROOT / package) | modules(ROOT / package / "systems") - packages
-    assert shared - bound - {f"{package}.systems"} == set()
+    hosts, unknown_to_hosts = contract("playground.own_code")
+    assert shared - bound - hosts - {f"{package}.systems"} == set()
+    assert {name.rpartition(".")[2] for name in unknown_to_hosts} == {*BUILT_IN} - {"maelstrom"}
     assert packages | {f"algorithms.{system}" for system in BUILT_IN} == forbidden
 
 
