@@ -54,7 +54,11 @@ def _check(check: CheckResult) -> dict[str, Any]:
 
 def _further(result: RunResult) -> dict[str, Any]:
     """The optional fields: details of services, shown values, files, and commands that did not succeed."""
-    found = {
+    found: dict[str, Any] = {}
+    if overview := result.overview:
+        found["figures"] = {service: plain(figures) for service, figures in overview.figures.items()}
+        found |= {"figures_until": overview.until, "fault_spans": plain(overview.faults), "idle": overview.idle}
+    found |= {
         "services": {section.service: plain(section.facts) for section in result.sections},
         "shown": [plain(block) for block in result.shown],
         "clients": [plain(client) for client in result.clients],
@@ -68,9 +72,6 @@ def _further(result: RunResult) -> dict[str, Any]:
         "not_done": [plain(command) for command in result.not_done],
         "by_design": plain(result.by_design),
     }
-    if overview := result.overview:
-        found["figures"] = {service: plain(figures) for service, figures in overview.figures.items()}
-        found |= {"figures_until": overview.until, "fault_spans": plain(overview.faults), "idle": overview.idle}
     return {key: value for key, value in found.items() if value}
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Sequence
 from itertools import pairwise
 from math import inf
@@ -110,7 +111,9 @@ def _values_read(operations: Sequence[Operation]) -> Seen:
 
 def _finding(proof: Proof) -> Finding:
     server = dict(proof.culprit.details).get("node")
-    return Finding(proof.sentence, proof.culprit.ended_at, (str(server),) if server else (), evidence=proof.operations)
+    # The models name an operation by its line in a history's file, and a run has no such file.
+    sentence = re.sub(r" (by|at|on) line \d+", "", proof.sentence)
+    return Finding(sentence, proof.culprit.ended_at, (str(server),) if server else (), evidence=proof.operations)
 
 
 def _is_late(event: Event) -> bool:

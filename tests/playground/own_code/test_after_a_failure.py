@@ -176,3 +176,9 @@ def test_runs_in_real_time_have_overlapping_requests_and_outlast_the_time_limit(
     code, said = command(*COUNTER, "--real-time", "--jobs", "2", "--time", "8s")
     assert code == 1
     assert "breaks consistency" in said
+
+
+@pytest.mark.slow
+def test_a_failure_that_recurs_suggests_the_same_milder_faults(command):
+    first, again = (command(*STORE)[1].partition("To test without such faults")[2].splitlines()[0] for _ in range(2))
+    assert first == again

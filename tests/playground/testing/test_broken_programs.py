@@ -51,6 +51,7 @@ def verdict(tmp_path, monkeypatch, capsys):
     """The exit code and the report of a command, on code with a flaw."""
     shutil.copytree(Path(__file__).with_name("broken"), tmp_path, dirs_exist_ok=True)
     monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr("playground.search.sweeps.progress.LOG_EVERY", float("inf"))  # These lines go by the clock.
 
     def of(way, flaw):
         flaws = tmp_path / "flaws.py"

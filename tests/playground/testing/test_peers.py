@@ -20,6 +20,7 @@ CLIENT = ("--client", "client.py")
 def command(tmp_path, monkeypatch, capsys):
     shutil.copytree(TERMINALS, tmp_path, dirs_exist_ok=True)
     monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr("playground.search.sweeps.progress.LOG_EVERY", float("inf"))  # These lines go by the clock.
 
     def run(*arguments, seeds=20):
         code = _main(["test", "--jobs", "1", "--seeds", str(seeds), "--time", "1h", *arguments])

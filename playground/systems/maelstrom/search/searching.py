@@ -116,7 +116,7 @@ def follow(scenario: Scenario, faults: str | None, earlier: Schedule) -> tuple[S
     plan = replace(plan_for(scenario, (), faults, ()), ignores_crashes=earlier.ignores_crashes)
     task = Task(plan, seed="", steps=0, shrinking=AFTER_AN_EDIT, has_long_run=False, earlier=earlier)
     result = run_batch(code.path, code.source, task) if code else run_batch(node, None, task)
-    findings = Findings(scenario.spec, plan, code.sources if code else ())
+    findings = Findings(scenario.spec, plan, code.sources if code else (), _kinds(scenario, faults))
     findings.take(result)
     searched = findings.so_far()
     doubts = [doubt.fact for doubt in searched.evidence.doubts]

@@ -457,7 +457,7 @@ class Story:
         if not facts and finding.nodes:
             when = f"Step {last}" if last else "At the start"
             sentence = f"{'Later' if self._is_left_out(finding.at) else when}: {finding.nodes[0]} {sentence}"
-        return [_without_lines(sentence), *calls]
+        return [sentence, *calls]
 
     def _facts(self) -> list[Fact]:
         finding, last, facts = self._finding, len(self._scenes), []
@@ -576,8 +576,3 @@ def _lost(entries: Sequence[Entry]) -> dict[str, list[str]]:
     for kind, targets in (pair for entry in entries for pair in entry.lost.items()):
         found[kind] = [*dict.fromkeys((*found.get(kind, ()), *targets))]
     return found
-
-
-def _without_lines(sentence: str) -> str:
-    """The sentence without the lines of a history's file, by which checkers name operations. There is no such file."""
-    return re.sub(r" (by|at|on) line \d+", "", sentence)
