@@ -6,6 +6,7 @@ a timer or a request, and the messages that it sets off, none of which is late o
 
 from __future__ import annotations
 
+import os
 import re
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Sequence
@@ -115,9 +116,9 @@ def _with_traceback(printed: list[str]) -> Iterator[str]:
     """Like `quoted` in a folded story, but the last traceback keeps all frames of the user's code."""
     start = len(printed) - 1 - printed[::-1].index(TRACEBACK)
     yield from quoted(printed[:start], folds=True)
-    yield from quoted(
-        [*compress(printed[start:], outside_libraries(printed[start:]))][-MOST_OF_A_TRACEBACK:], folds=False
-    )
+    own = [*compress(printed[start:], outside_libraries(printed[start:]))][-MOST_OF_A_TRACEBACK:]
+    # With the whole path, a row could end in the middle of the file's name or of the line number.
+    yield from quoted([line.replace(f'File "{os.getcwd()}{os.sep}', 'File "') for line in own], folds=False)
 
 
 def wrapped(opening: str, clauses: Sequence[str]) -> Iterator[str]:

@@ -164,7 +164,7 @@ def test_the_messages_of_a_service_are_steps_that_the_recording_has_at_the_same_
 def test_a_late_crash_is_the_last_step_and_has_its_traceback():
     failure = found(CRASHES_LATER)
     assert [(step.kind, step.node) for step in failure.told.steps] == [("ask", "n0"), ("fire", "n0"), ("deliver", "n1")]
-    assert any('node.py", line 12' in line for line in failure.story)
+    assert any('File "node.py", line 12' in line for line in failure.story)
 
 
 @pytest.mark.slow
