@@ -85,7 +85,7 @@ class Rounds:
     def __init__(self, driver: Driver) -> None:
         self._driver, self._cluster, self._rng = driver, driver.cluster, driver.rng
         allows, rate = driver.allows, driver.rate
-        themes = [CHANGES] * 3 + [CONFLICT] * 2 + [NO_MAJORITIES] * (4 if driver.majority > 2 else 0)
+        themes = [CHANGES] * 3 + [CONFLICT] + [NO_MAJORITIES] * (4 if driver.majority > 2 else 0)
         themes += [AMNESIA] * 3 * allows.restarts + [ECHOES] * allows.delays
         self._theme = theme = self._rng.choice(themes)
         self._rivals = self._rng.sample(driver.names, 2) if driver.chance(0.85) else []
