@@ -53,7 +53,7 @@ class Options(msgspec.Struct, frozen=True):
 
 
 def explore_class(name: str, options: Options) -> int:
-    """Only the fast search of `playground test`, for a file or for `--node` in a scenario. Returns the exit code."""
+    """Only the schedule search of `playground test`, for a file or `--node` in a scenario. Returns the exit code."""
     output = Output("--save", options.save, options.force, (name,)) if options.save is not None else None
     experiment = prepare_scenario(name)
     if not can_search(experiment.scenario):

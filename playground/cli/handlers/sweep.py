@@ -147,7 +147,7 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
 
 
 def _searched(experiment: Experiment, options: Options, limit: float, files: Files) -> tuple[Scenario | None, Evidence]:
-    """Give a user's node the fast search first, with half of a time limit at most. Raises KeyboardInterrupt.
+    """Give a user's node the schedule search first, with half of a time limit at most. Raises KeyboardInterrupt.
 
     Returns the scenario of its failure, if there is one; the sweep then runs only that. Its doubts are the sweep's too.
     """

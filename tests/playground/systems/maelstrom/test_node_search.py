@@ -1,4 +1,4 @@
-"""The fast search of a user's class finds bugs, injects only what the node survives, and reports only real runs."""
+"""The schedule search of a user's class finds bugs, injects only what the node survives, and reports only real runs."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Progress must last, in the fast search and in the settle phase; and the faults and stories that this needs."""
+"""Progress must last, in the schedule search and in the settle phase; and the faults and stories that this needs."""
 
 from __future__ import annotations
 
