@@ -21,9 +21,9 @@ from tui.terminal.abilities import needs_ascii
 PREFIX = "PLAYGROUND_"
 NO_SETTINGS = (
     DEBUG,
-    *(PREFIX + name for name in ("STORE", "LAB_SECRET", "RUN_PROGRAMS", "READ_FILES")),
+    *(PREFIX + name for name in ("STORE", "LAB_SECRET", "RUN_PROGRAMS", "READ_FILES", "LIBRARIES", "MEMORY_GIB")),
     *(PREFIX + name for name in ("APPROVED_PROGRAMS", "APPROVED_NODES")),
-    *(PREFIX + name for name in ("CONTROL", "TOKEN", "NODE", "NODES", "SIMULATED")),
+    *(PREFIX + name for name in ("CONTROL", "TOKEN", "NODE", "NODES", "SIMULATED", "NO_REAL_IO")),
 )
 """Variables that other parts of the playground read."""
 
