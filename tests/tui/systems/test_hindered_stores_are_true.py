@@ -57,7 +57,7 @@ def test_the_status_names_what_hinders_writes(kind, settings, fault, start):
     ("change", "fault", "why"),
     [
         ("add node n6", "disk n6 full", "n6 has a full disk"),
-        ("add node n6", "kill n1 n2 n3", "n1, n2 and n3 are down"),
+        ("add node n6", "kill n2 n3 n4", "n2, n3 and n4 are down"),
         ("remove node n3", "kill n2", "n2 is down"),
     ],
 )
@@ -116,7 +116,7 @@ def test_a_read_is_stale_if_only_nodes_that_are_down_have_the_write():
     hunt.do(f"kill {' '.join(replicas_of(hunt))}", then=800 * MS)
     hunt.follow("get {}")
     hunt.run(2_000 * MS, until="gets its answer")
-    assert "finds no version, and answers nothing. That answer misses a write" in steps_of(hunt)
+    assert "finds no version, and answers nothing without waiting for n4. That answer misses a write" in steps_of(hunt)
     assert (hunt.wrong, hunt.follower.steps[-1].tone) == ([], "bad")
 
 
@@ -146,12 +146,12 @@ def test_the_ring_counts_the_copies_that_a_wiped_disk_has_lost():
     with closing(Watched(spec_of("ring", ()))) as board:
         board.do("kill n2", "disk n2 wipe", "restart n2", then=MS)
         text = board.text("ring", (120, 30))
-        assert "143 keys have fewer than 3 copies." in text
+        assert "148 keys have fewer than 3 copies." in text
         assert "3 copies each" not in text
 
 
 def test_the_hints_for_a_dead_node_do_not_pass_for_all_hints():
-    hunt = Hunt("ring")
+    hunt = Hunt("ring", remove_dead_after=0)  # Or the status would show the countdown.
     hunt.do("cut n1 n2", "kill n4", then=2_000 * MS)
     assert " of them for n4." in status_of(hunt)
 
