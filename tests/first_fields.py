@@ -23,7 +23,8 @@ def records():
         parts = path.relative_to(ROOT).with_suffix("").parts
         if all(map(str.isidentifier, parts)) and "Record" in path.read_text(encoding="utf-8"):
             import_module(".".join(parts).removesuffix(".__init__"))
-    return [each for each in subclasses(Record) if each.__module__.partition(".")[0] in PACKAGES]
+    ours = (each for each in subclasses(Record) if each.__module__.partition(".")[0] in PACKAGES)
+    return [each for each in ours if each.__struct_config__.tag]  # A record without a tag is in no digest.
 
 
 def extended(table):

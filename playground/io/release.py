@@ -13,7 +13,7 @@ import msgspec
 from nodes.random_streams import RandomStream
 from playground.io.escaping import brief
 
-VERSION = "0.6.0"
+VERSION = "0.7.0"
 PACKAGES = Path(__file__).parents[2]
 SIGNATURE = "# Written by playground"
 """Begins the line that names the release in a saved scenario."""
@@ -53,6 +53,7 @@ _COMMITS = {
     "a9e7f0db": "28f93e45",
     "74ca71be": "eb81e2bd",
     "3f1c09dc": "32cb93d9",
+    "2b689db7": "6c4476b2",
 }
 """By `Release.code`."""
 

@@ -50,7 +50,7 @@ def test_no_lesson_needs_a_shell_because_its_reader_may_be_in_a_browser() -> Non
     assert [name for name in SHIPPED if re.search(r"`playground\s", text_of(load(name)))] == []
 
 
-@pytest.mark.parametrize("release", ["0be8155", "49eb6c43", "28f93e45", "eb81e2bd", "32cb93d9"])
+@pytest.mark.parametrize("release", ["0be8155", "49eb6c43", "28f93e45", "eb81e2bd", "32cb93d9", "6c4476b2"])
 def test_progress_in_a_released_lesson_still_counts(release: str) -> None:
     """If only the words of a lesson change, name its released edition in `replaces`."""
     records = map(json.loads, (RELEASED / release / "lesson-records.jsonl").read_text("utf-8").splitlines())
