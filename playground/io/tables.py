@@ -190,6 +190,12 @@ class Table:
         found = self._value(key, dict, f"a table, written as [{'.'.join((*self.path, key))}]", {})
         return Table(found, self.where, self.source, (*self.path, key))
 
+    def with_values(self, values: dict[str, Any]) -> Table:
+        """The same table with other values. Keys that were read count as read in both."""
+        other = Table(values, self.where, self.source, self.path)
+        other._read = self._read
+        return other
+
     def settings(self, kind: type[Settings], ranges: Ranges, usual: Settings | None = None) -> Settings:
         """The whole table as a record of settings, each within its range. Missing ones have the value in `usual`."""
         hints = _types_of_fields(kind)

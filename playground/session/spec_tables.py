@@ -185,10 +185,11 @@ def _service(cluster: Table, name: str, nodes: tuple[str, ...], names: tuple[str
     members = table.all_of("members", nodes, ())
     if len(set(members)) < len(members):
         raise table.wrong("members", '"members" must be different nodes')
-    clients = table.table("client")
     usual, usual_client = _defaults(kind, cluster.flag("real_timings", False))
     if release := writer_of(cluster.source):
         usual = msgspec.structs.replace(usual or kind.machines.settings(), **kind.settings_in(release))
+    table = kind.user_code.upgraded(table, usual or kind.machines.settings())
+    clients = table.table("client")
     special = tuple(_special(clients, each, kind, nodes, usual_client) for each in names if clients.has(each))
     client = clients.settings(kind.machines.client_settings, kind.machines.client_ranges, usual_client)
     settings = table.settings(kind.machines.settings, kind.machines.ranges, usual)

@@ -26,6 +26,8 @@ TIME_WAIT = 60_000_000
 NEXT_TERMINAL = 10_000
 """How long a person takes to start the next program."""
 
+COMPUTE_LIMIT = 5_000_000
+"""The usual `Launch.compute_limit`, in microseconds."""
 EPOCH = 1_767_225_600_000_000
 """What a correct wall clock shows when a run begins: the start of 2026."""
 
@@ -313,6 +315,8 @@ class Exit(Message):
     """The program has ended. `failure` says what ended it, unless all went well."""
 
     failure: str
+    may_be_early: bool = False
+    """Whether it has given up on purpose after reading the time of day, as when a lease has not run out yet."""
 
 
 Casualty = Literal["thread", "task", "gRPC handler", "gRPC callback"]

@@ -17,16 +17,18 @@ from algorithms.machine import Microseconds, Record
 from playground.io.browser import IN_BROWSER
 from playground.io.environments import use_environment
 from playground.io.errors import BadInput, nearest
-from playground.io.escaping import brief
+from playground.io.escaping import brief, visible
 from playground.io.fresh.commands import command_called
 from playground.io.input_file import MB, read_bytes, read_text
+from playground.io.notices import inform, warn
 from playground.io.python_sources import own_sources
 from playground.io.ranges import TIME, Range
 from playground.io.tables import Table
 from playground.session import editions
 from playground.session.own_code import ONLY_READING, RUN_PROGRAMS
+from playground.systems.program.calls import COMPUTE_LIMIT
 from playground.systems.program.checks.settings import PromiseSettings, check_promises
-from playground.systems.program.start_line import CURL, StartLine, start_line
+from playground.systems.program.start_line import CURL, QUOTE_IT, StartLine, start_line
 
 if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec
@@ -62,8 +64,9 @@ class ServerSettings(PromiseSettings, frozen=True):
     """Whether the seed decides the order of asyncio's ready tasks."""
     real_connections: bool = False
     """Whether a kill resets a node's connections, a power loss leaves them half open, and TCP's keep-alive works."""
-    compute_limit: Microseconds = 5_000_000
-    """The real processor time for which a program may run without waiting."""
+    compute_limit: Microseconds = COMPUTE_LIMIT
+    """The real processor time for which a program may run without waiting. A long computation gets 30 s unless you
+    lower this."""
     one_host: bool = False
     """Whether the programs reach each other at `localhost`, as if they were started in terminals of one computer."""
     in_turn: tuple[str, ...] = ()
@@ -164,11 +167,15 @@ def _located(table: Table, key: str, line: str) -> str:
             raise table.wrong(key, f'its program "{brief(script, 1_000)}" is missing from the working folder')
         raise table.wrong(key, f'it runs the program "{brief(line, 1_000)}"; if you trust that, set {CONSENT}=1')
     try:
-        line = str(_checked(start_line(line), Path(table.where).parent if table.source else Path()))
+        given = start_line(line)
+        checked = _checked(given, Path(table.where).parent if table.source else Path())
     except SyntaxError as error:
         raise table.wrong(key, f"{error.filename}, line {error.lineno}: {error.msg}") from None
     except (ValueError, BadInput) as error:
         raise table.wrong(key, f'"{key}": {error}') from None
+    if table.source and given.remark:
+        (warn if given.ignored else inform)(visible(f"in the start line {brief(line, 200)}, {given.remark}"))
+    line = str(checked)
     forms = dict.fromkeys((portable_line(line), line))
     os.environ[APPROVED] = json.dumps([*(each for each in approved if each not in forms), *forms][-MOST_APPROVED:])
     return line
@@ -198,7 +205,10 @@ def _checked(line: StartLine, folder: Path) -> StartLine:
     """The line with the paths of its script and its input. Raises BadInput, ValueError or SyntaxError."""
     if os.path.isfile(folder / line.input):
         line = line._replace(input=(folder / line.input).as_posix())
-    input_of(line)
+    try:
+        input_of(line)
+    except BadInput as error:
+        raise BadInput(f'"< {brief(line.input, 200)}" redirects the input, but {error}; {QUOTE_IT}') from None
     if line.words[0] == CURL:
         from playground.systems.program import curl  # It loads `http.client`.
 

@@ -15,6 +15,7 @@ WORD = re.compile(r"""(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^ \t\r\n'"\\])+""", re.D
 VARIABLE = re.compile(r"[A-Za-z_]\w*=")
 REDIRECTION = re.compile(r"(<|[12&]?>>?)([^<>=]*)")
 WRAPPERS = ("env", "nohup", "exec")
+QUOTE_IT = "to pass a word such as > to the program, write it as '>'"
 
 
 class StartLine(NamedTuple):
@@ -24,29 +25,44 @@ class StartLine(NamedTuple):
     variables: tuple[str, ...] = ()
     input: str = ""
     interpreter: str = ""
+    ignored: tuple[str, ...] = ()
+    """What only a shell would act on, such as `> out.log` and `&`."""
 
     def __str__(self) -> str:
-        """The line as settings keep it, without the interpreter."""
+        """The line as settings keep it, without the interpreter and what is ignored."""
         return shlex.join((*self.variables, *self.words)) + (f" < {shlex.quote(self.input)}" if self.input else "")
+
+    @property
+    def remark(self) -> str:
+        """What was taken for the shell's, and so does not reach the program; empty if nothing."""
+        ignored = ", ".join(f'"{text}"' for text in self.ignored)
+        facts = [f'"< {self.input}" is taken for a redirection of the input'] if self.input else []
+        if self.ignored:
+            facts.append(f"{ignored} {'is' if len(self.ignored) == 1 else 'are'} taken for shell syntax, and ignored")
+        return f"{'; '.join(facts)}; {QUOTE_IT}" if facts else ""
 
 
 def start_line(line: str) -> StartLine:
-    """Redirections of the output are dropped, since the checks read it. Raises ValueError."""
+    """Redirections of the output are ignored, since the checks read it. Raises ValueError."""
     line = line.replace(" \\\n", " ")
-    words, variables, typed = list[str](), list[str](), ""
+    words, variables, ignored, typed = list[str](), list[str](), list[str](), ""
     tokens = zip(WORD.findall(line), shlex.split(line), strict=True)
     for quoted, word in tokens:
         if redirection := REDIRECTION.fullmatch(quoted):
             if not (path := word.removeprefix(redirection[1]) or next(tokens, ("", ""))[1]):
-                raise ValueError(f"the name of a file must follow {word}")
-            typed = path if redirection[1] == "<" else typed
-        elif words:
-            words += [] if quoted == "&" else [word]
-        elif VARIABLE.match(word) and not os.path.isfile(word):
+                raise ValueError(f"the name of a file must follow {word}; {QUOTE_IT}")
+            if redirection[1] == "<":
+                ignored += [f"< {typed}"] if typed else []
+                typed = path
+            else:
+                ignored.append(word if redirection[2] else f"{word} {path}")
+        elif quoted == "&" if words else word in WRAPPERS:
+            ignored.append(word)
+        elif not words and VARIABLE.match(word) and not os.path.isfile(word):
             variables.append(word)
-        elif word not in WRAPPERS:
+        else:
             words.append(word)
     if line.strip() and not words:
         raise ValueError("it names no script")
     interpreter, words = split_interpreter(words)
-    return StartLine(tuple(words), tuple(variables), typed, interpreter)
+    return StartLine(tuple(words), tuple(variables), typed, interpreter, tuple(ignored))

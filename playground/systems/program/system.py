@@ -33,6 +33,7 @@ from playground.systems.program.calls import Launch
 from playground.systems.program.checks.checker import ProgramWatcher, PromiseChecker, checker_of
 from playground.systems.program.checks.settling import PromiseSettling
 from playground.systems.program.cluster import complete, situated
+from playground.systems.program.literal_lines import with_literal_lines
 from playground.systems.program.machine import ProgramMachine
 from playground.systems.program.no_crash import NO_CRASH, NoCrash, Settling
 from playground.systems.program.packets import PACKETS
@@ -93,6 +94,7 @@ class ProgramMachines(Machines):
 
 class ProgramCode(UserCode):
     has_sockets = True
+    upgraded = staticmethod(with_literal_lines)
     locate = staticmethod(locate)
     files = staticmethod(files)
     programs = staticmethod(programs)

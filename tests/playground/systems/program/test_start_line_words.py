@@ -1,0 +1,58 @@
+"""No word of a start line is dropped in silence, and the first edition of the runtime drops none."""
+
+from pathlib import Path
+
+import pytest
+
+from playground.io.errors import BadInput
+from playground.io.notices import listening
+from playground.runs.scenario import read_scenario
+from playground.systems.program.settings import programs
+from playground.systems.program.start_line import start_line
+
+FIRST = "runtime_edition = 1"
+PLACES = ['program = "{}"', 'on = ["n1: {}"]', 'client.program = "{}"', 'client.c1.program = "{}"']
+
+
+def read(settings, service="program", heading=""):
+    """The start line that the runtime gets, and what the person is told."""
+    Path("app.py").touch()
+    Path("lines").touch()
+    text = f"title = 'T'\n{heading}\n[cluster]\nservices = ['{service}']\n[cluster.{service}]\n{settings}"
+    notices = []
+    with listening(notices.append):
+        (line,) = {*programs(read_scenario(text, "t", "t.toml").spec.services[0])}
+    return start_line(line), " ".join(notices)
+
+
+@pytest.mark.parametrize("place", PLACES)
+@pytest.mark.parametrize("arguments", ["> 3", "--op > --limit 3", "< 3", "< lines", "a & b 2>&1 | c ; d", ">"])
+def test_the_first_edition_passes_every_word(place, arguments):
+    line, told = read(f"{FIRST}\n{place.format(f'app.py {arguments}')}")
+    assert (line.words, line.input, told) == (("app.py", *arguments.split()), "", "")
+
+
+@pytest.mark.parametrize("place", PLACES)
+@pytest.mark.parametrize("taken", ["> 3", ">>log", "2>&1", "&", "< lines"])
+def test_the_second_edition_says_what_it_takes_for_the_shells(place, taken):
+    line, told = read(place.format(f"app.py --op {taken} 4"))
+    assert line.words == ("app.py", "--op", "4")
+    assert f'"{taken}" is taken for' in told
+
+
+def test_a_missing_input_is_refused_with_the_way_to_quote_it():
+    with pytest.raises(BadInput, match=r""""< 3" redirects the input, but .* write it as '>'"""):
+        read('program = "app.py < 3"')
+
+
+@pytest.mark.parametrize(
+    ("settings", "service", "heading"),
+    [
+        (f'{FIRST}\nprogram = "ID=1 app.py < lines"', "program", ""),
+        (f'{FIRST}\nprogram = "app.py < lines"', "program", "# Written by playground 0.6.0+2b689db7"),
+        ('program = "app.py < lines"', "trio_program", ""),
+    ],
+)
+def test_a_redirection_that_was_released_with_the_first_edition_stays_one(settings, service, heading):
+    line, _ = read(settings, service, heading)
+    assert (line.words, line.input) == (("app.py",), "lines")
