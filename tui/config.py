@@ -23,6 +23,7 @@ NO_SETTINGS = (
     DEBUG,
     *(PREFIX + name for name in ("STORE", "LAB_SECRET", "RUN_PROGRAMS", "READ_FILES", "LIBRARIES", "MEMORY_GIB")),
     *(PREFIX + name for name in ("APPROVED_PROGRAMS", "APPROVED_NODES")),
+    *(PREFIX + name for name in ("COMPUTE_SECONDS", "NO_LONG_COMPUTATIONS")),
     *(PREFIX + name for name in ("CONTROL", "TOKEN", "NODE", "NODES", "SIMULATED", "NO_REAL_IO")),
 )
 """Variables that other parts of the playground read."""

@@ -58,6 +58,12 @@ def check_time() -> None:
         watch.on_tick()
 
 
+def postpone(seconds: float) -> None:
+    """Move the innermost deadline, after a wait that is not to count."""
+    if (watch := _WATCH.get()) is not None:
+        watch.end += seconds
+
+
 def part_way(share: float) -> float:
     """When this share of the time that is left will have passed; infinite without a deadline."""
     now, watch = monotonic(), _WATCH.get()

@@ -3,8 +3,12 @@
 from __future__ import annotations
 
 import os
+import shutil
+import tempfile
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
+from io import FileIO
+from pathlib import Path
 
 from playground.io.errors import BadInput
 from playground.io.limits import size
@@ -14,19 +18,33 @@ MEMORY_VARIABLE = "PLAYGROUND_MEMORY_GIB"
 OUTPUT = 16_000_000
 """Bytes: of one turn of a class, or of one virtual second of a program."""
 NO_REAL_IO = "PLAYGROUND_NO_REAL_IO"
-"""In the environment, so that it reaches the workers."""
+"""In the environment, so that it reaches the workers. It names the file that lists the scratch files of classes."""
 
 
 @contextmanager
 def without_real_io() -> Iterator[None]:
-    """Keep the classes that are loaded inside the block from real files, sockets and processes."""
-    is_outermost = not is_guarded()
-    os.environ[NO_REAL_IO] = "1"
-    try:
+    """Keep the classes that are loaded inside the block from shared files, sockets and processes."""
+    if is_guarded():
         yield
-    finally:
-        if is_outermost:
+        return
+    with tempfile.TemporaryDirectory(prefix="playground-") as folder:
+        scratch_files = Path(folder, "scratch-files")
+        scratch_files.touch()
+        os.environ[NO_REAL_IO] = str(scratch_files)
+        try:
+            yield
+        finally:
             del os.environ[NO_REAL_IO]
+            for path in scratch_files.read_bytes().split(b"\0")[:-1]:
+                shutil.rmtree(path, ignore_errors=True)
+                with suppress(OSError):
+                    os.remove(path)
+
+
+def remove_after_test(path: str) -> None:
+    """A server is killed without a chance to tidy up, and a search starts thousands."""
+    with suppress(OSError), FileIO(os.environ[NO_REAL_IO], "a") as scratch_files:
+        scratch_files.write(os.fsencode(path) + b"\0")
 
 
 def is_guarded() -> bool:
@@ -35,10 +53,15 @@ def is_guarded() -> bool:
 
 def memory_limit() -> int:
     """Bytes. Raises BadInput."""
-    stated = os.environ.get(MEMORY_VARIABLE)
+    return stated_number(MEMORY_VARIABLE, example=4) * 2**30 or MEMORY
+
+
+def stated_number(variable: str, example: int) -> int:
+    """The number in an environment variable; 0 if it is not set. Raises BadInput."""
+    stated = os.environ.get(variable)
     if stated and not (stated.isdecimal() and len(stated) < 10 and int(stated)):
-        raise BadInput(f"{MEMORY_VARIABLE} must be a whole number above 0, such as 4")
-    return int(stated) * 2**30 if stated else MEMORY
+        raise BadInput(f"{variable} must be a whole number above 0, such as {example}")
+    return int(stated or 0)
 
 
 class OverLimit(BaseException):

@@ -20,6 +20,7 @@ from playground.io.console import Report
 from playground.io.deadline import TimeIsUp, deadline
 from playground.io.errors import BadInput
 from playground.io.escaping import as_command, visible
+from playground.io.long_computations import LONG_COMPUTATIONS, without_long_computations
 from playground.io.output_file import Output, outputs
 from playground.io.run_limits import without_real_io
 from playground.io.terminal import say_json, tell
@@ -34,6 +35,7 @@ from playground.own_code.retrial import Retrial
 from playground.own_code.run_report import Row
 from playground.own_code.saving import saved
 from playground.own_code.search import Examination
+from playground.own_code.second_look import is_only_slow
 from playground.own_code.sources import IN_WORDS, Kind, kind_of
 from playground.search.causes import refuse_empty
 from playground.search.sweeps.progress import SweepProgress, span
@@ -69,6 +71,7 @@ def test_code(options: Options, given: dict[str, list[str]]) -> int:
     if file:  # A regression test must not depend on the speed of the computer.
         limits = limits._replace(total_time=math.inf)
     console, again = Report(stderr=prints_json), _command(options.programs, given)
+    LONG_COMPUTATIONS.forget()
     try:
         with _preparing(limits):
             experiment = prepare(options, kind)
@@ -78,8 +81,9 @@ def test_code(options: Options, given: dict[str, list[str]]) -> int:
         _write(unprepared.facts, partial(unprepared.suite, again), files, prints_json)
         return unprepared.decision.exit_code
     _print(report.opening_rows(experiment.opening), console)
-    examination, memory = Examination(experiment, limits.after(monotonic() - began)), Memory(options)
-    rows = _examine(examination, retrial or (None if options.is_exact else memory.recall()), console)
+    limits, memory = limits.after(monotonic() - began - LONG_COMPUTATIONS.wasted), Memory(options)
+    retrial = retrial or (None if options.is_exact else memory.recall())
+    examination, rows = _examined(experiment, limits, retrial, console)
     failures = [_of_this_test(failure, options, experiment, examination) for failure in examination.failures]
     if file and not options.to:
         saved_at = [file] * len(failures)
@@ -113,6 +117,22 @@ def retried(path: str, node: str) -> int | None:
         return None
     with node_options(NO_OPTIONS):
         return test_code(Options(programs=(node, path)), {})
+
+
+def _examined(
+    experiment: Experiment, limits: Limits, retrial: Retrial | None, console: Report
+) -> tuple[Examination, list[Row]]:
+    """Endless loops are cut short unless the code is known to compute for long. If it turns out to, all begins anew."""
+    if not LONG_COMPUTATIONS.are_needed:
+        examination = Examination(experiment, limits)
+        with without_long_computations():
+            rows = _examine(examination, retrial, console)
+        if examination.is_interrupted or not is_only_slow(examination.failures, examination.experiment):
+            return examination, rows
+        tell("It was only a long computation. The search begins again, with time for those.")
+        retrial = retrial and Retrial(retrial.recipe, retrial.is_alone, retrial.was_gone)
+    examination = Examination(experiment, limits)
+    return examination, _examine(examination, retrial, console)
 
 
 def _examine(examination: Examination, retrial: Retrial | None, console: Report) -> list[Row]:

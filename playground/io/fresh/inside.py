@@ -70,7 +70,7 @@ class ChildLine(Line):
         seconds = self.patience
         if seconds and _setitimer is not None:
             _setitimer(ITIMER_PROF, seconds)
-            _setitimer(ITIMER_REAL, seconds if seconds > WALL_PATIENCE else WALL_PATIENCE)
+            _setitimer(ITIMER_REAL, 2 * seconds if 2 * seconds > WALL_PATIENCE else WALL_PATIENCE)
         elif seconds:  # Windows has no timer of processor time.
             faulthandler.dump_traceback_later(3 * seconds, exit=True, file=2)
         return content

@@ -11,13 +11,18 @@ import shlex
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
+from pathlib import Path
+from time import monotonic
 from typing import Any
 
 from nodes.world import Unsimulable
 from playground.io import fresh
 from playground.io.deadline import check_time
+from playground.io.endless_loops import is_in_endless_loop
 from playground.io.environments import borrowed_folders
 from playground.io.errors import BadInput
+from playground.io.long_computations import LONG_COMPUTATIONS, are_allowed, how_to_get_more_time
+from playground.io.notices import inform
 from playground.io.python_sources import is_own
 from playground.io.run_limits import EndlessTurn, TooMuchMemory, TooMuchOutput, memory_limit
 from playground.session.debugging import DEBUGGING, Debugging
@@ -38,6 +43,7 @@ from playground.systems.program.calls import (
     encode,
     script_of,
 )
+from playground.systems.program.compute_time import Allowance, ComputeTime, calls_in
 from playground.systems.program.failures import ALTERNATIVE, place, sentence
 from playground.systems.program.flood import Flood
 
@@ -46,12 +52,7 @@ SCHEDULER = os.path.join("runtime", "scheduler.py")
 """The file in which all threads wait but the one that runs."""
 SERVED_TO = {"confluent_kafka": {9092: "broker"}}
 """By a client library that cannot be simulated: what it needs, as in `Launch.served`."""
-HASTE = 0.05
-"""A program that has exceeded a limit gets only this share of its time in the same function. Otherwise each node
-of each run that shrinks the failure would spin for seconds."""
 
-_loops: dict[object, dict[object, str]] = {}
-"""By program, and by the calls that were under way when it exceeded a limit: the failure."""
 _IS_TRACED = ContextVar("is_traced", default=False)
 
 
@@ -84,8 +85,9 @@ class Process:
         self._child: fresh.Child | None = None
         self._is_debugged = False
         self._flood = Flood()
-        self._program = launch.arguments, launch.compute_limit
-        self._is_hasty = self._program in _loops
+        self._time = ComputeTime(launch)
+        self.has_computed_for_long = False
+        """Whether an answer has needed more than `compute_limit`."""
 
     def __getstate__(self) -> dict[str, Any]:
         return {**vars(self), "_child": None}
@@ -93,20 +95,26 @@ class Process:
     def ask(self, question: Question) -> Result:
         """Let the program run until all its threads wait. One that exceeds a limit fails. Raises Refused."""
         check_time()
-        asked = len(self._questions)
+        asked, began = len(self._questions), monotonic()
+        while (result := self._attempt(question, began)) is None:
+            del self._questions[asked:]
+        return result
+
+    def _attempt(self, question: Question, began: float) -> Result | None:
+        """None if the process has run out of time, and a new one is to get more. `began` is the first attempt's."""
         try:
             self._child = child = self._child or self.start(self._launch)
             self._questions.append(encoded := encode(question))
             if (visit := DEBUGGING.get()) is not None or self._is_debugged:
                 return self._ask_stoppably(child, question, visit)
             result: Result = decode_result(child.ask_bytes(encoded))
+            if self._time.allowance is Allowance.LONG and monotonic() - began >= self._launch.compute_limit / 1e6:
+                self.has_computed_for_long = LONG_COMPUTATIONS.are_needed = True
         except fresh.Stuck as stuck:
             self._child = None
-            if failure := self._failure(stuck):
-                return None, [Exit(failure)]
-            del self._questions[asked:]
-            self._is_hasty = False
-            return self.ask(question)
+            if self._time.allowance is Allowance.LONG:
+                LONG_COMPUTATIONS.give_up(monotonic() - began)
+            return (None, [Exit(failure)]) if (failure := self._failure(stuck)) else None
         except fresh.Ended as ended:
             how = f"({ended})" if ended.output.strip() else "(it may have opened a real socket)"
             raise self.refusal(Refuse(f"has ended in code that Python does not control {how}", ALTERNATIVE)) from None
@@ -156,30 +164,44 @@ class Process:
     def start(self, launch: Launch) -> fresh.Child:
         """A new real process that has been asked all questions so far."""
         launch = launch._replace(is_traced=_IS_TRACED.get())
-        argument, patience = (launch, self._seed, self._files), launch.compute_limit / 1e6
-        patience *= HASTE if self._is_hasty else 1
+        argument = launch, self._seed, self._files
         main, prepare = f"{START}:main", f"{START}:{self.prepare}"
-        child = fresh.start(main, argument, prepare, launch.libraries, patience, borrowed_folders())
+        child = fresh.start(main, argument, prepare, launch.libraries, self._time.seconds, borrowed_folders())
         child.most_memory = memory_limit()
         for each in self._questions:
             child.ask_bytes(each)
         return child
 
     def _failure(self, stuck: fresh.Stuck) -> str:
-        """What has ended the program; empty if it may only have needed its full time. Raises Refused."""
+        """What has ended the program; empty if it is to try again with more time. Raises Refused."""
         stacks = (stuck.stack, *stuck.stacks)
         stack = next((stack for stack in stacks if stack and not stack[-1][0].endswith(SCHEDULER)), stuck.stack)
         where = place((file, line) for file, line, _ in stack)
         if "Current thread" not in stuck.output and "Stack (most" in stuck.output:  # See `guards._trap_system_calls`.
             reason = f"opens a real socket or starts a process in C{where}, which cannot be simulated"
             raise self.refusal(Refuse(reason, ALTERNATIVE))
-        own = (frame for frame in stack if is_own(frame[0]) and os.path.exists(frame[0]))
-        calls = tuple((file, os.path.getmtime(file), function) for file, _, function in own)
-        if self._is_hasty:
-            return _loops[self._program].get(calls, "")
+        own = [frame for frame in stack if is_own(frame[0]) and os.path.exists(frame[0])]
+        calls = calls_in(own)
+        if self._time.allowance is Allowance.HASTY:
+            return self._time.after_haste(calls)
+        may_be_long = self._may_only_need_time(stuck, own)
+        if may_be_long and (are_allowed() or len(stuck.stacks) > 1):  # A refusal would get no second look.
+            fact = f"{script_of(self._launch.arguments)} has run for {self._time.seconds:g} s without waiting{where}"
+            inform(f"{fact}. That may be a long computation, so it gets up to {self._time.most_seconds:g} s.")
+            self._time.allow_long_computation(calls)
+            return ""
         failure = self._exceeded_limit(stuck, where)
-        _loops.setdefault(self._program, {})[calls] = failure
+        self._time.remember(calls, failure, is_certain=not may_be_long)
         return failure
+
+    def _may_only_need_time(self, stuck: fresh.Stuck, own: list[tuple[str, int, str]]) -> bool:
+        """Whether this may be a long computation that has not had the long limit yet."""
+        if isinstance(stuck, fresh.TooLarge) or TooMuchOutput.__name__ in stuck.output:
+            return False
+        if len(stuck.stacks) > 1 and self._launch.is_piped:  # It may wait for a thread, and can go on in real time.
+            return False
+        is_endless = bool(own) and is_in_endless_loop(Path(own[-1][0]).read_bytes(), own[-1][1])
+        return self._time.seconds < self._time.most_seconds and not is_endless
 
     def _exceeded_limit(self, stuck: fresh.Stuck, where: str) -> str:
         """Raises Refused."""
@@ -187,12 +209,13 @@ class Process:
             return f"{sentence(TooMuchMemory(memory_limit()))}{where}"
         if TooMuchOutput.__name__ in stuck.output:
             return f"{sentence(TooMuchOutput())}{where}"
-        reason = f"has run for {self._launch.compute_limit / 1e6:g} s without waiting{where}"
+        reason = f"has run for {self._time.seconds:g} s without waiting{where}"
+        usual = "add --real-time" if self._launch.is_piped else 'raise the setting "compute_limit"'
+        remedy = how_to_get_more_time() if self._time.allowance is Allowance.LONG else f"if it needs longer, {usual}"
         if len(stuck.stacks) > 1:  # In real time, another thread may end the loop.
-            advice = 'if it waits for one there, add time.sleep(0.01) to the loop, and otherwise raise "compute_limit"'
+            advice = f"if it waits for one there, add time.sleep(0.01) to the loop; {remedy}"
             raise self.refusal(Refuse(f"{reason}, so virtual time cannot pass and no other thread can run", advice))
-        remedy = "add --real-time" if self._launch.is_piped else 'raise the setting "compute_limit"'
-        return sentence(EndlessTurn(f"it {reason}; if it needs longer, {remedy}"))
+        return sentence(EndlessTurn(f"it {reason}; {remedy}"))
 
 
 def _serve_command(launch: Launch, library: str) -> str:

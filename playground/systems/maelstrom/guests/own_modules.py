@@ -6,6 +6,7 @@ library and installed packages are shared, because many of them cannot be import
 
 from __future__ import annotations
 
+import os
 import sys
 import threading
 from collections.abc import Callable, Sequence
@@ -23,7 +24,7 @@ class Folder:
     """Where a class finds its modules. `is_own` tells the user's files from others."""
 
     def __init__(self, path: str, sources: Sequence[Source], is_own: Callable[[str], bool]) -> None:
-        self.path, self._is_own = path, is_own
+        self.path, self.is_own, self._sources = path, is_own, sources
         ours = hidden_by(path)
         imported = {name for source in sources for name in source.packages} - RESERVED - {*ours}
         taken = {name for name in imported & sys.modules.keys() if self._replaces(sys.modules[name], name)}
@@ -32,7 +33,12 @@ class Folder:
 
     def _replaces(self, loaded: ModuleType, name: str) -> bool:
         beside = self.find(name)
-        return self.owns(loaded) or bool(beside and beside.origin and self._is_own(beside.origin))
+        return self.owns(loaded) or bool(beside and beside.origin and self.is_own(beside.origin))
+
+    def content_of(self, file: str) -> bytes:
+        """Empty if the class does not plainly import that file."""
+        path = os.path.abspath(file)
+        return next((source.content for source in self._sources if os.path.abspath(source.path) == path), b"")
 
     def find(self, name: str) -> ModuleSpec | None:
         """As for a script, its folder comes first, but a folder without `__init__.py` comes last."""
@@ -42,8 +48,8 @@ class Folder:
     def owns(self, module: object) -> bool:
         names = getattr(module, "__dict__", {})
         if file := names.get("__file__"):
-            return self._is_own(file)
-        return any(self._is_own(f"{folder}/__init__.py") for folder in names.get("__path__", ()))
+            return self.is_own(file)
+        return any(self.is_own(f"{folder}/__init__.py") for folder in names.get("__path__", ()))
 
 
 class OwnModules:
@@ -54,6 +60,8 @@ class OwnModules:
         self.by_name = {main.__name__: main}
         self.sought: list[str] = []
         """What Python has tried to import in this block."""
+        self.has_files = False
+        """Whether the code has created any `scratch_files`."""
         self._joint = joint_packages(folder.path) if folder.hidden else {}
         self._others: dict[str, ModuleType] = {}
         if _Finder not in sys.meta_path:
@@ -84,13 +92,12 @@ _current = threading.local()
 class _Finder:
     @staticmethod
     def find_spec(name: str, path: Sequence[str] | None = None, target: object = None) -> ModuleSpec | None:
-        modules: OwnModules | None = getattr(_current, "modules", None)
-        if modules is None:
+        if (modules := current_modules()) is None:
             return None
         modules.sought.append(name)
         return modules.folder.find(name) if path is None else None
 
 
-def is_in_a_turn() -> bool:
-    """Whether this thread is running a user's class."""
-    return getattr(_current, "modules", None) is not None
+def current_modules() -> OwnModules | None:
+    """Those of the server whose turn this thread is running; None outside the turns of users' classes."""
+    return getattr(_current, "modules", None)

@@ -28,6 +28,7 @@ from algorithms.maelstrom.protocol import STATUS, WORKLOADS, Body, encode
 from playground.checks.evidence import Remark
 from playground.io.environments import use_environment
 from playground.io.errors import BadInput
+from playground.io.long_computations import long_limit
 from playground.io.python_sources import Source, is_own, own_sources
 from playground.io.run_limits import OverLimit
 from playground.session.debugging import DEBUGGING
@@ -119,6 +120,7 @@ class Code:
     def checked(self) -> type:
         """The class. Raises BadInput if it cannot be loaded."""
         use_environment(Path(self.path))
+        long_limit()  # A mistake in its variable must not pass for the class's own exception.
         return self.guarded(self.load)
 
     def guarded(self, loading: Callable[[], T]) -> T:

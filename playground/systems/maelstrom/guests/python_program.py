@@ -31,22 +31,21 @@ from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
 from playground.io.fresh.libraries import HARMLESS
 from playground.io.input_file import written
+from playground.io.long_computations import long_limit
 from playground.io.notices import inform
 from playground.io.python_sources import own_sources
 from playground.session import editions
 from playground.session.debugging import passed_over
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output, log_lines, status_lines
-from playground.systems.maelstrom.guests.program import MOST_BYTES, Command, Program
+from playground.systems.maelstrom.guests.program import MOST_BYTES, PATIENCE, Command, Program
 from playground.systems.program import calls, disk
-from playground.systems.program.calls import EPOCH, Launch, Piped
+from playground.systems.program.calls import COMPUTE_LIMIT, EPOCH, Launch, Piped
 from playground.systems.program.failures import exception_of
 from playground.systems.program.process import Process, Refused
 from playground.systems.program.tracebacks import Tracebacks
 from playground.systems.variables.names import AUTO, may_be_raft
 from playground.systems.variables.reading import Reading
 
-COMPUTE_LIMIT = 5 * SECOND
-"""Processor time of one turn."""
 MOST_FRAMES = 8
 """Of an exception in a task or a thread. Python prints no traceback for a task that the program keeps."""
 LATER_IMPORTS = ("concurrent.futures.thread", "json")
@@ -132,7 +131,7 @@ class PythonProgram:
     @cached_property
     def real_command(self) -> Command:
         """Raises BadInput."""
-        return Command(self._command, self._lockstep)
+        return Command(self._command, self._lockstep, max(PATIENCE, long_limit()))
 
     def guest(self) -> Guest:
         """A life in virtual time, for as long as that is possible."""
@@ -164,7 +163,7 @@ class PythonProgram:
         return bool(self.refusal)
 
     def greeting(self) -> Output:
-        """Its first turn with output, or else its last one within a second."""
+        """Its first turn with output, or else its last one within a second. Raises Refused."""
         body = {"type": "init", "msg_id": 1, "node_id": "n0", "node_ids": ["n0"]}
         guest = self.simulated()
         try:
@@ -173,6 +172,8 @@ class PythonProgram:
                 output = guest.react(Input("", output.wake, 0))
         finally:
             guest.close()
+        if not output.end:
+            guest.refuse_slow_start()
         return output
 
     def fall_back(self, reason: str) -> None:
@@ -236,6 +237,12 @@ class SimulatedProgram(Guest):
             remarks=turn.remarks,
             exception=turn.exception,
         )
+
+    def refuse_slow_start(self) -> None:
+        """Raises Refused after a long computation. A search starts hundreds of lives, and each would repeat it."""
+        if self._process is not None and self._process.has_computed_for_long:
+            reason = f"computes for more than {self._launch.compute_limit / 1e6:g} s when it starts"
+            raise self._process.refusal(calls.Refuse(reason))
 
     def _boot(self, given: Input, turn: _Turn) -> tuple[Process, str]:
         """Also returns `init` without the program's files, which it finds in its file system instead."""

@@ -32,7 +32,7 @@ from playground.io.notices import warn
 from playground.io.sandbox import SECONDS, confine
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output
 from playground.systems.maelstrom.guests.python_class import ClassGuest, Code
-from playground.systems.maelstrom.guests.supervision import TURN, TURN_LIMIT
+from playground.systems.maelstrom.guests.supervision import SUPERVISOR, TURN, TURN_LIMIT
 
 T = TypeVar("T")
 Life = Callable[[IO[bytes], IO[bytes]], None]
@@ -242,6 +242,7 @@ def _live_alone(live: Life) -> None:
 
 def _live(code: Code, kind: Callable[[Code], Guest], seconds: int, inputs: IO[bytes], outputs: IO[bytes]) -> None:
     TURN_LIMIT.prepare()
+    SUPERVISOR.allows_long_turns = False  # A whole life has less time than a long computation.
     outputs.write(FILTERED if confine(code.folder, seconds) else UNFILTERED)
     outputs.flush()
     guest = kind(code)

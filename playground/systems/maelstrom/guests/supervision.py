@@ -14,9 +14,10 @@ from playground.io.browser import IN_BROWSER
 from playground.io.memory import peak_memory
 from playground.io.run_limits import OUTPUT, EndlessTurn, OverLimit, TooMuchMemory, TooMuchOutput, memory_limit
 from playground.io.time_limit import TimeLimit
+from playground.systems.maelstrom.guests.long_turns import LongTurn, frames_of_class
 
 TURN = 3.0
-"""Processor seconds of one turn."""
+"""Processor seconds of one turn, unless it is a class's long computation: see `long_turns`."""
 LOOK = 0.02
 """Processor seconds between two looks."""
 SECOND_TRY = 0.5
@@ -64,40 +65,55 @@ class Supervisor(threading.local):
         self.printed: StringIO | None = None
         """None outside such a block."""
         self._memory = _Memory()
-        self._since: float | None = None
-        """The processor time at which the timer first ran out in this turn. Most turns end before that."""
+        self.allows_long_turns = True
+        self._looked_at: float | None = None
+        """The processor time at which the timer last ran out in this block. Most turns end before it does."""
+        self._seconds = 0.0
+        """The processor time since the first look, without that of `LongTurn`s."""
+        self._turn: LongTurn | None = None
 
     def begin(self, printed: StringIO) -> None:
-        self.printed, self._since = printed, None
+        self.printed, self._looked_at, self._seconds = printed, None, 0.0
         self._memory.resume()
         TURN_LIMIT.start(LOOK)
 
     def end(self) -> None:
         TURN_LIMIT.stop()
-        self.printed = None
+        self.printed = self._turn = None
 
     def renew(self) -> None:
         """Allow the time and the output of another turn, in a block whose output nobody reads."""
-        self._since = None
+        self._seconds = 0.0
         if self.printed is not None:
             self.printed.seek(0)
 
     def look(self) -> None:
         """Raises OverLimit."""
-        if self._since is not None and time.thread_time() - self._since >= TURN:
+        if self._seconds >= TURN:
             raise EndlessTurn(f"no return after {TURN:g} s of processor time")
         if self.printed is not None and self.printed.tell() > OUTPUT:
             raise TooMuchOutput
         self._memory.look()
 
     def on_timer(self) -> None:
-        self._since = self._since or time.thread_time()
         try:
+            self._count_time()
             self.look()
         except OverLimit:
             TURN_LIMIT.start(SECOND_TRY)
             raise
         TURN_LIMIT.start(LOOK)
+
+    def _count_time(self) -> None:
+        """The time since the last look goes to the code that is running now. Raises EndlessTurn."""
+        now = time.thread_time()
+        seconds, self._looked_at = now - (self._looked_at or now), now
+        if not self.allows_long_turns or not (frames := frames_of_class()):
+            self._seconds += seconds
+            return
+        if self._turn is None or self._turn.frame is not frames[0]:
+            self._turn = LongTurn(frames)
+        self._turn.look(frames, seconds, TURN)
 
 
 SUPERVISOR = Supervisor()

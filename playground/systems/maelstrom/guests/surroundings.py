@@ -11,13 +11,14 @@ import io
 import logging
 import os
 import re
+import stat
 import sys
 import threading
 import time
 import traceback
 import warnings
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from functools import lru_cache
 from typing import Any
 
@@ -26,8 +27,7 @@ from playground.io.escaping import brief
 from playground.io.python_sources import Source
 from playground.io.python_syntax import bare_code
 from playground.io.run_limits import is_guarded
-from playground.systems.maelstrom.guests.own_modules import is_in_a_turn
-from playground.systems.maelstrom.guests.real_io import USE_SAVE, RealIO, install_guard, is_by_user
+from playground.systems.maelstrom.guests.real_io import USE_SAVE, RealIO, install_guard, is_by_user, is_scratch
 
 EPOCH = 1_700_000_000
 """What `time.time()` returns when a run begins."""
@@ -116,33 +116,65 @@ def _show_exception(turn: Turn, real: Any, *arguments: Any, **keywords: Any) -> 
 
 
 def _open(turn: Turn, real: Any, file: Any, mode: str = "r", *arguments: Any, **keywords: Any) -> Any:
-    if not (isinstance(file, int) or file == os.devnull or {*mode} & {"+", "x"}) and is_by_user():
-        turn.note_file(file, is_written="r" not in mode)
-        if "r" not in mode:
-            fact = f"a test changes no real file, so what the class wrote to {os.path.basename(file)} was discarded"
-            turn.remarks.append(Remark("discarded-file", fact, "use print for a log, and self.save for data"))
-            file = os.devnull
-    return real(file, mode, *arguments, **keywords)
+    is_written = "r" not in mode
+    if {*mode} & {"+", "x"} or not _may_be_shared(file):
+        return real(file, mode, *arguments, **keywords)
+    try:
+        if is_scratch(file, is_created=is_written):
+            return real(file, mode, *arguments, **keywords)
+    except RealIO:
+        if not is_written:  # Otherwise it may be a log in the folder for temporary files.
+            raise
+    turn.note_file(file, is_written)
+    if is_written:
+        fact = f"a test changes no real file, so what the class wrote to {os.path.basename(file)} was discarded"
+        turn.remarks.append(Remark("discarded-file", fact, "use print for a log, and self.save for data"))
+    return real(os.devnull if is_written else file, mode, *arguments, **keywords)
 
 
 def _stat(turn: Turn, real: Any, path: Any, **keywords: Any) -> Any:
-    if not isinstance(path, int):
-        turn.note_file(path, is_written=False)
+    if _may_be_shared(path):
+        found = None
+        with suppress(OSError):
+            found = real(path, **keywords)
+        # That a folder exists tells nothing about other servers.
+        if not (found and stat.S_ISDIR(found.st_mode)) and not is_scratch(path):
+            turn.note_file(path, is_written=False)
     return real(path, **keywords)
 
 
-def _sync(turn: Turn, real: Any, descriptor: object) -> None:
-    raise RealIO("keeps data in a real file", USE_SAVE)
+def _make_folder(turn: Turn, real: Any, path: Any, *arguments: Any, **keywords: Any) -> None:
+    """Any folder but a scratch folder is for logs, which are discarded."""
+    with suppress(RealIO):
+        if not _may_be_shared(path) or is_scratch(path, is_created=True):
+            real(path, *arguments, **keywords)
+
+
+def _may_be_shared(file: Any) -> bool:
+    return not isinstance(file, int) and os.fsdecode(file) != os.devnull and is_by_user(sys._getframe())
+
+
+def _syncs(may_find_logs: bool) -> list[Patch]:
+    """A synced file is more than a log if the class lists folders, since it would look for that file in vain."""
+
+    def sync(turn: Turn, real: Any, file: Any) -> None:
+        descriptor = file if isinstance(file, int) else file.fileno()
+        if not stat.S_ISCHR(os.fstat(descriptor).st_mode):  # A discarded file is the null device.
+            real(descriptor)
+        elif may_find_logs:
+            raise RealIO("keeps data in a real file", USE_SAVE)
+
+    return [Patch(os, name, sync) for name in ("fsync", "fdatasync") if hasattr(os, name)]
 
 
 FILES = [
     *(Patch(owner, "open", _open) for owner in (builtins, io)),
-    *(Patch(os, name, _sync) for name in ("fsync", "fdatasync") if hasattr(os, name)),
     Patch(os, "stat", _stat),
-    Patch(os, "mkdir", lambda *_, **__: None),  # For the folder of a log.
+    Patch(os, "mkdir", _make_folder),
 ]
 """These let a guarded class keep a log file. Without them, `real_io` would refuse it."""
 OPENS_FILES = re.compile(r"\b(open|write_text|write_bytes|mkdir|makedirs)\(|FileHandler")
+LISTS_FILES = re.compile(r"\b(listdir|scandir|iterdir|walk|[ir]?glob)\(")
 CLOCKS = [f"{name}{unit}" for name in ("time", "monotonic", "perf_counter") for unit in ("", "_ns")]
 TRACEBACKS = [Patch(traceback, name, _show_exception) for name in ("print_exception", "format_exception")]
 PATCHES = {
@@ -172,8 +204,9 @@ class Surroundings:
         self._patches = [patch for names in PATCHES if imported & {*names.split("|")} for patch in PATCHES[names]]
         self._files: dict[str, bool] = {}
         if is_guarded():
-            install_guard(is_in_a_turn)
+            install_guard()
             self._patches += FILES if OPENS_FILES.search(text) else ()
+            self._patches += _syncs(may_find_logs=bool(LISTS_FILES.search(text))) if "sync" in text else ()
         self._has_coroutines = bool(re.search(r"\basync +def\b", text))
         self.are_needed = bool(self._patches) or self._has_coroutines
         self.remarks: list[Remark] = []

@@ -101,7 +101,7 @@ class _Classes(Guests):
 
 
 class SharedCode(Code):
-    """All lives share one execution of the file, as long as none of them changes a global variable or a class."""
+    """All lives share one execution of the file, as long as none of them changes a global or a class, or has files."""
 
     def __init__(self, path: str, source: str) -> None:
         super().__init__(path, source)
@@ -118,7 +118,7 @@ class SharedCode(Code):
     def was_tainted(self) -> bool:
         if not self._is_shared or self._loaded is None:
             return False
-        if self._globals and self._globals == self._describe():
+        if self._globals and self._globals == self._describe() and not self.modules.has_files:
             return False
         self._is_shared = False
         return True

@@ -6,6 +6,7 @@ import importlib
 import socket
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
 import pytest
@@ -96,6 +97,64 @@ def test_real_io_is_refused_with_its_line_and_what_to_use(handler: str, advice: 
         with pytest.raises(BlockingIOError):
             listener.accept()
     assert {path.name: path.read_text() for path in Path().iterdir()} == {"kept": "as before"}
+
+
+@pytest.fixture
+def temporary_folder(tmp_path_factory, monkeypatch) -> Path:
+    folder = tmp_path_factory.mktemp("temporary")
+    monkeypatch.setattr(tempfile, "tempdir", str(folder))
+    return folder
+
+
+IMPORTS = "import platform, shelve, shutil, tempfile, uuid; temporary = tempfile.gettempdir()"
+
+
+@pytest.mark.parametrize(
+    "handler",
+    [
+        "f = tempfile.TemporaryFile('w+'); f.write('x'); f.flush(); os.fsync(f); f.seek(0); assert f.read() == 'x'",
+        "f = tempfile.NamedTemporaryFile(); f.write(b'x'); f.flush(); assert open(f.name).read() == 'x'; f.close()",
+        "d, p = tempfile.mkstemp(dir='.'); os.close(d); open(p, 'w').write('x'); assert os.path.getsize(p) == 1",
+        "d = tempfile.mkdtemp(); os.makedirs(d + '/a/b'); open(d + '/a/b/c', 'x'); os.rename(d + '/a', d + '/e')",
+        "d = tempfile.mkdtemp(); os.mkdir(d + '/a'); open(d + '/a/b', 'w'); shutil.rmtree(d)",
+        "d = tempfile.TemporaryDirectory(); sqlite3.connect(d.name + '/db').execute('create table t (a)'); d.cleanup()",
+        "s = shelve.open(tempfile.mkdtemp() + '/s'); s['a'] = 1; s.close()",
+        "p = f'{temporary}/{uuid.uuid4()}'; open(p, 'w').write('x'); assert open(p).read() == 'x'",
+        "p = f'{temporary}/scratch'; open(p, 'w').write('x'); assert open(p).read() == 'x'; os.remove(p)",
+        "print('x', file=open(f'{temporary}/server.log', 'a'))",
+        "f = open('audit.log', 'a'); f.write('x'); f.flush(); os.fsync(f.fileno())",
+        "platform._uname_cache = None; platform.processor(); platform.architecture()",
+        "socket.gethostbyname('localhost'); socket.getaddrinfo('127.0.0.1', 80)",
+    ],
+)
+def test_what_no_other_server_can_see_is_allowed_and_tidied_up(handler: str, temporary_folder: Path) -> None:
+    with without_real_io():
+        result = echo(f"{IMPORTS}; {handler}")
+    assert failures(result) == {}
+    assert [*Path().iterdir(), *temporary_folder.iterdir()] == []
+
+
+@pytest.mark.parametrize(
+    ("handler", "words"),
+    [
+        ("p = f'{temporary}/state'; os.path.exists(p) and open(p).read(); open(p, 'w').write('x')", "real file"),
+        ("sqlite3.connect(f'{temporary}/state').execute('create table if not exists t (a)')", "shares the real file"),
+        ("os.replace(tempfile.mkstemp()[1], 'state')", "changes a real file"),
+        ("os.listdir(); f = open('wal', 'a'); os.fsync(f.fileno())", "keeps data in a real file"),
+        ("shutil.rmtree(temporary)", "changes a real file"),
+    ],
+)
+def test_a_file_that_servers_would_share_is_refused(handler: str, words: str, temporary_folder: Path) -> None:
+    with without_real_io(), pytest.raises(BadInput, match=words):
+        echo(f"{IMPORTS}; {handler}")
+    assert [*Path().iterdir(), *temporary_folder.iterdir()] == []
+
+
+def test_the_search_gives_each_server_the_scratch_folder_that_its_module_makes(temporary_folder: Path) -> None:
+    with without_real_io():
+        code = SharedCode("mine.py", subclass("Echo", "pass") + "import tempfile\nFOLDER = tempfile.mkdtemp()")
+        code.guarded(code.load)
+        assert code.was_tainted()
 
 
 @pytest.mark.parametrize("logs", ["pathlib.Path('logs/a').write_text('x')", "logging.FileHandler('logs/a').close()"])

@@ -1,0 +1,107 @@
+"""A long computation is no crash, and an endless loop still ends. The limits are scaled down."""
+
+from pathlib import Path
+
+import pytest
+from helpers import own_nodes, programs
+from helpers.releases import playground
+
+from playground.io import long_computations
+from playground.systems.maelstrom.guests import long_turns, python_program, supervision
+from playground.systems.program import compute_time
+
+pytestmark = pytest.mark.slow
+
+USUAL = 0.1
+"""Processor seconds."""
+COMPUTE = f"""
+import resource
+def compute():
+    used = lambda: resource.getrusage(resource.RUSAGE_SELF).ru_utime
+    start = used()
+    while used() - start < {2 * USUAL}: sum(range(1_000))
+def spin(log=(1, 2), index=0):
+    while index < len(log): index += log[index] == 1
+"""
+IDS = """
+from playground import Node
+class Ids(Node):
+    workload = "unique-ids"
+    count = 0
+    def on_generate(self, message):
+        self.count += 1
+        if self.count == 25 and self.name == "n0": {}()
+        self.reply(message, id=[self.name, self.count])
+"""
+ECHO = """
+import json, sys
+{}
+for line in sys.stdin:
+    got = json.loads(line)
+    body = dict(got["body"], type=got["body"]["type"] + "_ok", in_reply_to=got["body"]["msg_id"])
+    if body["type"] == "echo_ok": {}
+    print(json.dumps(dict(src=got["dest"], dest=got["src"], body=body)), flush=True)
+"""
+pytest.importorskip("resource")
+
+
+@pytest.fixture(autouse=True)
+def _short_limits(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv(long_computations.VARIABLE, "1")
+    monkeypatch.setattr(supervision, "TURN", USUAL)
+    monkeypatch.setattr(long_turns, "_endless", set())
+    for module in (compute_time, python_program):
+        monkeypatch.setattr(module, "COMPUTE_LIMIT", round(USUAL * 1e6))
+    monkeypatch.setattr(compute_time, "_loops", {})
+    monkeypatch.setattr(compute_time, "_long_computations", set())
+
+
+@pytest.mark.parametrize(("work", "failure"), [("compute", None), ("spin", "no return after 1 s of processor time")])
+def test_a_class_gets_the_long_limit(work, failure):
+    source = own_nodes.subclass("Echo", f"def on_start(self): {work}()") + COMPUTE
+    found = own_nodes.failures(own_nodes.verdict(own_nodes.scenario("echo", source)))
+    assert failure in found["no-crash"] if failure else found == {}
+
+
+def test_a_plain_program_gets_the_long_limit():
+    settings = f"compute_limit = '{USUAL}s'"
+    assert programs.printed(f"{COMPUTE}\ncompute(); print('done')", settings=settings) == ["done"]
+    (found,) = programs.failures(programs.scenario(f"{COMPUTE}\nspin()", settings=settings))
+    assert "EndlessTurn: it has run for 1 s without waiting (server.py, line 8)" in found
+
+
+def test_a_lowered_compute_limit_is_final(monkeypatch):
+    monkeypatch.setattr(compute_time, "COMPUTE_LIMIT", 5_000_000)
+    (found,) = programs.failures(programs.scenario(f"{COMPUTE}\ncompute()", settings=f"compute_limit = '{USUAL}s'"))
+    assert "it has run for 0.1 s without waiting" in found
+
+
+@pytest.mark.parametrize(
+    ("start", "handler", "code", "words"),
+    [
+        ("compute()", "pass", 0, "when it starts. So it runs in real time"),
+        ("", "compute()", 0, "That may be a long computation"),
+        ("", "spin()", 1, "EndlessTurn: it has run for 1 s without waiting"),
+    ],
+)
+def test_a_maelstrom_program_gets_the_long_limit(start, handler, code, words):
+    Path("node.py").write_text(COMPUTE + ECHO.format(start, handler))
+    effort = ("--node-count", 1, "--time-limit", 1, "--rate", 3)
+    ran = playground("maelstrom", "test", "-w", "echo", "--bin", "node.py", *effort)
+    assert (ran.code, words in ran.both) == (code, True), ran.both
+
+
+@pytest.mark.parametrize(("work", "code"), [("compute", 0), ("spin", 1)])
+def test_a_loop_that_only_the_search_reaches_gets_a_second_look(work, code):
+    Path("ids.py").write_text(COMPUTE + IDS.format(work))
+    ran = playground("test", "ids.py", "--steps", 20, "--seeds", 1, "--jobs", 1)
+    assert (ran.code, "it is tried again" in ran.err) == (code, True), ran.both
+    assert ("It was only a long computation" in ran.err) == (code == 0)
+
+
+def test_a_wrong_long_limit_is_refused_in_one_sentence(monkeypatch):
+    monkeypatch.setenv(long_computations.VARIABLE, "long")
+    Path("ids.py").write_text(IDS.format("int"))
+    ran = playground("test", "ids.py")
+    assert (ran.code, ran.err.count("\n"), "must be a whole number above 0" in ran.err) == (2, 1, True)
