@@ -67,6 +67,11 @@ CORRECTIONS = (
     Correction("0.6.0", ("broker",), "the check of lost writes, for a record that its leader has not committed yet"),
     Correction("0.6.0", ("ring",), "the check of the settle phase's own read under a sloppy quorum"),
     Correction("0.6.0", ("maelstrom",), "servers that shared a package's globals, and rules that read old values"),
+    # Correct programs failed `no-crash` for each of these.
+    Correction(
+        "0.7.0", ("maelstrom", "program"), "long computations, and tasks that are asked late for their exception"
+    ),
+    Correction("0.7.0", ("program",), "starts that wait for a lease to run out, and messages to many subscribers"),
 )
 
 

@@ -13,7 +13,7 @@ CONTACT = frozenset((calls.Connect, calls.Packet, calls.Accepted, calls.StillInU
 class CrashLoop:
     """Counts the starts in a row that read a file of the node, and then crash alike without any contact with others.
 
-    No peer and no healing can change how such a start ends.
+    No peer and no healing can change how such a start ends. Time can, if it `may_be_early`.
     """
 
     def __init__(self) -> None:
@@ -28,7 +28,7 @@ class CrashLoop:
 
     def take(self, news: Sequence[calls.News], made: Sequence[calls.Call]) -> None:
         for message in () if self._has_contact else (*news, *made):
-            if type(message) in CONTACT:
+            if type(message) in CONTACT or (type(message) is calls.Exit and message.may_be_early):
                 self._has_contact, self._count = True, 0
             elif type(message) is calls.Opened and message.reads:
                 self._file = message

@@ -67,16 +67,17 @@ def printed(played, until=990_000):
     ("line", "expected"),
     [
         ("ID=1 python3 -u node.py", StartLine(("node.py",), ("ID=1",), "", "python3")),
-        ("env A='b c' B= node.py x=1", StartLine(("node.py", "x=1"), ("A=b c", "B="))),
-        ("nohup node.py 1 > 1.log 2>&1 &", StartLine(("node.py", "1"))),
-        ("node.py <'my lines.txt' 1 >>log", StartLine(("node.py", "1"), (), "my lines.txt")),
+        ("env A='b c' B= node.py x=1", StartLine(("node.py", "x=1"), ("A=b c", "B="), ignored=("env",))),
+        ("nohup node.py 1 > 1.log 2>&1 &", StartLine(("node.py", "1"), ignored=("nohup", "> 1.log", "2>&1", "&"))),
+        ("node.py <'my lines.txt' 1 >>log", StartLine(("node.py", "1"), (), "my lines.txt", ignored=(">>log",))),
         ("node.py '<' \"a > b\" <id> '' '&'", StartLine(("node.py", "<", "a > b", "<id>", "", "&"))),
+        ("node.py < a < b | c ; d && e", StartLine(("node.py", "|", "c", ";", "d", "&&", "e"), (), "b", "", ("< a",))),
         ("node.py \\\n  --id 1", StartLine(("node.py", "--id", "1"))),
     ],
 )
 def test_a_start_line_is_read_as_a_shell_would_and_survives_saving(line, expected):
     assert start_line(line) == expected
-    assert start_line(str(expected)) == expected._replace(interpreter="")
+    assert start_line(str(expected)) == expected._replace(interpreter="", ignored=())
 
 
 @pytest.mark.parametrize(
@@ -186,6 +187,21 @@ def test_a_supervisor_cannot_help_a_program_whose_file_is_torn():
     assert failure.background.pitfalls[0].fact.endswith("state, which it had written without fsync (app.py, line 4)")
     needs_a_peer = "open('state').read() or socket.create_connection(('c1', 80))"
     assert failure_of(scenario(TORN.format(needs_a_peer), settings, f"{steps}\nwait 5s"), 1) is None
+
+
+LEASE = """if os.path.exists("lease") and float(open("lease").read()) > time.time():
+    {}
+with open("lease", "w") as file:
+    file.write(str(time.time() + 5))
+print("started")
+time.sleep(99)"""
+
+
+@pytest.mark.parametrize("giving_up", ["sys.exit('held')", "raise RuntimeError('held')"])
+def test_a_supervisor_helps_a_program_that_gives_up_until_a_lease_has_run_out(giving_up):
+    played = scenario(LEASE.format(giving_up), "program = 'app.py'\nrestart = '1s'", "at 300ms restart n1\nwait 7s")
+    assert failure_of(played, 1) is None
+    assert [line.text for line in printed(played, until=7_000_000)].count("started") == 2
 
 
 @pytest.mark.slow

@@ -5,11 +5,14 @@ from __future__ import annotations
 import ctypes
 import datetime
 import gc
+import sys
 import time
 from collections.abc import Callable
 from itertools import count
+from types import FrameType
 from typing import Any
 
+from playground.io.python_sources import is_own
 from playground.systems.program.calls import Launch
 from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.scheduler import SCHEDULER, never
@@ -24,6 +27,7 @@ _readings, _read_at = count(), 0
 _readings_differ, _latest = False, -1
 """In the first edition, only the readings of Maelstrom's nodes differ."""
 _processor_readings = count(1)
+_was_wall_read = False
 
 
 def _count_reading() -> int:
@@ -61,12 +65,29 @@ def monotonic_ns() -> int:
     return (UPTIME + SCHEDULER.now + lead) * 1_000
 
 
+def was_wall_read() -> bool:
+    """Whether the program's own code has read the time of day. Libraries do so for every line of a log."""
+    return _was_wall_read
+
+
+def _note_reader() -> None:
+    global _was_wall_read
+    frame: FrameType | None = sys._getframe(1)
+    while frame is not None and frame.f_code.co_filename == __file__:
+        frame = frame.f_back
+    _was_wall_read = frame is not None and is_own(frame.f_code.co_filename)
+
+
 def wall() -> float:
+    if not _was_wall_read:
+        _note_reader()
     lead = _count_reading()
     return (SCHEDULER.wall + lead) / 1e6
 
 
 def wall_ns() -> int:
+    if not _was_wall_read:
+        _note_reader()
     lead = _count_reading()
     return (SCHEDULER.wall + lead) * 1_000
 

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import dis
 import sys
 import traceback
 from typing import NoReturn
 
+from playground.io.python_sources import is_own
 from playground.systems.program.calls import Exit, Refuse
 from playground.systems.program.failures import ALTERNATIVE, Frame, first_of, place, sentence
 from playground.systems.program.runtime import output
@@ -23,10 +25,10 @@ class NotSimulated(ModuleNotFoundError):
         self.action = f"imports {module}, in which {library} does its own I/O"
 
 
-def end(failure: str = "") -> NoReturn:
+def end(failure: str = "", may_be_early: bool = False) -> NoReturn:
     """End all threads. Files that Python has not flushed lose their last bytes, as after `os._exit`."""
     output.finish()
-    SCHEDULER.finish(Exit(failure))
+    SCHEDULER.finish(Exit(failure, may_be_early))
 
 
 def refuse(
@@ -45,6 +47,13 @@ def here() -> str:
 
 def frames_of(error: BaseException) -> list[Frame]:
     return [(frame.f_code.co_filename, line) for frame, line in traceback.walk_tb(error.__traceback__)]
+
+
+def is_deliberate(error: BaseException) -> bool:
+    """Whether the program has raised it itself, and not because it could not make sense of some data."""
+    frame, _ = [*traceback.walk_tb(error.__traceback__)][-1]
+    is_raised = is_own(frame.f_code.co_filename) and frame.f_code.co_code[frame.f_lasti] == dis.opmap["RAISE_VARARGS"]
+    return (is_raised or isinstance(error, SystemExit)) and isinstance(error.__context__, OSError | None)
 
 
 def described(error: BaseException) -> str:

@@ -46,7 +46,7 @@ from playground.systems.program.runtime import (
     waits,
 )
 from playground.systems.program.runtime.edition import EDITION
-from playground.systems.program.runtime.ending import described, end, refuse_if_needed
+from playground.systems.program.runtime.ending import described, end, is_deliberate, refuse_if_needed
 from playground.systems.program.runtime.grpc import finder as grpc_finder
 from playground.systems.program.runtime.requests import Requests
 from playground.systems.program.runtime.scheduler import SCHEDULER
@@ -98,11 +98,12 @@ def main(argument: tuple[Launch, str, Files], line: Line) -> None:
     uncaught.begin()
     variables.begin(launch)
     output.begin()
-    failure = _guarded(lambda: _run_and_stay(launch, requests)) or _guarded(threads.join_all)
+    ending = _guarded(lambda: _run_and_stay(launch, requests)) or _guarded(threads.join_all)
+    failure, is_on_purpose = ending or ("", False)
     atexit._run_exitfuncs()
     uncaught.finish()
     files.flush_all()
-    end(failure)
+    end(failure, may_be_early=is_on_purpose and clocks.was_wall_read())
 
 
 def _set_variables(launch: Launch) -> None:
@@ -161,8 +162,8 @@ def _run(launch: Launch, requests: Requests) -> None:
         asyncio.run(result)
 
 
-def _guarded(function: Callable[[], object]) -> str:
-    """Call the function. Returns what has gone wrong, if anything has."""
+def _guarded(function: Callable[[], object]) -> tuple[str, bool] | None:
+    """Call the function. If anything goes wrong, returns what, and whether the program has meant it."""
     try:
         function()
     except BaseException as error:
@@ -173,5 +174,5 @@ def _guarded(function: Callable[[], object]) -> str:
         elif not isinstance(first.code, int | None):
             print(first.code, file=sys.stderr)
         if not isinstance(first, SystemExit) or first.code:
-            return described(error)
-    return ""
+            return described(error), is_deliberate(error)
+    return None

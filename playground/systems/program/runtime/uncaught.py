@@ -21,6 +21,7 @@ from playground.systems.program.calls import Casualty, Raised
 from playground.systems.program.failures import first_of
 from playground.systems.program.runtime.edition import EDITION
 from playground.systems.program.runtime.ending import described, end, frames_of, refuse_if_needed
+from playground.systems.program.runtime.expected import is_expected
 from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.stand_ins import replace
 
@@ -39,6 +40,8 @@ GRACE = 2_000_000
 RUNTIME = ("playground.", "cluster_playground")
 TOLD, READ, FIRST_FRAME = "_playground_told", "_playground_read", "_playground_first_frame"
 """Attributes: of an exception that the machine has heard of, and two of a future."""
+CREATED_AT = "_playground_created_at"
+"""An attribute of a task: the file and line in the program."""
 
 OWN_TASKS: list[ref[asyncio.Task[Any]]] = []
 """The unfinished tasks whose coroutine is the program's. A callback in each would change the order of a run."""
@@ -77,6 +80,8 @@ def _create_task(loop: asyncio.BaseEventLoop, coro: Any, **options: Any) -> asyn
     task: asyncio.Task[Any] = _real_create_task(loop, coro, **options)
     if (code := getattr(coro, "cr_code", None)) is not None and is_own(code.co_filename):
         OWN_TASKS.append(ref(task))
+        places = ((frame.f_code.co_filename, line) for frame, line in traceback.walk_stack(sys._getframe()))
+        setattr(task, CREATED_AT, next((place for place in places if is_own(place[0])), None))
     return task
 
 
@@ -104,8 +109,15 @@ def _tell_if_unread(holder: Any) -> None:
         is_unread = error and READ not in vars(holder) and vars(holder).get(FIRST_FRAME) == id(error.__traceback__)
     else:
         is_unread = holder._log_traceback
-    if is_unread and _is_mistake(error, is_task=not isinstance(holder, Future)):
+    if is_unread and _is_mistake(error, is_task=not isinstance(holder, Future)) and not _is_expected(holder, error):
         _tell("task", error)
+
+
+def _is_expected(holder: object, error: BaseException) -> bool:
+    if EDITION.is_first or isinstance(error, SLIPS):
+        return False
+    files = [file for file, _ in frames_of(error) if is_own(file)]
+    return is_expected(error, getattr(holder, CREATED_AT, None), files)
 
 
 def _is_mistake(error: BaseException, is_task: bool) -> bool:

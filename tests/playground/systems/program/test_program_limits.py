@@ -56,6 +56,17 @@ def test_messages_may_go_round_but_not_multiply(monkeypatch):
     assert "more than it got within a second, such as rumour" in failures(scenario(GOSSIP.format(2), nodes=3))[0]
 
 
+def test_a_server_may_pass_each_message_on_to_many_subscribers(monkeypatch):
+    monkeypatch.setattr(flood, "SURPLUS", 100)
+    udp = "import socket, time\nudp = socket.socket(type=socket.SOCK_DGRAM)\n"
+    hub = f"{udp}udp.bind(('', 7))\nwhile udp.recv(9):\n  for port in range(10): udp.sendto(b'news', ('n2', 8 + port))"
+    publisher = f"{udp}for _ in range(50): time.sleep(0.01); udp.sendto(b'news', ('n1', 7))"
+    story = scenario(hub, publisher, nodes=2)
+    assert failures(story) == []
+    monkeypatch.setattr(flood, "ONE_WAY", 2)
+    assert "TooManyMessages: it sent 200 more" in failures(story)[0]
+
+
 KEPT = """
 import asyncio, json
 class Corrupt(Exception): pass
@@ -77,11 +88,27 @@ def test_a_kept_task_that_dies_fails_even_if_nothing_else_happens(mistake, then)
 
 
 @pytest.mark.parametrize(
+    "then",
+    [
+        "await asyncio.Event().wait(); task.cancel(); await asyncio.gather(task, return_exceptions=True)",
+        "await asyncio.Event().wait()\n    try: await task\n    except asyncio.CancelledError: pass",
+        "try: await asyncio.Event().wait()\n    except Exception: pass",
+    ],
+)
+def test_a_handler_for_something_else_does_not_excuse_a_dead_task(then):
+    assert "has died: Corrupt" in failures(scenario(KEPT.format("raise Corrupt", then)))[0]
+
+
+@pytest.mark.parametrize(
     ("work", "then"),
     [
         ("raise Corrupt", "await asyncio.sleep(1); task.exception()"),
         ("raise Corrupt from TimeoutError()", "await asyncio.sleep(5)"),
         ("json.loads(b'')", "await asyncio.sleep(5)"),
+        ("raise Corrupt", "await asyncio.sleep(5)\n    try: await task\n    except Corrupt: pass"),
+        ("json.loads('oops')", "await asyncio.sleep(5)\n    try: task.result()\n    except Exception: pass"),
+        ("raise Corrupt", "await asyncio.sleep(5); await asyncio.gather(task, return_exceptions=True)"),
+        ("raise Corrupt", "await asyncio.sleep(5); task.exception()"),
     ],
 )
 def test_a_task_may_die_if_it_is_asked_or_its_peer_is_gone(work, then):
