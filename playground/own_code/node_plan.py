@@ -45,7 +45,12 @@ def plan_node(stated: Mapping[str, str], syntax: NodeSyntax, seen: NodeObservati
     if seen.workload == "lin-kv" and "cas" not in stated and _lacks_cas(syntax, seen):
         choice = Choice("cas", "the code has no cas", "clients only read and write", "--with cas=0.2", narrows=True)
         plan = plan.choosing(choice, cas="0")
-    plan = _with_servers(plan, stated, syntax, seen)
+    if "nodes" not in stated and _is_for_one_server(syntax, seen):
+        reason = "the code never sends a message to another server, and its path names an exercise for a single one"
+        choice = Choice("nodes", reason, "it gets one", f"--nodes {min(SIZES)}", narrows=True)
+        plan, seen = plan.choosing(choice, nodes="1"), seen._replace(servers=1)
+    else:
+        plan = _with_servers(plan, stated, syntax, seen)
     if seen.is_real_time and seen.workload != "election" and stated.keys().isdisjoint(OF_THE_LOAD):
         reason, what = "no schedule search can make requests overlap in real time", "each server gets several clients"
         clients = min(CLIENTS_PER_SERVER * seen.servers, max(MOST_CLIENTS, seen.servers))
@@ -57,6 +62,12 @@ def plan_node(stated: Mapping[str, str], syntax: NodeSyntax, seen: NodeObservati
 def _lacks_cas(syntax: NodeSyntax, seen: NodeObservations) -> bool:
     """A handler whose name is misspelt must still get its requests, so that the mistake shows."""
     return not seen.serves_cas and (not syntax.may_have_cas or (syntax.names_cas and seen.refuses_cas))
+
+
+def _is_for_one_server(syntax: NodeSyntax, seen: NodeObservations) -> bool:
+    """No run can tell such code from one that has forgotten to replicate, so here its name decides."""
+    is_apart = not seen.talks and seen.servers > 1 and seen.workload not in INDEPENDENT
+    return syntax.is_named_for_one and is_apart and seen.serves
 
 
 def _with_servers(plan: Plan, stated: Mapping[str, str], syntax: NodeSyntax, seen: NodeObservations) -> Plan:

@@ -102,7 +102,7 @@ def _of_node(
         opening = tuple(choice.sentence for choice in plan.choices if choice.topic == "faults")
         return Experiment(visible(node), plan, scenario_with(plan.settings), opening, alone, widened)
 
-    syntax = node_syntax(hosting.code_of(node))
+    syntax = node_syntax(hosting.code_of(node), node)
     return planned(observe_node(scenario_with, stated, syntax))
 
 

@@ -37,6 +37,8 @@ LARGEST = 64_000_000
 INTERPRETERS = ("node", "deno", "bun", "ruby", "perl", "php", "lua", "java", "go", "cargo", "dotnet", "sh", "bash")
 SERVICES = ("kafka", "zookeeper", "redis")
 """`playground serve` takes these words."""
+FOR_ONE_SERVER = re.compile(r"(?i)single(?!.?(decree|leader))|(?<![a-z0-9])[356]_?a(?![a-z0-9])")
+"""A path that says so, or that names such a part of the Gossip Glomers exercises."""
 
 
 def kind_of(options: Options) -> Kind:
@@ -113,12 +115,15 @@ class NodeSyntax(NamedTuple):
     """How many servers its highest name of one needs, such as 5 for `n4`."""
     saves: bool = False
     """Whether the main file saves and loads state, however rarely."""
+    is_named_for_one: bool = False
+    """Whether its path says that it is meant for a single server."""
 
 
-def node_syntax(code: Sequence[str]) -> NodeSyntax:
+def node_syntax(code: Sequence[str], command: str = "") -> NodeSyntax:
     """`code` has the files without their comments, the main one first."""
+    is_named_for_one = bool(FOR_ONE_SERVER.search(command))
     if not code:
-        return NodeSyntax()
+        return NodeSyntax(is_named_for_one=is_named_for_one)
     main, whole = code[0], "\n".join(code)
     servers = max((int(number) + 1 for number in re.findall(r"""["']n([0-9]{1,2})["']""", main)), default=0)
     return NodeSyntax(
@@ -126,6 +131,7 @@ def node_syntax(code: Sequence[str]) -> NodeSyntax:
         may_have_cas=bool(re.search(r"(?i)(?<![a-z])(cas(?![etc])|compare.?and)", whole)),
         named_servers=servers if servers <= NODES.most else 0,
         saves=all(f"self.{method}(" in main and f"def {method}(" not in whole for method in ("save", "load")),
+        is_named_for_one=is_named_for_one,
     )
 
 

@@ -54,7 +54,7 @@ def test_names_of_files_and_comments_change_no_plan(handlers):
     rng, plain = random.Random(1), planned(Path("app.py"), CLASS + handlers)
     for _ in range(3):
         lines = [f"{line}  # {' '.join(rng.sample(WORDS, 3))}" for line in (CLASS + handlers).splitlines()]
-        folder, stem = rng.sample(WORDS[:8], 2)
+        folder, stem = rng.sample(WORDS[2:8], 2)
         source = "\n".join((f'"""{" ".join(rng.sample(WORDS, 6))}"""', *lines))
         assert planned(Path(folder, stem + rng.choice((".py", ".PY"))), source) == plain
 
@@ -72,9 +72,16 @@ def test_a_store_that_is_slow_to_start_is_not_taken_for_the_exercise_that_a_help
 
 @pytest.mark.slow
 def test_a_failure_on_several_servers_gives_the_flag_for_one(command):
-    code, report = command(CLASS + COUNTER, name="single.py")
+    code, report = command(CLASS + COUNTER, name="single_leader.py")
     assert (code, "To change that: --nodes 1" in report) == (1, True)
     assert command(CLASS + COUNTER, "--nodes", "1")[0] == 0
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["single.py", "counter_3a.py"])
+def test_a_solution_of_an_exercise_for_one_server_passes_and_says_so(command, name):
+    code, report = command(CLASS + COUNTER, name=name)
+    assert (code, "so it gets one. To change that: --nodes 3" in report) == (0, True)
 
 
 @pytest.mark.slow

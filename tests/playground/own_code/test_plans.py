@@ -27,6 +27,8 @@ NODES = {  # The syntax, the dry run; the settings, and the topics that narrow t
     "misspelt cas": ({"names_cas": False}, {"serves_cas": False, "refuses_cas": True}, {"faults": USUAL}, ["faults"]),
     "needs five": ({}, {"servers": 5, "needs_its_size": True}, {"faults": USUAL, "nodes": "5"}, ["nodes", "faults"]),
     "never talks": ({}, {"talks": False}, {"faults": USUAL}, ["faults"]),
+    "for one": ({"is_named_for_one": True}, {"talks": False}, {"faults": USUAL, "nodes": "1"}, ["nodes", "faults"]),
+    "named for one, and talks": ({"is_named_for_one": True}, {}, {"faults": USUAL}, ["faults"]),
     "a counter": ({}, {"workload": "g-counter"}, {"faults": USUAL}, ["workload", "faults"]),
 }
 
