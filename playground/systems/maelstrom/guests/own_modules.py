@@ -99,5 +99,5 @@ class _Finder:
 
 
 def current_modules() -> OwnModules | None:
-    """Those of the server whose turn this thread is running; None outside the turns of users' classes."""
+    """The modules of the server whose turn this thread is running; None outside the turns of classes."""
     return getattr(_current, "modules", None)
