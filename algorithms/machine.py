@@ -385,11 +385,19 @@ class Failed(Record, frozen=True):
 
     reason: str
 
+    def __bool__(self) -> bool:
+        """False, so that a test's `assert` of a request's outcome fails."""
+        return False
+
 
 class Unknown(Record, frozen=True):
     """The request may have been carried out, or may be later, or never."""
 
     reason: str
+
+    def __bool__(self) -> bool:
+        """False, like `Failed`."""
+        return False
 
 
 Outcome = Ok | Failed | Unknown

@@ -454,5 +454,23 @@ MOVED = {
     "playground.runs.run:run": "playground.runs.measuring:run_scenario",
     "playground.runs.effort": "playground.checks.evidence",
     "playground.runs.effort:Effort": "playground.checks.evidence:Evidence",
+    "playground.status.outages": "playground.status.patience playground.figures.full_outages",
+    "playground.status.outages:Outages": "playground.figures.full_outages:FullOutages",
+    "playground.status.requests": "playground.figures.recent",
+    "playground.status.requests:Requests": "playground.figures.recent:RecentRequests",
+    "tui.capture.operations": "playground.figures.trend",
+    "tui.capture.operations:Operations": "playground.figures.trend:Trend",
+    "playground.runs.results.figures": (
+        "playground.runs.results.overview playground.figures.record playground.figures.experience "
+        "playground.figures.recovery"
+    ),
+    "playground.runs.statistics:percentile": "playground.figures.latencies",
+    "playground.runs.results.screen_figures": "playground.runs.results.screen_services",
+    "playground.systems.broker.lookup:lag": "cluster_playground.earlier_figures",
+    "playground.runs.meter:checked": "cluster_playground.earlier_figures",
+    **{
+        f"playground.debug.travel.comparison:{name}": "cluster_playground.earlier_figures"
+        for name in ("Figures", "figures", "recording_and_figures", "number_text")
+    },
     "playground.teaching.labs.submissions": "playground.teaching.labs.archives playground.teaching.labs.layouts",
 }

@@ -8,7 +8,7 @@ import pytest
 
 ROOT = Path(__file__).parents[1]
 COMMAND_LINE = {"playground.cli", "playground.io", "playground.session"}
-RUN = COMMAND_LINE | {f"playground.{name}" for name in ("checks", "debug", "runs", "status", "systems")}
+RUN = COMMAND_LINE | {f"playground.{name}" for name in ("checks", "debug", "figures", "runs", "status", "systems")}
 OF_A_RUN = {"lark", "msgspec", "rich"}
 SLOW_LIBRARIES = OF_A_RUN | {"asyncio", "markdown_it", "multiprocessing", "pygments", "sqlite3", "textual", "trio"}
 OF_LATER_KEYS = {f"tui.screens.{name}" for name in ("causes", "comparison", "help", "lesson", "library", "palette")}

@@ -11,10 +11,10 @@ from typing import TypeVar
 from msgspec import Struct, field
 
 from cluster_playground.panes.signs import Sign
+from playground.figures.trend import Performance
 from playground.session.events.happening import Sort
 from playground.status.timeline import Leadership
 from tui.capture.happenings import Happenings
-from tui.capture.operations import Performance
 from tui.drawing.glyphs import Kind, Role
 from tui.frame.moment import Bar
 from tui.live.verdict import Verdict

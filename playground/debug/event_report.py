@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import NamedTuple
 
 import msgspec
 
@@ -15,12 +16,14 @@ from playground.session.events.happening import Happening
 from playground.session.events.lines import event, text_lines
 from playground.session.events.run_log import RunLog
 from playground.session.language.conditions import Call, Word
-from playground.session.language.steps import Expect, ExpectFor
+from playground.session.language.steps import Expect, ExpectFor, WaitUntil
 from playground.session.recording import Recording
 from playground.session.session import Session, play_again
 
 FEW = 6
 """How many events a report shows above the services' figures."""
+ONSET = 1_000_000
+"""The events of a long outage are taken from this much of its beginning (us). Later ones only repeat themselves."""
 HARM = {"lost-writes": ("lost-write", "acknowledged-writes"), "stale-reads": ("fresh-reads", "linearizable")}
 """By question: the checks that describe what it counts."""
 
@@ -57,16 +60,52 @@ def what_led(recording: Recording, checks: Sequence[CheckResult], given: str = "
     return [heading, *text_lines(events, len(recording.spec.services), rules=False)]
 
 
+class Trouble(NamedTuple):
+    """The time that is behind a figure: an `outage` or a `wait` (us)."""
+
+    service: str
+    what: str
+    since: int
+    until: int
+
+
 def story_of(running: Run, result: RunResult) -> list[str]:
     """What explains a failed run. A figure that was not as expected has its cause long before the `expect`."""
+    calls = unmet_calls(running, result)
+    if len(calls) == 1 and (story := _behind_figure(calls[0], running, result)):
+        return story
+    return what_led(running.recording, result.checks, result.given, FEW if result.overview else LAST)
+
+
+def unmet_calls(running: Run, result: RunResult) -> list[Call]:
+    """The questions of the condition that has failed the run; none if something else has."""
     first = first_violation(result.checks)
     unmet = first[1].which if first and first[0].name == STEPS else ""
     for line in running.scenario.lines:
-        if unmet == f"line {line.number}" and isinstance(line.step, Expect | ExpectFor):
-            calls = list(calls_in(line.step.condition))
-            if len(calls) == 1 and (story := _behind_figure(calls[0], running, result)):
-                return story
-    return what_led(running.recording, result.checks, result.given, FEW if result.overview else LAST)
+        if unmet == f"line {line.number}" and isinstance(line.step, Expect | ExpectFor | WaitUntil):
+            return list(calls_in(line.step.condition))
+    return []
+
+
+def trouble_behind(call: Call, running: Run) -> Trouble | None:
+    """The longest outage or wait that a question about the figures has counted; None if there is none."""
+    words = [argument.text for argument in call.arguments if isinstance(argument, Word)]
+    found: list[Trouble] = []
+    for name, experience in running.experiences().items():
+        figures = experience.figures
+        if call.function in ("unread-for", "peak-lag"):
+            groups = (own for group, own in figures.groups.items() if words in ([], [name], [group]))
+            waits = (group.longest for group in groups if group.longest)
+            found += (Trouble(name, "time with unread records", wait.since, wait.until) for wait in waits)
+        elif words[:1] not in ([], [name]):
+            continue
+        elif call.function in ("outage", "full-outage"):
+            outage = figures.client_outages.get(words[1]) if words[1:] else figures.outage
+            found += [Trouble(name, "outage", outage.since, outage.until)] if outage else []
+        elif call.function in ("availability", "latency"):
+            slow = (request for request in experience.requests if request.is_troubled(experience.patience))
+            found += (Trouble(name, "wait", request.began, request.ended) for request in slow)
+    return max(found, key=lambda trouble: trouble.until - trouble.since, default=None)
 
 
 def _behind_figure(call: Call, running: Run, result: RunResult) -> list[str]:
@@ -75,20 +114,13 @@ def _behind_figure(call: Call, running: Run, result: RunResult) -> list[str]:
     for check in result.checks:
         if check.service in services and check.findings and check.name.endswith(HARM.get(call.function, ())):
             return [f"  the first, in {check.service}: {check.findings[0].in_words}"]
-    waits: list[tuple[int, int, str]] = []
-    for name in services if call.function in ("outage", "availability", "latency") else ():
-        experience = running.experience(name)
-        if call.function == "outage":
-            waits += [(len(outage), outage.start, name) for outage in experience.outages]
-        else:
-            waits += [(slow.took, slow.began, name) for slow in filter(experience.is_troubled, experience.attempts)]
-    if not waits:
+    if (trouble := trouble_behind(call, running)) is None:
         return []
-    took, since, service = max(waits)
-    log = replayed(running.recording, since + took - 1, result.given)
-    events = explanation(log.lines, Finding("", since + took), service, FEW)
-    what = "outage" if call.function == "outage" else "wait"
-    heading = f"the longest {what} at {service} lasted from {since / 1e6:.3f} s to {(since + took) / 1e6:.3f} s:"
+    service, what, since, until = trouble
+    end = min(until, since + ONSET)
+    log = replayed(running.recording, end - 1, result.given)
+    events = explanation(log.lines, Finding("", end), service, FEW)
+    heading = f"the longest {what} at {service} lasted from {since / 1e6:.3f} s to {until / 1e6:.3f} s:"
     return [heading, *text_lines(events, 1, rules=False)]
 
 

@@ -13,6 +13,7 @@ from itertools import combinations
 from playground.io.errors import LONGEST, nearest
 from playground.io.escaping import brief
 from playground.runs.inquiry import Inquiry
+from playground.runs.units import misread
 from playground.session.language.conditions import (
     Both,
     Call,
@@ -49,7 +50,8 @@ def impossible(condition: Condition, session: Session, names: Collection[str] = 
 
     `names` denote nodes, besides those that exist now.
     """
-    return "; ".join(dict.fromkeys(_Examination(session, names).of_condition(condition)))
+    mistakes = (*misread(condition, session.spec), *_Examination(session, names).of_condition(condition))
+    return "; ".join(dict.fromkeys(mistakes))
 
 
 def asks_nothing(step: Step, names: Names) -> bool:

@@ -1,31 +1,28 @@
 """Answers the questions in conditions.
 
-A few questions apply to any cluster and are answered here. The others are declared in the forms of a system's package
-and answered by the table `ANSWERS` in the package's module `questions`, which is loaded when one of them is first
-asked. Answering a question changes nothing.
+A few questions apply to any cluster. They are answered here, or in `meter` if they are about the run so far. The others
+are declared in the forms of a system's package and answered by the table `ANSWERS` in the package's module `questions`,
+which is loaded when one of them is first asked. Answering a question changes nothing.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from importlib import import_module
 from typing import TYPE_CHECKING
 
 from algorithms import kv
 from algorithms.machine import Failed, Record
-from playground.io.errors import BadInput
-from playground.session.language.names import no_such
+from playground.runs import meter
+from playground.runs.subjects import Subjects
 from playground.session.language.table import language, question_for
 from playground.session.language.values import Ask
 from playground.session.plugin.catalogue import all_forms, cached_per_language
-from playground.session.plugin.registry import system_of
 from playground.session.requests import comparable, reason_of
 from playground.status.values import Health
 
 if TYPE_CHECKING:
     from playground.session.plugin.forms import Question
-    from playground.session.plugin.system import System
-    from playground.session.session import Session
 
 
 class Nodes(Record, frozen=True):
@@ -55,13 +52,8 @@ def tell(value: Value) -> str:
     return "nothing" if value is None else str(value)
 
 
-class Inquiry:
+class Inquiry(Subjects):
     """A question about a session and its world; about the service `meant`, if one was named."""
-
-    def __init__(self, session: Session, meant: str = "") -> None:
-        self._meant = meant
-        self.session, self.world = session, session.world
-        self._kinds = {each.name: each.kind for each in session.spec.services}
 
     def answer(self, function: str, arguments: list[Value]) -> Value:
         """The current answer, or None if there is none. Raises BadInput."""
@@ -76,7 +68,7 @@ class Inquiry:
         if question is None:
             return self._of_service(function, *words)
         if not _is_of_a_system(question):
-            return (ANSWERS.get(function) or _measured(function))(self, *words)
+            return (ANSWERS.get(function) or meter.ANSWERS[function])(self, *words)
         names_one = len(words) > question.most or (len(words) > question.least and words[-1] in self._kinds)
         inquiry = Inquiry(self.session, self.service(words.pop())) if names_one else self
         return _answer_of_a_system(function)(inquiry, *words)
@@ -87,39 +79,6 @@ class Inquiry:
         if function in system.inspection.questions:
             return system.inspection.questions[function](self.world, service)
         return Nodes(system.inspection.meant_by(self.world, service, function), function == "leader")
-
-    # ------------------------------------------------------------ names
-
-    def node(self, name: str) -> str:
-        """`name`, if there is a node of this name. Raises BadInput."""
-        if name not in self.world.nodes:
-            raise BadInput(no_such("node", name, self.world.names, self.world.names))
-        return name
-
-    def services(self, named: str = "") -> tuple[str, ...]:
-        """The service of this name, or all services in the order of the spec if the name is empty. Raises BadInput."""
-        named = named or self._meant
-        return (self.service(named),) if named else tuple(self._kinds)
-
-    def first_of(self, services: Iterable[str]) -> str:
-        """The one of these that was named, or the first if none was; empty if there is no such service."""
-        return next((each for each in services if self._meant in ("", each)), "")
-
-    def service(self, name: str) -> str:
-        """`name`, if there is a service of this name. Raises BadInput."""
-        if name not in self._kinds:
-            raise BadInput(no_such("service", name, self._kinds, self._kinds))
-        return name
-
-    def subject(self, name: str) -> str:
-        """`name`, if it is the name of a service or a node. Raises BadInput."""
-        if name not in self._kinds and name not in self.world.nodes:
-            known = (*self._kinds, *self.world.names)
-            raise BadInput(no_such("service or node", name, known, known))
-        return name
-
-    def system(self, service: str) -> System:
-        return system_of(self._kinds[service])
 
 
 @cached_per_language
@@ -132,12 +91,6 @@ def _answer_of_a_system(question: str) -> Answer:
     """The function that answers a question about one system."""
     module = next(own.answers for own in all_forms().values() if any(each.name == question for each in own.questions))
     found: Answer = import_module(module).ANSWERS[question]
-    return found
-
-
-def _measured(question: str) -> Answer:
-    """The function that answers a question about the run so far. Its module is loaded late, as a system's is."""
-    found: Answer = import_module("playground.runs.meter").ANSWERS[question]
     return found
 
 

@@ -3,24 +3,26 @@
 Nobody knows in advance whether such a question will come, from a step or a lesson, and to measure and check every
 session would slow all of them down. So the first question starts a second run of the same spec, seed and interventions,
 with all instruments attached, and each later one lets that run catch up. It has the same history. The figures of the
-report come from the session's own run, if it has one.
+report come from the session's own meters, if it has them.
 """
 
 from __future__ import annotations
 
 import re
 from collections import Counter
+from collections.abc import Callable
 from functools import partial
 from typing import NamedTuple
 from weakref import WeakKeyDictionary
 
+from algorithms.kv import Value
 from algorithms.machine import Received
-from algorithms.units import SECOND
+from algorithms.units import MS
 from nodes.observation import Observation, Turn
+from playground.figures.record import GroupFigures, ServiceFigures
 from playground.io.errors import BadInput
-from playground.runs.inquiry import Answer, Inquiry, Value
-from playground.runs.run import LOOK, Run
-from playground.runs.statistics import latencies, percentile, without_polls
+from playground.runs.checked_session import LOOK, CheckedSession
+from playground.runs.subjects import Subjects
 from playground.runs.traffic import Traffic
 from playground.session.events.faults import fault_line
 from playground.session.events.happening import Sort
@@ -33,6 +35,8 @@ POLLING = 20_000
 """A question that is repeated within this time (us) is taken to come from a waiting step."""
 PERCENTILE = re.compile(r"p(100|\d\d?(\.\d{1,6})?)", re.ASCII)
 
+Answer = Callable[..., Value]
+
 
 class Meter:
     """The second run of a session."""
@@ -43,7 +47,7 @@ class Meter:
         self.requests: Counter[tuple[str, str]] = Counter()
         """By node and service: the messages from clients, without bare acknowledgements of a channel."""
         self.faults = 0
-        self.run = Run.of(session.spec, session.seed, observers=(self.traffic.observe, self._observe))
+        self.run = CheckedSession(session.spec, session.seed, observers=(self.traffic.observe, self._observe))
         self.run.session.given, self.run.session.kept = session.given, session.kept
 
     def catch_up(self, session: Session) -> None:
@@ -66,12 +70,12 @@ def breaks_something(command: str) -> bool:
     return any(fault_line(each)[0] in (Sort.DOWN, Sort.TROUBLE) for each in faults_of(parse(command)))
 
 
-def checked(session: Session) -> Run:
+def second_run(session: Session) -> CheckedSession:
     """A run with the history of `session` so far, with its operations and its checkers."""
-    return _meter(Inquiry(session)).run
+    return _meter(Subjects(session)).run
 
 
-def _meter(inquiry: Inquiry) -> Meter:
+def _meter(inquiry: Subjects) -> Meter:
     session = inquiry.session
     if session not in _METERS:
         _METERS[session] = Meter(session)
@@ -79,7 +83,7 @@ def _meter(inquiry: Inquiry) -> Meter:
     return _METERS[session]
 
 
-def _sent(column: int, inquiry: Inquiry, service: str, message: str = "") -> int:
+def _sent(column: int, inquiry: Subjects, service: str, message: str = "") -> int:
     """`column` is 0 for the number of messages and 1 for their bytes."""
     sent = _meter(inquiry).traffic.sent[inquiry.service(service)]
     known = sorted(each.__name__ for each in inquiry.system(service).messaging.types)
@@ -88,7 +92,7 @@ def _sent(column: int, inquiry: Inquiry, service: str, message: str = "") -> int
     return sum(counts[column] for name, counts in sent.items() if message in ("", name))
 
 
-def _requests(inquiry: Inquiry, node: str, service: str = "") -> int:
+def _requests(inquiry: Subjects, node: str, service: str = "") -> int:
     meter, services = _meter(inquiry), inquiry.services(service)
     if inquiry.node(node) not in inquiry.session.spec.clients:
         return sum(meter.requests[node, each] for each in services)
@@ -96,59 +100,92 @@ def _requests(inquiry: Inquiry, node: str, service: str = "") -> int:
     return sum(each.client == node for each in operations)
 
 
-def _rate(inquiry: Inquiry, service: str) -> int:
-    return len(latencies(_meter(inquiry).run.histories[inquiry.service(service)], inquiry.world.now - SECOND))
+def _run(inquiry: Subjects) -> CheckedSession:
+    return CheckedSession.around(inquiry.session) or _meter(inquiry).run
 
 
-def _latency(inquiry: Inquiry, service: str, which: str) -> float | None:
-    """In milliseconds; None before the first success."""
-    found = PERCENTILE.fullmatch(which)
-    if found is None:
+def _rate(inquiry: Subjects, service: str) -> int:
+    return _run(inquiry).measurements[inquiry.service(service)].meter.rate(inquiry.world.now)
+
+
+def _latency(inquiry: Subjects, service: str, which: str) -> float | None:
+    """In milliseconds; None while no request has a latency."""
+    percent = PERCENTILE.fullmatch(which)
+    if percent is None:
         raise BadInput(f'"{which}" is not a percentile; write p50, p99, p99.9 or p100')
-    took = latencies(without_polls(_run(inquiry).histories[inquiry.service(service)], inquiry.system(service)))
-    return percentile(took, float(found[1])) / 1_000 if took else None
+    meter = _run(inquiry).measurements[inquiry.service(service)].meter
+    found = meter.percentiles(inquiry.world.now, float(percent[1]))
+    return found[0].value / MS if found else None
 
 
-def _run(inquiry: Inquiry) -> Run:
-    return Run.around(inquiry.session) or _meter(inquiry).run
+def _figures(inquiry: Subjects, service: str) -> list[ServiceFigures]:
+    """What the clients of one service, or of each, have got."""
+    return [experience.figures for experience in _run(inquiry).experiences(*inquiry.services(service)).values()]
 
 
-def _of_clients(figure: str, inquiry: Inquiry, service: str) -> list[float]:
-    """A figure of one service, or of all that have it."""
-    values = (getattr(_run(inquiry).experience(name).figures(), figure) for name in inquiry.services(service))
-    return [value for value in values if value is not None]
+def _availability(inquiry: Subjects, service: str = "") -> float | None:
+    shares = (figures.availability for figures in _figures(inquiry, service))
+    return min((share for share in shares if share is not None), default=None)
 
 
-def _availability(inquiry: Inquiry, service: str = "") -> float | None:
-    return min(_of_clients("availability", inquiry, service), default=None)
-
-
-def _outage(inquiry: Inquiry, service: str = "") -> float | None:
+def _longest(times: list[int | None]) -> float | None:
     """In milliseconds."""
-    return max((time / 1_000 for time in _of_clients("longest_outage", inquiry, service)), default=None)
+    return max((time / MS for time in times if time is not None), default=None)
 
 
-def _lost_writes(inquiry: Inquiry, service: str = "") -> int | None:
+def _outage(inquiry: Subjects, service: str = "", client: str = "") -> float | None:
+    found = _figures(inquiry, service)
+    if not client:
+        return _longest([figures.longest_outage for figures in found])
+    clients = inquiry.session.spec.clients
+    if client not in clients:
+        raise BadInput(no_such("client", client, clients, clients))
+    if found[0].longest_outage is None or client not in found[0].client_outages:
+        return None
+    outage = found[0].client_outages[client]
+    return outage.length / MS if outage else 0.0
+
+
+def _full_outage(inquiry: Subjects, service: str = "") -> float | None:
+    return _longest([figures.longest_full_outage for figures in _figures(inquiry, service)])
+
+
+def _groups(inquiry: Subjects, name: str) -> list[GroupFigures]:
+    """The consumer groups of a service, those with this name, or all."""
+    is_service = name in inquiry.services()
+    services = _figures(inquiry, name if is_service else "")
+    return [own for found in services for group, own in found.groups.items() if is_service or name in ("", group)]
+
+
+def _unread_for(inquiry: Subjects, name: str = "") -> float | None:
+    return _longest([group.unread_for for group in _groups(inquiry, name)])
+
+
+def _peak_lag(inquiry: Subjects, name: str = "") -> int | None:
+    return max((group.peak_lag for group in _groups(inquiry, name)), default=None)
+
+
+def _lost_writes(inquiry: Subjects, service: str = "") -> int | None:
     """A sum is unknown as soon as one service that was asked may have lost something."""
     services = _run(inquiry).figures(*inquiry.services(service)).values()
     counts = [figures.lost_writes for figures in services if figures.requests or figures.lost_writes]
     return sum(filter(None, counts)) or (0 if counts and None not in counts else None)
 
 
-def _stale_reads(inquiry: Inquiry, service: str = "") -> int | None:
+def _stale_reads(inquiry: Subjects, service: str = "") -> int | None:
     services = _run(inquiry).figures(*inquiry.services(service)).values()
     counts = [figures.stale_reads for figures in services if figures.stale_reads is not None]
     return sum(counts) if counts else None
 
 
-def _recovery(inquiry: Inquiry, service: str, work: str) -> int:
+def _recovery(inquiry: Subjects, service: str, work: str) -> int:
     counts = _run(inquiry).recovery[inquiry.service(service)].counts()
     if work not in counts:
         raise BadInput(f'{service} counts no "{work}"; it counts {", ".join(counts) or "no work of recovery"}')
     return counts[work]
 
 
-def _broken(inquiry: Inquiry, check: str) -> bool:
+def _broken(inquiry: Subjects, check: str) -> bool:
     known = checks_of(inquiry.session.spec)
     if check not in known:
         raise BadInput(no_such("check", check, known, known))
@@ -162,16 +199,16 @@ class _Count(NamedTuple):
     asked_at: int
 
 
-_COUNTS: WeakKeyDictionary[Session, dict[tuple[Answer, str], _Count]] = WeakKeyDictionary()
+_COUNTS: WeakKeyDictionary[Session, dict[tuple[Answer, tuple[str, ...]], _Count]] = WeakKeyDictionary()
 
 
-def _sampled(answer: Answer, inquiry: Inquiry, service: str = "") -> Value:
+def _sampled(answer: Answer, inquiry: Subjects, *arguments: str) -> Value:
     """A figure takes a pass over the whole history. For a step that keeps asking, it is counted once per `LOOK`."""
     counts = _COUNTS.setdefault(inquiry.session, {})
-    last, now, commands = counts.get((answer, service)), inquiry.world.now, len(inquiry.session.interventions)
+    last, now, commands = counts.get((answer, arguments)), inquiry.world.now, len(inquiry.session.interventions)
     if last is None or last.commands != commands or now - last.counted_at >= LOOK or now - last.asked_at >= POLLING:
-        last = _Count(answer(inquiry, service), commands, now, now)
-    counts[answer, service] = last._replace(asked_at=now)
+        last = _Count(answer(inquiry, *arguments), commands, now, now)
+    counts[answer, arguments] = last._replace(asked_at=now)
     return last.value
 
 
@@ -184,6 +221,9 @@ ANSWERS: dict[str, Answer] = {
     "latency": _latency,
     "availability": partial(_sampled, _availability),
     "outage": partial(_sampled, _outage),
+    "full-outage": partial(_sampled, _full_outage),
+    "unread-for": partial(_sampled, _unread_for),
+    "peak-lag": partial(_sampled, _peak_lag),
     "lost-writes": partial(_sampled, _lost_writes),
     "stale-reads": partial(_sampled, _stale_reads),
     "recovery": _recovery,

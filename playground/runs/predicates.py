@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, assert_never
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
 from playground.runs.inquiry import Inquiry, Nodes, Value, tell
+from playground.runs.units import UNITS
 from playground.session.language.conditions import (
     Both,
     Call,
@@ -31,8 +32,6 @@ if TYPE_CHECKING:
     from playground.session.session import Session
 
 __all__ = ["Bound", "Nodes", "Value", "evaluate", "explain", "holds", "look_up", "tell"]
-
-UNITS = {"outage": "ms", "latency": "ms", "availability": "%"}
 
 Bound = Mapping[str, tuple[str, ...]]
 """Names given by a scenario, with the nodes that they denote."""

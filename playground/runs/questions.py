@@ -8,6 +8,8 @@ from playground.io.errors import BadInput
 from playground.runs.impossible import impossible
 from playground.runs.predicates import Nodes, evaluate, explain, look_up, tell
 from playground.runs.script import named
+from playground.runs.shares import Percent
+from playground.runs.units import UNITS, misread
 from playground.session.language import Names, names_of, parse_condition
 from playground.session.language.conditions import Call, Condition, Constant, Sum, Word
 from playground.session.language.values import Group
@@ -26,6 +28,8 @@ class TextQuestion:
     def __init__(self, text: str, session: Session, names: dict[str, Group]) -> None:
         self._text, self._session, self._names = text, session, names
         self._condition: Condition = parse_condition(text, "the condition", 1, names_now(session, names))
+        if mistake := next(misread(self._condition, session.spec), ""):
+            raise BadInput(mistake)
 
     def holds(self) -> bool:
         return evaluate(self._condition, self._session, named(self._names))
@@ -38,6 +42,12 @@ class TextQuestion:
         value = look_up(self._condition, self._session, named(self._names))
         if isinstance(value, Nodes):
             return next(iter(value.names), None) if value.single else list(value.names), tell(value)
+        if (
+            isinstance(self._condition, Call)
+            and UNITS.get(self._condition.function) == "%"
+            and isinstance(value, float)
+        ):
+            return Percent(value), tell(value)
         return value, tell(value)
 
     def timeout(self, within: float) -> TimeoutError:

@@ -11,23 +11,23 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from itertools import filterfalse, takewhile
-from weakref import WeakValueDictionary
 
 from msgspec.structs import replace
 
 from nodes.observation import Observer, Watch
-from playground.checks.histories.history import Operation
 from playground.checks.invariants import INVARIANTS
 from playground.checks.search import never
 from playground.checks.verdict import CheckResult
-from playground.io.deadline import check_time
+from playground.figures.experience import Experience
+from playground.figures.record import ServiceFigures
 from playground.io.errors import BadInput, nearest
 from playground.runs.chaos.drawing import AT_THE_BUDGET
-from playground.runs.checked_service import CheckedService, checked_service
+from playground.runs.checked_service import CheckedService
+from playground.runs.checked_session import LOOK as LOOK
+from playground.runs.checked_session import CheckedSession
 from playground.runs.predicates import calls_in
 from playground.runs.real_clients import client_warnings
-from playground.runs.results.fault_spans import FaultSpan, fault_spans
-from playground.runs.results.figures import Experience, Overview, RecoveryWork, ServiceFigures, harm_of
+from playground.runs.results.overview import Overview
 from playground.runs.results.run_result import EXERCISED, LIVENESS, STEPS, RunResult, expected
 from playground.runs.results.service_table import Tally, scoreboard
 from playground.runs.results.weaknesses import DesignFinding, design_findings, weaknesses_of
@@ -35,15 +35,7 @@ from playground.runs.scenario import Scenario
 from playground.runs.script import Line, Script, failed_steps
 from playground.runs.settling import wait_until_settled, with_core
 from playground.runs.shown import GAP, ReportBlock
-from playground.runs.statistics import (
-    Attempt,
-    LeaderTerm,
-    Statistics,
-    Stats,
-    longest_wait,
-    outages_among,
-    unserved,
-)
+from playground.runs.statistics import LeaderTerm, Statistics, Stats, unserved
 from playground.session.digest import Digest
 from playground.session.failure import crash_handler
 from playground.session.language import parse
@@ -55,23 +47,15 @@ from playground.session.language.values import Command
 from playground.session.language.wire import is_wire_line
 from playground.session.plugin.catalogue import HOSTS
 from playground.session.plugin.registry import system_of
-from playground.session.plugin.system import Section, System
+from playground.session.plugin.system import Section
 from playground.session.recording import Intervention, Recording
-from playground.session.session import Session
 from playground.session.spec import Spec
-from playground.status.outages import patience_on
-
-LOOK = 100_000
-"""Virtual time between two inspections of the world by the checkers, microseconds."""
 
 Source = Scenario | Recording | Spec
 """What a run can be made of."""
 
-_RUNS: WeakValueDictionary[int, Run] = WeakValueDictionary()
-"""By the identity of its session, which a run keeps alive. A session is pickled, so it cannot refer to its run."""
 
-
-class Run:
+class Run(CheckedSession):
     """One cluster with one seed, and its checkers.
 
     Make one with `of` or `guarded`, drive it with `play` or `play_to`, then call `result`. `go_on`, `follow` and
@@ -97,41 +81,17 @@ class Run:
         self.given = given
         self._digest = Digest()
         spec = scenario.spec
-        self._services = [checked_service(spec, service.name, system_of(service.kind)) for service in spec.services]
         self._statistics = Statistics()
-        clients = frozenset(spec.clients)
-        histories = (Watch(service.history.observe, service.name, clients) for service in self._services)
-        compared = self._services if scenario.compare else []
-        self._tallies = tuple(Tally(service.name, service.kind, spec.clients) for service in compared)
+        compared = spec.services if scenario.compare else ()
+        self._tallies = tuple(Tally(service.name, system_of(service.kind), spec.clients) for service in compared)
         tallies = (Watch(tally.observe, tally.service) for tally in self._tallies)
-        watching: tuple[Observer | Watch, ...] = (
-            self._digest.observe,
-            *histories,
-            *self._statistics.watches(),
-            *tallies,
-            *observers,
-        )
-        self.session = Session(spec, self.seed, watching, given)
-        self._attach_checkers()
-        self.recovery = {service.name: RecoveryWork(self.session, service.name) for service in self._services}
-        _RUNS[id(self.session)] = self
+        watching = (self._digest.observe, *self._statistics.watches(), *tallies, *observers)
+        super().__init__(spec, self.seed, given, watching)
         self._script = Script(self.session, scenario.lines, scenario.where, scenario.fault_schedule(self.seed))
         self._recorded: Recording | None = None
         """The recording that takes the place of steps."""
         self._repeated = 0
         self._liveness: CheckResult | None = None
-        self._looked_at = 0
-        self._last_step = (0, 0)
-        """The number of interventions and the time when the settle phase began."""
-
-    def _attach_checkers(self) -> None:
-        """Create the checkers of each service. They observe everything after the boot."""
-        world, spec = self.session.world, self.scenario.spec
-        for service, checked in zip(spec.services, self._services, strict=True):
-            checked.checkers = checked.kind.checking.all_checkers(world, service, spec.clients, checked.history)
-            for checker in checked.checkers:
-                if checker.observe is not None:
-                    self.session.watch(service.name, checker.observe, getattr(checker, "sees_only_servers", False))
 
     @classmethod
     def of(
@@ -176,27 +136,12 @@ class Run:
         with running.guard():
             yield running
 
-    @staticmethod
-    def around(session: Session) -> Run | None:
-        """The run whose session this is; None for a bare session, such as the screen's."""
-        return _RUNS.get(id(session))
-
     @contextmanager
     def guard(self) -> Iterator[None]:
         """Turn every exception in the block except `BadInput` into a `Crash` that has the run up to that moment."""
         with crash_handler(self.scenario.spec, self.seed) as handler:
             handler.recording = self.session.recording
             yield
-
-    @property
-    def operations(self) -> tuple[Operation, ...]:
-        """The operations of all clients so far, service by service."""
-        return tuple(operation for service in self._services for operation in service.history.operations)
-
-    @property
-    def histories(self) -> dict[str, tuple[Operation, ...]]:
-        """The operations of all clients so far, by service."""
-        return {service.name: service.history.operations for service in self._services}
 
     @property
     def recording(self) -> Recording:
@@ -206,7 +151,7 @@ class Run:
     @property
     def recording_before_settling(self) -> Recording:
         """The recording of a run that has ended, without its settle phase."""
-        (count, until), whole = self._last_step, self.recording
+        (count, until), whole = self._last_step or (0, 0), self.recording
         return replace(whole, interventions=whole.interventions[:count], until=until)
 
     story = recording_before_settling  # The released name.
@@ -233,10 +178,6 @@ class Run:
         self._script.play_to(until, lambda at: _exhaust(self._go_to(at)))
         self.replay(self._recorded_until(until), until)
 
-    def replay(self, interventions: Iterable[Intervention], until: int) -> None:
-        """Instead of any steps, repeat these commands and run to the instant `until`."""
-        _exhaust(self.follow(interventions, until))
-
     def finish(self) -> None:
         """End the run here: heal all faults, and wait until the cluster has settled."""
         _exhaust(self.settle())
@@ -260,16 +201,9 @@ class Run:
         for line in _closing_expectations(self.scenario.lines):
             self._script.reconsider(line)
 
-    def follow(self, interventions: Iterable[Intervention], until: int) -> Iterator[int]:
-        """Repeat commands like `replay`, and yield the virtual time at intervals."""
-        for command in interventions:
-            yield from self._go_to(command.at)
-            self.session.repeat(command, "the recording")
-        yield from self._go_to(until)
-
     def settle(self) -> Iterator[int]:
         """End the run like `finish`, and yield the virtual time at intervals."""
-        self._last_step = len(self.session.interventions), self._now
+        self._end_steps()
         self.session.do("calm", "the settle phase")
         liveness = yield from wait_until_settled(self.session, self.scenario.expect.settle, self.look)
         self._liveness = with_core(liveness, self._script.schedule, self.histories)
@@ -285,41 +219,20 @@ class Run:
             yield commands[self._repeated]
             self._repeated += 1
 
-    def _go_to(self, at: int) -> Iterator[int]:
-        """Run until `at`, and let the checkers look at the world on the way."""
-        while self._now + LOOK < at:
-            self.session.run_until(self._now + LOOK)
-            self.look()
-            yield self._now
-        self.session.run_until(at)
-        if self._now >= self._looked_at + LOOK:
-            self.look()
-
-    @property
-    def _now(self) -> int:
-        return self.session.world.now
-
-    # ------------------------------------------------------------ checking
-
-    def look(self) -> None:
-        """Let the checkers inspect the world. Whoever drives the session itself calls this every `LOOK`."""
-        check_time()
-        self._looked_at = self._now
-        for service in self._services:
-            for checker in service.checkers:
-                checker.look(self.session.world)
+    # ------------------------------------------------------------ the result
 
     def result(self, expired: Callable[[], bool] = never, interrupted: bool = False) -> RunResult:
         """The verdict on the run so far; `expired` can end the search for a linearization."""
         world, expect = self.session.world, self.scenario.expect
-        results = {service.name: service.results(world, expired) for service in self._services}
+        results, experiences = self._results(expired), self.experiences()
+        figures = self._figures(experiences, results)
         found = [
-            *self._verdicts(results),
+            *self._named(results),
             self._liveness or CheckResult(LIVENESS, "unknown", "the run did not come to its end"),
             self._steps(),
         ]
-        overview = self._overview(results) if _is_side_by_side(self.scenario) else None
-        by_design = self._by_design(found, overview.harmed if overview else [])
+        overview = self._overview(experiences, figures) if _is_side_by_side(self.scenario) else None
+        by_design = self._by_design(found, overview.figures if overview else {})
         excused = (name for finding in by_design if finding.is_accepted for name in finding.checks)
         allowed = (*_stated_allowances(self.scenario), *excused)
         checks = tuple(expected(check, expect.fails, allowed) for check in found)
@@ -340,7 +253,7 @@ class Run:
             typed=self.scenario.typed,
             given=self.given,
             sections=tuple(filter(None, map(self._section, self._services))),
-            shown=(*(block for block in self._script.shown if GAP not in block.label), *self._compared()),
+            shown=(*(block for block in self._script.shown if GAP not in block.label), *self._compared(figures)),
             files=self.session.remarks(),
             not_done=self._script.not_done(),
             warnings=(*self.session.remarks(warnings=True), *client_warnings(self.session)),
@@ -349,63 +262,28 @@ class Run:
             faults=tuple(filter(_is_fault, self._before_settling())),
             requests=tuple(filterfalse(_is_fault, self._before_settling())),
             has_random_faults=self.scenario.chaos is not None,
-            unserved=unserved(self._histories(), self._healed_at, self._patience),
+            unserved=unserved(figures.values(), self.operations, self._healed_at),
             overview=overview,
             by_design=by_design,
             is_idle=all((operation.invoked_at or 0) >= self._healed_at for operation in self.operations),
+            figures=figures if _is_simulated(self.scenario.spec) or overview else {},
         )
 
-    def _by_design(self, checks: list[CheckResult], harmed: list[str]) -> tuple[DesignFinding, ...]:
+    def _by_design(self, checks: list[CheckResult], figures: dict[str, ServiceFigures]) -> tuple[DesignFinding, ...]:
         """Random faults excuse nothing, since they are chosen from those that the systems should survive."""
         scenario = self.scenario
         stated = (*scenario.expect.fails, *_stated_allowances(scenario))
         failed = [check for check in checks if check.holds is False and check.name not in stated]
-        if not (failed or harmed) or not (scenario.spec.script_rules or _is_simulated(scenario.spec)):
+        is_harmed = any(service.lost_writes or service.stale_reads for service in figures.values())
+        if not (failed or is_harmed) or not (scenario.spec.script_rules or _is_simulated(scenario.spec)):
             return ()
         commands = _scripted(scenario) if scenario.chaos else [parse(given.text) for given in self._before_settling()]
-        return tuple(design_findings(scenario.spec, commands, failed, harmed))
+        return tuple(design_findings(scenario.spec, commands, failed, figures))
 
-    # ------------------------------------------------------------ figures
-
-    def figures(self, *services: str) -> dict[str, ServiceFigures]:
-        """The figures of the report's table so far, for these services or for all."""
-        chosen = (service for service in self._services if service.name in services or not services)
-        return self._overview({service.name: service.results(self.session.world) for service in chosen}).figures
-
-    def fault_spans(self) -> tuple[FaultSpan, ...]:
-        """When each fault was in force, up to the final healing."""
-        return fault_spans(self._before_settling(), self._healed_at)
-
-    def experience(self, name: str, spans: tuple[FaultSpan, ...] | None = None) -> Experience:
-        """What the clients of a service have got, up to the final healing."""
-        spans = self.fault_spans() if spans is None else spans
-        workload = self.scenario.spec.work(name)
-        return Experience.of(self._attempts(name, self._healed_at), self._patience, spans, workload)
-
-    def _attempts(self, name: str, until: int) -> list[Attempt]:
-        return self._statistics.attempts(self.histories[name], self.session.system(name), until, self._patience)
-
-    def _overview(self, results: dict[str, list[CheckResult]]) -> Overview:
-        spans = self.fault_spans()
-        experiences, figures = {name: self.experience(name, spans) for name in results}, {}
-        for service in (service for service in self._services if service.name in results):
-            name = service.name
-            lost, stale = harm_of(service, results[name], self._healed_at)
-            recovery = self.recovery[name].counts()
-            figures[name] = replace(experiences[name].figures(), lost_writes=lost, stale_reads=stale, recovery=recovery)
+    def _overview(self, experiences: dict[str, Experience], figures: dict[str, ServiceFigures]) -> Overview:
         quiet = (service for service in self._services if self.scenario.spec.work(service.name) is None)
         unloaded = {service.name: service.kind.workloads.prerequisite for service in quiet}
-        return Overview(self._healed_at, spans, experiences, figures, unloaded)
-
-    @property
-    def _healed_at(self) -> int:
-        """When the settle phase began; the present time until it has ended."""
-        return self._last_step[1] if self._liveness else self._now
-
-    # ------------------------------------------------------------ other parts of the result
-
-    def _before_settling(self) -> list[Intervention]:
-        return list(self.session.interventions[: self._last_step[0] if self._liveness else None])
+        return Overview(self._healed_at, self.fault_spans(), experiences, figures, unloaded)
 
     def _sometimes(self) -> tuple[tuple[str, bool], ...]:
         """What the steps, the checkers and the random faults hope to see in some runs, and whether this one had it."""
@@ -416,14 +294,6 @@ class Run:
         if (used := self._script.schedule.used_its_budget) is not None:
             hopes.append((AT_THE_BUDGET, used))
         return tuple(hopes)
-
-    def is_broken(self, check: str) -> bool:
-        """Whether a check of `checks_of` fails on what has happened so far. Only its own checker is asked."""
-        owner, _, name = check.rpartition(":")
-        services = (service for service in self._services if owner in ("", service.name))
-        checkers = (checker for service in services for checker in service.checkers if name in checker.names)
-        results = (result for checker in checkers for result in checker.results(self.session.world, never))
-        return any(result.name == name and result.verdict == "fail" for result in results)
 
     def _section(self, service: CheckedService) -> Section | None:
         return service.kind.inspection.section(self.session.world, service.name, self.session.ledgers.get(service.name))
@@ -437,36 +307,16 @@ class Run:
         elected = timeline.elected if timeline.kind.lists_leaders else ()
         return tuple(LeaderTerm(leadership.since, leadership.term, leadership.node) for leadership in elected)
 
-    def _compared(self) -> tuple[ReportBlock, ...]:
-        if not self._tallies:
-            return ()
-        return (scoreboard(self._tallies, self.histories, self._now, self._patience, self.session.timelines),)
-
-    @property
-    def _patience(self) -> int:
-        return patience_on(self.scenario.spec.network.latency)
-
-    def _histories(self) -> list[tuple[tuple[Operation, ...], System]]:
-        return [(service.history.operations, service.kind) for service in self._services]
+    def _compared(self, figures: dict[str, ServiceFigures]) -> tuple[ReportBlock, ...]:
+        return (scoreboard(self._tallies, figures, self._now, self.session.timelines),) if self._tallies else ()
 
     def _stats(self) -> Stats:
-        histories, world = self._histories(), self.session.world
-        outages: list[range] = []
-        for name in self.histories:
-            outages += outages_among(self._attempts(name, world.now), self._patience, self.scenario.spec.work(name))
+        meters = [measurement.meter for measurement in self.measurements.values()]
+        outages = (outage for meter in meters for outage in meter.outages.all(self._now))
         # One that begins with the probes of the settle phase would only measure how long the servers take to boot.
-        outage = max((len(outage) for outage in outages if outage.start < self._healed_at), default=0)
-        wait = max(longest_wait(operations, system, world) for operations, system in histories)
-        return self._statistics.stats(world.messages, self.operations, outage, self._leaders(), wait)
-
-    def _verdicts(self, results: dict[str, list[CheckResult]]) -> Iterator[CheckResult]:
-        """The results of the checkers, under the names in `check_names`."""
-        kinds = {service.name: service.kind.name for service in self._services}
-        found = ((name, check) for name, checks in results.items() for check in checks)
-        for name, (service, check) in zip(check_names(self.scenario.spec), found, strict=False):
-            assert name.endswith(check.name), f"The checker of {name} has reported {check.name}."
-            rule = f"{kinds[service]}.{check.name}"
-            yield replace(check, name=name, service=service, rule=rule)
+        outage = max((outage.length for outage in outages if outage.since < self._healed_at), default=0)
+        wait = max(meter.longest_plain_wait(self._now) for meter in meters)
+        return self._statistics.stats(self.session.world.messages, self.operations, outage, self._leaders(), wait)
 
     def _steps(self) -> CheckResult:
         claims = self._script.checked_claims()

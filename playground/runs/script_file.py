@@ -15,11 +15,25 @@ from playground.io.ranges import STEPS, WHOLE
 from playground.runs.growth import adds_node
 from playground.runs.impossible import asks_nothing
 from playground.runs.script import Line
+from playground.runs.units import misread
 from playground.session.default_cluster import FOR_SCRIPTS, named_cluster
 from playground.session.language import Names, Step, introduced, names_of, parse_step
 from playground.session.language.names import next_name
 from playground.session.language.requests import nodes_of
-from playground.session.language.steps import After, At, Changes, Expect, ExpectFor, Let, Now, Show, Wait, requests
+from playground.session.language.steps import (
+    After,
+    At,
+    Changes,
+    Expect,
+    ExpectFor,
+    Let,
+    Now,
+    Show,
+    Sometimes,
+    Wait,
+    WaitUntil,
+    requests,
+)
 from playground.session.language.values import Named
 from playground.session.spec import Spec
 from playground.session.variation import varied
@@ -122,16 +136,25 @@ def read_steps(texts: Iterable[NumberedText], spec: Spec, where: str, names: Nam
             if not spec.script_rules:
                 raise
             mistakes.append(_with_advice(mistake, text, spec, names))
-            if len(mistakes) == MOST_MISTAKES:
-                break
         else:
+            if spec.script_rules and (misreading := _misreading(step, spec)):
+                mistakes.append(f"{where}, line {number}: {misreading}")
             names = names_after(step, names, spec)
             yield Line(number, step)
+        if len(mistakes) == MOST_MISTAKES:
+            break
     if mistakes:
         first = BadInput(mistakes[0])
         for later in mistakes[1:]:
             first.add_note(later)
         raise first
+
+
+def _misreading(step: Step, spec: Spec) -> str:
+    """Why the step's condition does not mean what it seems to; empty if it does."""
+    if isinstance(step, Expect | ExpectFor | WaitUntil | Sometimes):
+        return next(misread(step.condition, spec), "")
+    return next(misread(step.what, spec), "") if isinstance(step, Show) else ""
 
 
 def _with_advice(mistake: BadInput, text: str, spec: Spec, names: Names) -> str:

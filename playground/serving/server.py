@@ -25,7 +25,7 @@ from playground.session.language import write_step
 from playground.session.language.sockets import is_socket_line
 from playground.session.language.wire import target_of_fault, verb_of_fault
 from playground.session.timings import time_to_start
-from playground.status.outages import patience_on
+from playground.status.patience import patience_on
 
 LONGEST_SLEEP = 10_000
 """Microseconds. Steps of a scenario, commands and clients that read slowly wait no longer than this."""

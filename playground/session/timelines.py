@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from nodes.world import World
 from playground.session.plugin.registry import system_of
-from playground.status.outages import patience_on
+from playground.status.patience import patience_on
 from playground.status.servers import Servers
 from playground.status.state import ServiceState
 from playground.status.story import Narrator

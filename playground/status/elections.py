@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from abc import abstractmethod
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from functools import cached_property
 from typing import Any, ClassVar, NamedTuple
 
 from playground.io import wording
 from playground.status.servers import Servers
-from playground.status.state import Leader, ServiceState
+from playground.status.state import WHOLE, Leader, ServiceState
 from playground.status.values import HEADLINE, Health, Offer, Status
 from playground.status.words import are_needed, lasting, they
 
@@ -202,6 +202,18 @@ class ElectionState(ServiceState):
     def has_stuck_shards(self) -> bool:
         return bool(self.lack_of_room)
 
+    def down_shards(self, is_read: bool) -> Mapping[str, str]:
+        if self.lack_of_room and not (is_read and self.leader):
+            return {WHOLE: f"{self.lack_of_room}, and too few others can commit"}
+        if self.leader:
+            return {}
+        if not self.eligible:
+            return {WHOLE: self._shortage_with("; ")}
+        old = self.timeline.seat.last
+        if old in self.voters and old not in self.eligible:
+            return {WHOLE: f"the leader {self._electorate.absence([old])}, until another is elected"}
+        return {WHOLE: f"{old} no longer leads, until the next election ends" if old else "no leader is elected yet"}
+
     def _led(self) -> Status:
         """The status while a leader works. Of several troubles, the first one below is told."""
         own, present = self.everyone[self.leader], self.reached(self.leader)
@@ -344,8 +356,12 @@ class ElectionState(ServiceState):
     @property
     def shortage(self) -> str:
         """Why nobody is eligible, as a sentence without its full stop."""
+        clause = self._shortage_with(", and ")
+        return clause[0].upper() + clause[1:]
+
+    def _shortage_with(self, joint: str) -> str:
         if not any(map(self.servers.runs, self.members)):
-            return "No server is running"
+            return "no server is running"
         quorums = next((own.to_work for own in self.everyone.values() if own.to_win == self.quorums), self.quorums)
         counts = [
             _Turnout(len(group) - len(self.servers.missing(group)), len(group), needed) for group, needed in quorums
@@ -356,7 +372,7 @@ class ElectionState(ServiceState):
         if len(counts) > 1:  # The members are changing, and the new ones come first.
             which = "new " if counts[0] == worst else "old "
         if count >= needed:  # Servers disagree on the members, or the old ones are cut off from the new.
-            return f"No voter reaches enough of the {self.voters_noun} that its log names"
+            return f"no voter reaches enough of the {self.voters_noun} that its log names"
         if not count:
-            return f"No {which}{self.voters_noun.removesuffix('s')} is running"
-        return f"Only {count} of {total} {which}{self.voters_noun} can work together, and {are_needed(needed)}"
+            return f"no {which}{self.voters_noun.removesuffix('s')} is running"
+        return f"only {count} of {total} {which}{self.voters_noun} can work together{joint}{are_needed(needed)}"

@@ -6,10 +6,14 @@ from collections.abc import Collection, Mapping
 from functools import cached_property
 from typing import Any, ClassVar, NamedTuple, Protocol
 
+from algorithms.machine import Record
 from nodes.world import World
 from playground.status.seats import Seat
 from playground.status.servers import Servers
 from playground.status.values import Health, Status
+
+WHOLE = ""
+"""Stands for all shards of a service. It is the only shard of one that is not sharded."""
 
 
 class Past(Protocol):
@@ -68,6 +72,10 @@ class ServiceState:
     """Whether a report lists its leaders. Other systems say that in their own section."""
     blocking: ClassVar[tuple[str, ...]] = ()
     """Operations that may wait for ever in a healthy service, such as taking a lock, as histories name them."""
+    background: ClassVar[tuple[str, ...]] = ()
+    """Operations that are no requests if a client begins them by itself, such as a consumer's polls."""
+    shard_noun: ClassVar[str] = ""
+    """What a part of the data is called that can fail alone, such as "partition"; empty if there are no such parts."""
     refusals: ClassVar[tuple[str, ...]] = ()
     """How the reasons of `Failed` begin that are proper answers, such as that a key does not exist."""
 
@@ -167,6 +175,25 @@ class ServiceState:
     def has_quorum(self, names: Collection[str]) -> bool:
         """Whether those of these servers that run could elect a leader."""
         return 2 * sum(name in names and self.servers.runs(name) for name in self.voters) > len(self.voters)
+
+    # ------------------------------------------------------------ shards, and why they are down
+
+    @classmethod
+    def shards_of(cls, timeline: Past, client: str, request_id: int, command: Record) -> tuple[str, ...]:
+        """The `shards` that a request needs, which the client has just begun."""
+        return ()
+
+    @property
+    def shards(self) -> Collection[str]:
+        """The names of all shards; none unless the system has a `shard_noun`."""
+        return ()
+
+    def down_shards(self, is_read: bool) -> Mapping[str, str]:
+        """The shards that can serve no client's reads, or writes, each with the reason. `WHOLE` stands for all.
+
+        A reason is a clause that stays the same for as long as it holds.
+        """
+        return {} if any(map(self.servers.runs, self.servers.names)) else {WHOLE: "no server is running"}
 
     # ------------------------------------------------------------ progress and health
 

@@ -11,7 +11,7 @@ import msgspec
 from nodes.faults import Kill, PowerLoss, Restart, StopService
 from nodes.observation import NO_SERVICE, Crashed, Injected, Observation, Turn, Watch
 from nodes.world import World
-from playground.status.outages import PATIENCE
+from playground.status.patience import PATIENCE
 from playground.status.seats import Seat as Seat
 from playground.status.seats import Vacancy as Vacancy
 from playground.status.servers import Servers

@@ -63,6 +63,8 @@ class Status(Record, frozen=True):
     offer: Offer | None = None
     is_countdown: bool = False
     """Whether the sentence counts seconds down. The automatic pace then runs in real time."""
+    extent: tuple[str, ...] = ()
+    """If the present outage is partial: what is down, as in `4 of 6 partitions down`, and then in fewer words."""
 
 
 class LineKind(Enum):

@@ -24,6 +24,7 @@ from playground.runs.results.run_result import LIVENESS, STEPS, RunResult
 from playground.runs.run import LOOK, Run
 from playground.runs.scenario import Scenario
 from playground.runs.script import Line, Script
+from playground.runs.shares import Count, Percent
 from playground.session.language import parse_step, write_duration
 from playground.session.recording import Recording
 from playground.session.session import Session
@@ -36,9 +37,7 @@ class ChecksFailed(AssertionError):
     """Raised when a test has come to its end, and a check of its cluster does not hold."""
 
 
-class Figures(NamedTuple):
-    """A service's column of the report, as in `ServiceFigures`, but with times in seconds like all others in a test."""
-
+class _ReleasedFigures(NamedTuple):
     requests: int
     served: int
     availability: float | None
@@ -48,6 +47,20 @@ class Figures(NamedTuple):
     lost_writes: int | None
     stale_reads: int | None
     recovery: dict[str, int]
+
+
+class Figures(_ReleasedFigures):
+    """A service's column of the report, as in `ServiceFigures`, but with times in seconds like all others in a test.
+
+    The later figures are attributes only, so that a test can go on unpacking the first nine.
+    """
+
+    failed: int = 0
+    waiting: int = 0
+    longest_full_outage: float | None = None
+    unread_for: float | None = None
+    peak_lag: int | None = None
+    at_least: tuple[str, ...] = ()
 
 
 class CheckedCluster(Cluster):
@@ -67,9 +80,14 @@ class CheckedCluster(Cluster):
         running = Run.around(self.session)
         assert running is not None, "The fixture's cluster is part of a run."
         values = asdict(running.figures(Inquiry(self.session).service(service))[service])
-        for time in ("longest_outage", "latency_p50", "latency_p99"):
+        for time in ("longest_outage", "longest_full_outage", "latency_p50", "latency_p99", "unread_for"):
             values[time] = values[time] and values[time] / SECOND
-        return Figures(*(values[name] for name in Figures._fields))
+        values["served"] = Count(values["served"])
+        if values["availability"] is not None:
+            values["availability"] = Percent(values["availability"])
+        figures = Figures(*(values[name] for name in Figures._fields))
+        vars(figures).update({name: values[name] for name in Figures.__annotations__})
+        return figures
 
     async def outlast_chaos(self) -> None:
         """Wait until the chaos is over, every node is up and every link is healed."""

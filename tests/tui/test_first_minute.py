@@ -16,9 +16,9 @@ def test_the_default_screen_begins_when_every_service_has_answered_somebody(seed
     with closing(fresh(working(), seed, Pace(1.0), paused=True)) as run:
         go_to_work(run)
         assert run.now < 3_000_000
-        for name, operations in run.log.operations.items():
+        for name, watched in run.monitor.services.items():
             assert run.monitor.status(name).health is Health.OK
-            assert operations.performance(run.now).whole.rate > 0
+            assert watched.trend.performance(run.now).whole.rate > 0
 
 
 def test_a_cluster_that_is_never_ready_begins_all_the_same() -> None:

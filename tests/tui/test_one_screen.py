@@ -189,7 +189,7 @@ async def test_the_charts_agree_with_the_tiles_about_health_and_scroll_on_a_smal
         assert all(monitor.status(name).sentence[:50] in charts.plain for name in monitor.services)
         assert ("✕ Raft" in charts.plain, charts.plain.count("keeper")) == (True, 2)
         await press(pilot, "pagedown")
-        counts = app.main.run.log.operations["keeper"].performance(app.main.run.now).counts
+        counts = app.main.run.monitor.services["keeper"].trend.performance(app.main.run.now).counts
         assert charts.plain.splitlines()[-2].strip("│ ").split()[2:] == list(map(str, counts))
 
 

@@ -11,8 +11,8 @@ from collections.abc import Iterable
 from itertools import islice
 
 from algorithms.machine import Record
-from nodes.faults import Kill, PowerLoss, Restart, StartService, StopService
-from nodes.observation import Crashed, Injected, Lost, Observation, Turn
+from nodes.faults import StartService, StopService
+from nodes.observation import Injected, Lost, Observation, Turn
 from nodes.world import World
 from playground.runs.story.actions import is_void
 from playground.session.events.happening import Happening, Sort
@@ -21,7 +21,6 @@ from playground.session.events.selection import Selection
 from playground.session.events.sentences import is_routine
 from playground.session.spec import ServiceSpec, Spec
 from tui.capture.happenings import Happenings
-from tui.capture.operations import Operations
 from tui.systems.registry import display_of
 
 MAX_LINES = 5_000
@@ -51,8 +50,6 @@ class ScreenLog(EventLog):
         """The service of the fault that is being logged, if it hits only one."""
         self.last_turns: dict[tuple[str, str], Turn] = {}
         """By node and service."""
-        self.operations = {name: Operations(system) for name, system in self.systems.items()}
-        self._clients = clients
         self.world: World | None = None
         """Set it, so that a fault which changes nothing gets no line and no mark."""
         self.previous = self._latest = 0
@@ -69,8 +66,6 @@ class ScreenLog(EventLog):
             self.previous, self._latest = self._latest, seen.at
         if type(seen) is Turn:
             self.last_turns[seen.node, seen.service] = seen
-            if seen.node in self._clients:
-                self.operations[seen.service].observe(seen)
             self._turn(seen)
         elif not (type(seen) is Injected and self.world and is_void(seen.fault, self.world)):
             self._rare(seen)
@@ -80,12 +75,6 @@ class ScreenLog(EventLog):
         self._aim = fault.service if isinstance(fault, StopService | StartService) else ""
         super()._rare(seen)
         self._aim = ""
-        match seen:
-            case Injected(at, Kill(node) | PowerLoss(node) | Restart(node)) | Crashed(at, node):
-                for operations in self.operations.values():
-                    operations.abandon(node, at)
-            case Injected(at, StopService(node, service)):
-                self.operations[service].abandon(node, at)
 
     def _lose(self, lost: Lost) -> None:
         """The pictures show each loss for a moment."""

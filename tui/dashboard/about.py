@@ -189,7 +189,7 @@ def _answer(session: Session, requests: Sequence[int | None], times: Sequence[in
     if (request_id := requests[step]) is None or request_id not in session.answers.requests:
         return NO_ANSWER
     ask = session.answers.requests[request_id]
-    outcome = session.answers.outcome(request_id) or session.world.outcomes.get(request_id)
+    outcome = session.world.outcomes.get(request_id, session.answers.outcome(request_id))
     words, tone = answer_words(ask, outcome, session.system(ask.service or ""))
     last = _overtaker(session, requests, times, step, session.world.answered_at.get(request_id, 0))
     return f"{words.removesuffix('.')} (after step {last})" if last else words, tone

@@ -11,9 +11,9 @@ from math import ceil
 from typing import NamedTuple
 
 from playground.debug.travel.chronicle import Chronicle
+from playground.figures.trend import OUTCOMES, Performance, Stretch
 from playground.io.amounts import duration
 from playground.status.values import Health
-from tui.capture.operations import OUTCOMES, Performance, Stretch
 from tui.dashboard.lanes import FAULTS, healths
 from tui.dashboard.picture import Picture, badge, draw_box, draw_scrolled
 from tui.drawing.canvas import Canvas
@@ -45,8 +45,13 @@ RATE = Chart(
 )
 CHARTS = (
     RATE,
-    Chart("p50", "the median time of the ok and refused requests", lambda each: each.p50, duration),
-    Chart("p99", "the time within which 99 of 100 ok and refused requests end", lambda each: each.p99, duration),
+    Chart("p50", "the median time that requests took or have waited", lambda each: each.p50, duration),
+    Chart(
+        "p99",
+        "the time that 1 of 100 requests exceeds, with those that waited in vain",
+        lambda each: each.p99,
+        duration,
+    ),
 )
 UNAVAILABLE = "unavailable", "the share of the time in which the timeline has the service as down"
 
@@ -55,7 +60,7 @@ def draw_charts(canvas: Canvas, picture: Picture) -> None:
     """Three tables with a row for each service. The charts grow with the room."""
     run = picture.run
     draw_box(canvas, "all services")
-    performances = {name: each.performance(run.now) for name, each in run.log.operations.items()}
+    performances = {name: watched.trend.performance(run.now) for name, watched in run.monitor.services.items()}
     count = len(performances)
     tall = max(1, min(TALLEST, (canvas.height - 7 - 2 * count) // count))
     page = Canvas.blank(canvas.width - 4, count * (tall + 2) + 5, canvas.look, canvas.machines)

@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+from algorithms.machine import counted
+from playground.io.escaping import visible
+from playground.status.backlog import LONG_UNREAD
+from playground.status.patience import LONG
 from playground.status.values import Health, RequestCounts, Status
 from playground.status.words import lasting
 from tui.dashboard.about import wrapped
@@ -32,7 +36,7 @@ def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
     is_well = status.health is Health.OK or status.is_starting or is_planned(status)
     end = draw_box(canvas, picture.called(service), "" if is_well else color, is_selected)
     is_harmed = bool(picture.harm(service)) and picture.run.monitor.status(service).health is not Health.DOWN
-    words = (status.headline, "harmed") if is_harmed else (_verdict(status),)
+    words = (status.headline, "harmed") if is_harmed else (*status.extent, _verdict(status))
     headlines = (*(f" {sign} {word} " for word in words), f" {sign} ")
     headline = next((each for each in headlines if end + len(each) < canvas.width), "")
     canvas.part(0, 0, canvas.width - 1, 1).right(0, headline, color, True)
@@ -50,7 +54,7 @@ def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
     for y, text in enumerate(wrapped(sentence, inner.width, rows), inner.height - rows):
         inner.text(0, y, text, ink, bold=True)
     strip = canvas.part(1, canvas.height - 1, canvas.width - 2, 1)
-    _clients(strip, picture, service, picture.run.monitor.status(service))
+    _clients(strip, picture, service, picture.run.monitor.services[service].told())
     if inner.height - rows >= 4 and (connected := _real_clients(picture, service)):
         rows += 1
         _connected(inner.part(0, inner.height - rows, inner.width, 1), connected)
@@ -96,13 +100,31 @@ def _clients(canvas: Canvas, picture: Picture, service: str, status: Status) -> 
     """The latest requests, from left to right, and the present state in a word."""
     x = canvas.text(0, 0, " clients ")
     room = 14 if canvas.width > 34 else 8
-    slices = picture.run.monitor.served(service, max(1, canvas.width - x - room), SLICE)
+    words, color = _state(canvas, picture, service, status, room > 8)
+    if trouble := [text for text in _troubles(picture, service, status) if len(text) + 2 <= canvas.width - x - 2]:
+        words, color = trouble[0], canvas.colors.vermilion if status.stalled else canvas.colors.gold
+    slices = picture.run.monitor.served(service, max(1, canvas.width - x - max(room, len(words) + 2)), SLICE)
     for each in slices:
         sign, color, meaning = _cell(canvas, each)
         canvas.explain(sign, color, meaning)
         x = canvas.text(x, 0, sign, color)
-    words, color = _state(canvas, picture, service, status, room > 8)
     canvas.text(x, 0, f" {words} ", color, bold=bool(status.stalled))
+
+
+def _troubles(picture: Picture, service: str, status: Status) -> tuple[str, ...]:
+    """The worst that goes on now, with its duration, from long to short: an outage, a client's, or unread records."""
+    meter, now = picture.run.monitor.services[service].meter, picture.run.now
+    if status.stalled >= SLICE:  # A shorter time would be taken for how long the clients have waited.
+        return f"stuck {lasting(status.stalled)}", "stuck"
+    stuck = {client: outage.length for client, own in meter.client_outages.items() if (outage := own.present(now))}
+    if (client := max(stuck, key=stuck.__getitem__, default="")) and stuck[client] >= LONG * meter.patience:
+        return f"{client} stuck {lasting(stuck[client])}", f"{client} stuck"
+    waits = [wait for wait in meter.backlog.waits(now) if wait.is_open] if meter.backlog else []
+    if behind := [wait for wait in waits if wait.length >= LONG_UNREAD]:
+        time = lasting(max(wait.length for wait in behind))
+        which = visible(behind[0].shard) if len(behind) == 1 else counted(len(behind), meter.shard_noun)
+        return f"{which} unread {time}", f"unread {time}", "unread"
+    return ()
 
 
 def _cell(canvas: Canvas, served: RequestCounts) -> tuple[str, str, str]:
@@ -119,8 +141,6 @@ def _cell(canvas: Canvas, served: RequestCounts) -> tuple[str, str, str]:
 def _state(canvas: Canvas, picture: Picture, service: str, status: Status, roomy: bool) -> tuple[str, str]:
     colors, requests = canvas.colors, picture.run.monitor.services[service].requests
     latest = requests.served(picture.run.now, 5, SLICE)
-    if status.stalled >= SLICE:  # A shorter time would be taken for how long the clients have waited.
-        return f"stuck {lasting(status.stalled)}" if roomy else "stuck", colors.vermilion
     is_asked = bool(requests.clients) or any(each.ok or each.slow or each.failed for each in latest)
     if status.health is Health.DOWN and not status.is_starting and is_asked:
         return "unserved" if roomy else "none", colors.vermilion
@@ -132,4 +152,4 @@ def _state(canvas: Canvas, picture: Picture, service: str, status: Status, roomy
         return "slow", colors.gold
     if any(each.ok for each in latest):
         return "served", colors.mint
-    return "asking" if requests.clients or requests.lengthy else "idle", colors.dim
+    return "asking" if requests.clients or picture.run.monitor.services[service].meter.lengthy else "idle", colors.dim

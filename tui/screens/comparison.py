@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from playground.debug.travel.comparison import divergence, figure_label, figures, number_text
+from playground.debug.travel.comparison import divergence
+from playground.debug.travel.differences import CHECKS, differences, measured
 from playground.debug.travel.keyframes import Keyframes
 from playground.io.amounts import duration
 from playground.session.events.sentences import sentence
@@ -62,13 +63,10 @@ class Pair:
     def __init__(self, one: Side, other: Side, at: int, service: str) -> None:
         self.sides = one, other
         self.parting = divergence(one.recording, other.recording)
-        a, b = figures(one.recording), figures(other.recording)
-        pairs = {name: (a.get(name, 0), b.get(name, 0)) for name in sorted(a | b, key=lambda name: "fails" not in name)}
-        self.rows = [
-            (figure_label(name), number_text(ours), number_text(theirs), number_text(theirs - ours, "+"))
-            for name, (ours, theirs) in pairs.items()
-            if ours != theirs
-        ]
+        rows = [row for row in differences(measured(one.recording), measured(other.recording)) if row.matters]
+        # Room is short, so broken checks come first, and then the service whose tiles are shown.
+        rows.sort(key=lambda row: (row.service != CHECKS, row.service != service))
+        self.rows = [(f"{row.service}: {row.label}", row.one, row.other, row.change) for row in rows]
         self.glimpses = [side.glimpse(at, service) for side in self.sides]
 
 
@@ -105,9 +103,9 @@ class Comparison(Sheet):
         found = self._parting
         if found is None:
             return ["The runs are identical."]
-        heading = (f"all services, up to {self._sides[0].recording.until / 1e6:.3f} s", "A", "B", "B - A")
+        heading = (f"up to {self._sides[0].recording.until / 1e6:.3f} s", "A", "B", "B - A")
         rows = [heading] * min(columns, len(self._rows)) + self._rows
-        cells = [f"{clip(name, 31):<31}{a:>8}{b:>8}{change:>8}" for name, a, b, change in rows]
+        cells = [f"{clip(name, 25):<25}{a:>10}{b:>10}{change:>10}" for name, a, b, change in rows]
         width = max(1, min(columns, len(self._rows)))
         table = ["   ".join(cells[first : first + width]) for first in range(0, len(cells), width)]
         return [f"The runs diverge at {found.at / 1e6:.3f} s:", f"  A  {found.one}", f"  B  {found.other}", *table]

@@ -10,6 +10,7 @@ import sys
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import redirect_stdout
 from itertools import chain, islice
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -48,7 +49,9 @@ class Files:
         if output := self._outputs.get("--json"):
             output.write(map(str.encode, _as_json(store, summary)))
         if output := self._outputs.get("--junit"):
-            output.write(junit([_suite(each, store.runs(summary.id, each.scenario)) for each in summary.totals]))
+            figures = {total["scenario"]: total.get("figures", {}) for total in facts(summary)["scenarios"]}
+            totals = ((total, store.runs(summary.id, total.scenario)) for total in summary.totals)
+            output.write(junit([_suite(total, runs, figures[total.scenario]) for total, runs in totals]))
         failures = list(islice(store.runs(summary.id, failed=True), MOST_ON_A_PAGE))
         named = {each.typed: each for each in scenarios}
         for total in summary.totals:
@@ -94,12 +97,18 @@ def _repeat(total: Total) -> str:
     return f"playground sweep {total.scenario} --seeds {total.first_seed}..{total.last_seed}"
 
 
-def _suite(total: Total, runs: Iterator[SeedResult]) -> Suite:
+def _suite(total: Total, runs: Iterator[SeedResult], figures: Mapping[str, Mapping[str, Any]]) -> Suite:
     never, unseen = _never(total), _unseen(total)
     cases = chain(map(as_case, runs), never, unseen)
     failures = total.runs - total.passed - total.errors + len(never)
     tests = total.runs + len(never) + len(unseen)
-    return Suite(total.scenario, tests, failures, total.errors + len(unseen), total.cpu_seconds, cases)
+    properties = {
+        f"{service}.{name}.{which}": spread[which]
+        for service, spreads in figures.items()
+        for name, spread in spreads.items()
+        for which in ("median", "worst")
+    }
+    return Suite(total.scenario, tests, failures, total.errors + len(unseen), total.cpu_seconds, cases, properties)
 
 
 def print_json(store: Store, summary: Summary, failed: bool = False) -> None:

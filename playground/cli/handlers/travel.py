@@ -10,20 +10,24 @@ from msgspec.structs import replace
 from algorithms.machine import counted
 from playground.cli.handlers.opening import opened
 from playground.debug.stored.saving import Notes, origin_of
-from playground.debug.travel.comparison import (
-    Figures,
-    divergence,
-    figure_label,
-    figures,
-    median_interval,
-    number_text,
-    recording_and_figures,
-    with_settings,
+from playground.debug.travel.comparison import divergence, median_interval, with_settings
+from playground.debug.travel.differences import (
+    HARM,
+    Difference,
+    Key,
+    change_text,
+    differences,
+    keys_of,
+    measured,
+    median_text,
+    recorded_and_measured,
 )
 from playground.debug.travel.sharing import as_line, moment_of
+from playground.figures.wording import measure_of
 from playground.io.errors import ANOTHER_RUN, BadInput
 from playground.io.processes import spread
 from playground.io.terminal import say, tell
+from playground.io.wording import listed
 from playground.runs.run import played
 from playground.runs.scenario import Scenario
 from playground.session.recording import Recording
@@ -67,7 +71,7 @@ def _compare(
     if seeds and has_recording:
         raise BadInput("--seeds needs scenarios; the commands of a recording were chosen under its own seed")
     pairs = seeds or (100 if settings and not has_recording else 1)
-    (ours, a), (theirs, b) = recording_and_figures(one), recording_and_figures(other)
+    (ours, a), (theirs, b) = recorded_and_measured(one), recorded_and_measured(other)
     found = divergence(ours, theirs)
     if settings or pairs > 1:
         say(f"This is seed {one.seed} only; the differences may be chance.")
@@ -76,7 +80,7 @@ def _compare(
     else:
         say(f"The runs diverge at {found.at / 1e6:.3f} s, after {counted(found.turns, 'equal turn')}:")
         say(f"  A  {found.one}\n  B  {found.other}")
-    _table(("", "A", "B", "B - A"), [(name, *_medians(name, [a], [b])) for name in a | b])
+    _table(("A", "B", "B - A"), [(row, ()) for row in differences(a, b)])
     if pairs > 1:
         _effect(one, other, pairs, jobs)
     return int(found is not None)
@@ -84,35 +88,51 @@ def _compare(
 
 def _effect(one: Recording | Scenario, other: Recording | Scenario, pairs: int, jobs: int) -> None:
     runs = [replace(each, seed=seed) for seed in range(1, pairs + 1) for each in (one, other)]
-    measured = list(spread(figures, runs, jobs))
-    a, b = measured[::2], measured[1::2]
-    names = dict.fromkeys(name for each in measured for name in each)
-    failures = [name for name in names if name.endswith(" fails")]
+    figures = list(spread(measured, runs, jobs))
+    ours, theirs = figures[::2], figures[1::2]
+    a, b = [run.numbers() for run in ours], [run.numbers() for run in theirs]
+    keys = keys_of([*a, *b])
     say(f"\nMedians over the seeds 1 to {pairs}:")
-    rows = [(name, *_medians(name, a, b), _interval(name, a, b)) for name in names if name not in failures]
-    _table(("", "A", "B", "B - A", "95% interval"), rows)
-    for name in failures:
-        ours, theirs = (sum(name in each for each in side) for side in (a, b))
-        say(f"  {figure_label(name)} in {counted(ours, 'run')} of A and in {theirs} of B")
+    _table(("A", "B", "B - A", "95% interval"), [_median_row(key, a, b) for key in keys])
+    # A median hides what happens in fewer than half of the runs.
+    for key in (key for key in keys if key[1] in HARM):
+        counts = [sum(bool(run.get(key)) for run in side) for side in (a, b)]
+        _say_in_how_many(f"{key[0]} has {measure_of(key[1]).label}", *counts)
+    for check in dict.fromkeys(check for run in figures for check in run.broken):
+        _say_in_how_many(
+            f"check `{check}` fails", *(sum(check in run.broken for run in side) for side in (ours, theirs))
+        )
 
 
-def _differences(name: str, a: list[Figures], b: list[Figures]) -> list[float]:
-    return [theirs.get(name, 0) - ours.get(name, 0) for ours, theirs in zip(a, b, strict=True)]
+def _say_in_how_many(what: str, ours: int, theirs: int) -> None:
+    if ours or theirs:
+        say(f"  {what} in {counted(ours, 'run')} of A and in {theirs} of B")
 
 
-def _medians(name: str, a: list[Figures], b: list[Figures]) -> tuple[str, ...]:
-    sides = (number_text(median(each.get(name, 0) for each in side)) for side in (a, b))
-    return *sides, number_text(median(_differences(name, a, b)), "+")
+def _median_row(key: Key, a: list[dict[Key, float]], b: list[dict[Key, float]]) -> tuple[Difference, tuple[str, ...]]:
+    """The medians of a figure, and its 95% interval."""
+    (service, name), texts = key, (median_text(key, a), median_text(key, b))
+    changes = [other[key] - one[key] for one, other in zip(a, b, strict=True) if key in one and key in other]
+    bounds = median_interval(changes)
+    interval = " to ".join(change_text(name, bound) for bound in bounds) if bounds else "needs 6 seeds"
+    change = change_text(name, median(changes)) if changes else "-"
+    matters = any(changes) or texts[0] != texts[1] or (name in HARM and texts[0] not in ("0", "-"))
+    return Difference(service, measure_of(name).label, *texts, change, matters), (interval,)
 
 
-def _interval(name: str, a: list[Figures], b: list[Figures]) -> str:
-    bounds = median_interval(_differences(name, a, b))
-    return " to ".join(number_text(each, "+") for each in bounds) if bounds else "needs 6 seeds"
-
-
-def _table(heading: tuple[str, ...], rows: list[tuple[str, ...]]) -> None:
-    rows = [(figure_label(name), *cells) for name, *cells in rows]
-    first, *widths = (max(map(len, column)) for column in zip(heading, *rows, strict=True))
+def _table(headings: tuple[str, ...], rows: list[tuple[Difference, tuple[str, ...]]]) -> None:
+    """Print the rows, each with its further cells. Services in which nothing matters share one line."""
+    shown = dict.fromkeys(row.service for row, _ in rows if row.matters)
+    lines, last = [("", "", *headings)], ""
+    for row, further in rows:
+        if row.service in shown:
+            lines.append(
+                ("" if row.service == last else row.service, row.label, row.one, row.other, row.change, *further)
+            )
+            last = row.service
+    first, second, *widths = (max(map(len, column)) for column in zip(*lines, strict=True))
     say("")
-    for name, *cells in (heading, *rows):
-        say("  ".join(("", name.ljust(first), *map(str.rjust, cells, widths))))
+    for service, label, *cells in lines if shown else ():
+        say("  ".join(("", service.ljust(first), label.ljust(second), *map(str.rjust, cells, widths))).rstrip())
+    if same := list(dict.fromkeys(row.service for row, _ in rows if row.service not in shown)):
+        say(f"  A and B have the same figures for {listed(same)}.")

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from html import escape
 from typing import NamedTuple
 
 from playground.checks.verdict import CheckResult
+from playground.figures.record import ServiceFigures
+from playground.figures.wording import MEASURES, extent_of, numbers_of
 from playground.io.escaping import visible_lines
 from playground.io.terminal import WorkflowCommand
 from playground.runs.results.report_lines import check_lines
@@ -41,6 +43,8 @@ class Suite(NamedTuple):
     errors: int
     seconds: float
     cases: Iterable[Case]
+    properties: Mapping[str, object] = {}
+    """The figures, by names such as `raft.longest_outage`. Times are microseconds, as in JSON."""
 
 
 def complaint_of(check: CheckResult) -> str:
@@ -64,7 +68,20 @@ def suite_of(result: RunResult, seconds: float) -> Suite:
     """A run, with a case for each check. A check that could not decide is an error."""
     cases = [Case(each.name, each.verdict, _in_full(each), result.repeat) for each in result.checks]
     verdicts = [each.verdict for each in cases]
-    return Suite(result.scenario, len(cases), verdicts.count("fail"), verdicts.count("unknown"), seconds, cases)
+    properties = {
+        f"{service}.{name}": value
+        for service, own in result.figures.items()
+        for name, value in _properties(own).items()
+    }
+    failures, errors = verdicts.count("fail"), verdicts.count("unknown")
+    return Suite(result.scenario, len(cases), failures, errors, seconds, cases, properties)
+
+
+def _properties(figures: ServiceFigures) -> dict[str, object]:
+    counts = {name: getattr(figures, name) for name in ("requests", "served", "failed", "waiting")}
+    texts = {"outage_extent": figures.outage and extent_of(figures.outage, figures.shard_noun)}
+    texts["at_least"] = " ".join(name for name in figures.at_least if name in MEASURES)
+    return {**counts, **numbers_of(figures), **{name: text for name, text in texts.items() if text}}
 
 
 # ---------------------------------------------------------------- JUnit
@@ -75,6 +92,9 @@ def junit(suites: Sequence[Suite]) -> Iterator[bytes]:
     yield f'<?xml version="1.0" encoding="utf-8"?>\n<testsuites name="playground" {_numbers(suites)}>\n'.encode()
     for suite in suites:
         yield f'<testsuite name="{_xml(suite.name)}" {_numbers([suite])} skipped="0">\n'.encode()
+        if suite.properties:
+            pairs = (f'name="{_xml(name)}" value="{_xml(str(value))}"' for name, value in suite.properties.items())
+            yield f"<properties>{''.join(f'<property {pair}/>' for pair in pairs)}</properties>\n".encode()
         yield from (_element(suite.name, each).encode() for each in suite.cases)
         yield b"</testsuite>\n"
     yield b"</testsuites>\n"

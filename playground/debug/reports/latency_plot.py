@@ -6,10 +6,11 @@ from collections.abc import Iterator, Sequence
 from math import ceil, log10
 
 from algorithms.units import MS, SECOND
+from playground.figures.experience import Experience
 from playground.io.amounts import time_ticks
 from playground.io.svg import Svg, element, picture
 from playground.runs.results.fault_spans import FaultSpan
-from playground.runs.results.figures import Experience, Overview
+from playground.runs.results.overview import Overview
 from playground.status.words import fitted, lasting
 
 LEFT, WIDTH, RIGHT = 60, 1_060, 30
@@ -37,7 +38,7 @@ class LatencyPlot:
 
     def __init__(self, overview: Overview) -> None:
         self._overview = overview
-        waits = (attempt.took for experience in overview.experiences.values() for attempt in experience.attempts)
+        waits = (request.took for experience in overview.experiences.values() for request in experience.requests)
         self._decades = ceil(log10(max([SECOND, *waits]) / MS))
 
     def svg(self) -> Svg:
@@ -69,18 +70,19 @@ class LatencyPlot:
     def _service(self, name: str, experience: Experience, top: int) -> Iterator[Svg]:
         bottom = top + HEIGHT
         yield element(
-            "text", name if experience.attempts else f"{name}: nobody asked", x=LEFT, y=top - 7, font_weight=700
+            "text", name if experience.requests else f"{name}: nobody asked", x=LEFT, y=top - 7, font_weight=700
         )
         for fault in self._overview.faults:
             yield self._band(fault.since, fault.until, top, HEIGHT, "shade", fault.command)
         for outage in experience.outages:
-            yield self._band(outage.start, outage.stop, bottom + 1, 6, "outage", "outage")
+            label, height = ("partly down", 3) if outage.is_partial else ("outage", 6)
+            yield self._band(outage.since, outage.until, bottom + 1, height, "outage", label)
         for took in (MS * 10**power for power in range(self._decades + 1)):
             y = bottom - self._rise(took)
             yield element("line", x1=LEFT, x2=LEFT + WIDTH, y1=y, y2=y)
             yield element("text", lasting(took), x=LEFT - 6, y=y + 4, text_anchor="end")
         # Requests on the same pixel share a mark, which bounds the size of a long run's page.
         for kind, shape, is_served in (("answered", "h0", True), ("unanswered", "m-3-3l6 6m0-6l-6 6", False)):
-            attempts = (attempt for attempt in experience.attempts if attempt.is_served == is_served)
-            marks = (f"M{self._x(one.began):.0f} {bottom - self._rise(one.took):.0f}{shape}" for one in attempts)
+            requests = (request for request in experience.requests if request.is_served == is_served)
+            marks = (f"M{self._x(one.began):.0f} {bottom - self._rise(one.took):.0f}{shape}" for one in requests)
             yield element("path", d="".join(dict.fromkeys(marks)), class_=kind)

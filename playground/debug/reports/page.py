@@ -17,13 +17,20 @@ from playground.checks.verdict import CheckResult, Finding
 from playground.debug.causes.diagram import Diagram, as_svg
 from playground.debug.causes.graph import Graph
 from playground.debug.causes.why import of_violation
-from playground.debug.event_report import first_violation
+from playground.debug.event_report import first_violation, trouble_behind, unmet_calls
 from playground.debug.reports.latency_plot import LatencyPlot, fault_lanes
 from playground.debug.stored.saving import origin_of
 from playground.debug.travel.sharing import as_line, settings_tables
 from playground.io.pages import render
 from playground.runs.results.figure_table import run_rows, sweep_rows
-from playground.runs.results.report_lines import caveat, check_lines, guarantee_words, idle_lines, summary_lines
+from playground.runs.results.report_lines import (
+    caveat,
+    check_lines,
+    guarantee_words,
+    idle_lines,
+    summary_lines,
+    why_lines,
+)
 from playground.runs.results.report_terminal import MARKS
 from playground.runs.results.run_result import RunResult
 from playground.runs.run import Run, played
@@ -31,6 +38,7 @@ from playground.runs.scenario import Scenario
 from playground.session.events.explanation import explanation
 from playground.session.events.run_log import RunLog
 from playground.session.events.sentences import sentence
+from playground.session.language.conditions import Word
 from playground.session.recording import Recording
 from playground.session.session import Session
 
@@ -76,12 +84,12 @@ def chapter(
     """Describe a run. `repeat` replaces the usual command. A run that `is_replayable` gets a line to share."""
     observed, recording = observed or RunTrace.again(running), running.recording
     graph, (check, finding) = observed.graph, first_violation(result.checks) or (None, Finding(""))
-    service = (check and check.service) or recording.spec.services[0].name
+    service, focus = _focus(running, result, check, finding)
     answer = of_violation(graph, check) if check else None
     overview, spans = result.overview, running.fault_spans()[:MOST_COMMANDS]
     active = {flight.sender.node for flight in graph.flights.values() if flight.sender.service == service}
     idle = [client for client in recording.spec.clients if client not in active]
-    diagram = _diagram(graph, service, finding if check else None, idle)
+    diagram = _diagram(graph, service, focus, idle)
     html = _render(
         "run.html",
         result=result,
@@ -89,6 +97,7 @@ def chapter(
         rows=run_rows(overview) if overview else (),
         remarks=[
             *(idle_lines(overview) if overview else ()),
+            *(why_lines(result) if overview else ()),
             *(line for found in result.by_design for line in found.lines()),
         ],
         plot=LatencyPlot(overview).svg() if overview else "",
@@ -98,11 +107,12 @@ def chapter(
         check=check,
         promise=guarantee_words(check) if check else "",
         finding=finding,
+        moment=focus.at if focus else None,
         reasons=answer.reasons if answer else (),
         short_reasons=answer.story if answer else (),
         events=[
             (each.at, sentence(each), each.source)
-            for each in (explanation(observed.log.lines, finding, check.service) if check else ())
+            for each in (explanation(observed.log.lines, focus or finding, check.service or service) if check else ())
         ],
         service=service,
         lanes={node: list(graph.bands(node, service)) for node in diagram.rows},
@@ -111,7 +121,7 @@ def chapter(
         whole=Diagram(graph, 0, recording.until),
         diagram=diagram,
         messages=as_svg(diagram),
-        operations=list(_operations(running.histories, finding)),
+        operations=list(_operations(running.histories, focus or finding)),
         commands=recording.interventions,
         most_commands=MOST_COMMANDS,
         settings=tomli_w.dumps(settings_tables(recording.spec)),
@@ -119,6 +129,20 @@ def chapter(
         line=as_line(recording, origin_of(recording, result, whole=False)) if is_replayable else "",
     )
     return Chapter(result.scenario, result.outcome, html)
+
+
+def _focus(running: Run, result: RunResult, check: CheckResult | None, finding: Finding) -> tuple[str, Finding | None]:
+    """The service and the moment that the page draws. A failed expectation on a figure has its cause in the past."""
+    if check and check.service:
+        return check.service, finding
+    calls = unmet_calls(running, result)
+    for call in calls:
+        if trouble := trouble_behind(call, running):
+            return trouble.service, replace(finding, at=trouble.since, lasting=True)
+    named = (word.text for call in calls for word in call.arguments if isinstance(word, Word))
+    by_outage = sorted(result.figures, key=lambda name: -(result.figures[name].longest_outage or 0))
+    service = next(name for name in (*named, *by_outage, *running.histories) if name in running.histories)
+    return service, finding if check else None
 
 
 def _worded(check: CheckResult) -> tuple[list[str], str]:

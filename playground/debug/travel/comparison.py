@@ -1,4 +1,4 @@
-"""Two runs side by side: where they part, and what came of it. And two settings, over many pairs of runs.
+"""Two runs side by side: where they part. And two settings, over many pairs of runs.
 
 One pair proves nothing about a setting, because any change also moves who happens to win the next election. So the
 effect of a setting is the median difference over pairs with the same seeds, with its confidence interval.
@@ -20,8 +20,7 @@ from playground.io.amounts import duration
 from playground.io.escaping import brief
 from playground.io.wording import difference, field_words, spaced
 from playground.runs.run import Run
-from playground.runs.scenario import Expectations, Scenario
-from playground.runs.statistics import latencies, percentile
+from playground.runs.scenario import Scenario
 from playground.session.digest import without_notes
 from playground.session.events.sentences import fault_sentence, note_clause
 from playground.session.planted_bugs.catalogue import with_bug
@@ -31,9 +30,6 @@ from playground.session.variation import varied
 
 AT_ONCE = 2_000
 """So many observations of one run are made before it is the other's turn."""
-
-Figures = dict[str, float]
-"""What a run came to, by the name of each figure."""
 
 
 class Divergence(NamedTuple):
@@ -149,47 +145,7 @@ def _differing(message: Record, instead: Record | None) -> str:
     return f" with {spaced(place)} {own}"
 
 
-# ---------------------------------------------------------------- what a run came to
-
-
-def figures(run: Recording | Scenario) -> Figures:
-    """Play the run and measure it. A check that fails, on purpose or not, is a figure with the value 1."""
-    return recording_and_figures(run)[1]
-
-
-def recording_and_figures(run: Recording | Scenario) -> tuple[Recording, Figures]:
-    """Play the run once, for both its recording and its `figures`."""
-    plant = run.plant if isinstance(run, Recording) else None
-    if isinstance(run, Scenario):
-        run = msgspec.structs.replace(run, expect=Expectations(run.expect.settle))
-    with with_bug(plant), Run.guarded(run) as running:
-        result = running.play().result()
-    stats, took = result.stats, latencies(running.operations) or [0]
-    has_workload = any(run.spec.work(service) for service in running.histories)
-    recording = run if isinstance(run, Recording) else running.recording
-    return recording, {
-        **({"longest outage, ms": stats.longest_outage / 1_000} if has_workload else {}),
-        "elections": sum(each.elections for each in running.session.timelines.values()),
-        "requests that succeeded": stats.operations_ok,
-        "requests that failed": stats.operations_refused,
-        "with unknown outcome": stats.operations_unknown,
-        "latency p50, ms": percentile(took, 50) / 1_000,
-        "latency p99, ms": percentile(took, 99) / 1_000,
-        "messages": stats.messages_sent,
-        "messages lost": stats.messages_lost,
-        **{f"{check.name} fails": 1 for check in result.checks if check.verdict == "fail"},
-    }
-
-
-def figure_label(name: str) -> str:
-    """A figure's name for people, in which a check's id is marked as one."""
-    name = name.replace("that succeeded", "answered")  # A compare-and-set that does not match counts too.
-    return f"check `{name.removesuffix(' fails')}` fails" if name.endswith(" fails") else name
-
-
-def number_text(value: float, sign: str = "") -> str:
-    """A figure with one decimal at most. With `sign` "+", a positive one has its sign too."""
-    return f"{value:{sign},.1f}".removesuffix(".0") if round(value, 1) else "0"
+# ---------------------------------------------------------------- another setting
 
 
 def median_interval(values: Sequence[float]) -> tuple[float, float] | None:
@@ -202,9 +158,6 @@ def median_interval(values: Sequence[float]) -> tuple[float, float] | None:
         outside += 1
         ways += comb(len(ordered), outside)
     return (ordered[outside - 1], ordered[-outside]) if outside else None
-
-
-# ---------------------------------------------------------------- another setting
 
 
 def with_settings(run: Recording | Scenario, settings: Sequence[str]) -> Recording | Scenario:

@@ -8,6 +8,7 @@ from itertools import permutations
 from algorithms.machine import Record
 from nodes import faults
 from nodes.faults import Fault
+from playground.figures.recovery import Removal
 from playground.session.events.faults import fault_line
 from playground.session.events.happening import Sort
 from playground.session.language import Ask, faults_of, parse
@@ -39,6 +40,17 @@ class FaultSpan(Record, frozen=True):
     command: str
     since: int
     until: int
+    setting: str = ""
+    """If no command but a service has acted: the setting that made it, as in `ring.remove_dead_after`."""
+    node: str = ""
+    """The node that the service has then removed."""
+
+
+def removal_spans(service: str, removals: Sequence[Removal], end: int) -> Iterator[FaultSpan]:
+    """A span for each time in which the service had removed a node by itself, up to the instant `end`."""
+    for node, setting, since, until in removals:
+        if since < end:
+            yield FaultSpan(f"{service} removes {node}", since, min(until or end, end), f"{service}.{setting}", node)
 
 
 def fault_spans(commands: Sequence[Intervention], end: int) -> tuple[FaultSpan, ...]:

@@ -55,8 +55,9 @@ def _check(check: CheckResult) -> dict[str, Any]:
 def _further(result: RunResult) -> dict[str, Any]:
     """The optional fields: details of services, shown values, files, and commands that did not succeed."""
     found: dict[str, Any] = {}
+    if result.overview or any(figures.requests for figures in result.figures.values()):
+        found["figures"] = plain(result.figures)
     if overview := result.overview:
-        found["figures"] = {service: plain(figures) for service, figures in overview.figures.items()}
         found |= {"figures_until": overview.until, "fault_spans": plain(overview.faults), "idle": overview.idle}
     found |= {
         "services": {section.service: plain(section.facts) for section in result.sections},
@@ -79,4 +80,6 @@ def plain(value: Any) -> Any:
     """A record as a JSON object, without its type's name."""
     if isinstance(value, Record):
         return {key: plain(part) for key, part in msgspec.structs.asdict(value).items()}
+    if isinstance(value, dict):
+        return {key: plain(part) for key, part in value.items()}
     return [plain(part) for part in value] if isinstance(value, tuple) else value

@@ -9,13 +9,17 @@ from collections.abc import Iterator, Sequence
 from algorithms.machine import counted
 from algorithms.units import MS, SECOND
 from playground.checks.verdict import CheckResult, in_total
+from playground.figures.record import ServiceFigures
+from playground.figures.wording import sentences_of, value_of
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.chaos.drawing import AT_THE_BUDGET
-from playground.runs.results.figures import Overview
+from playground.runs.results.overview import Overview
 from playground.runs.results.run_result import LIVENESS, STEPS, RunResult
 from playground.session.language import write_duration
 from playground.session.recording import Intervention
+from playground.status.words import lasting
+from playground.status.words import listed as few_listed
 
 MOST_LEADERS = 6
 FEW = 3
@@ -24,6 +28,8 @@ MOST_KINDS = 6
 """How many kinds of faults are counted by name."""
 LONGEST_FAULTS = 130
 """Characters up to which faults are listed one by one. More of them are counted by kind."""
+MOST_SHARDS = 12
+NOT_MEASURED = "nobody asked before the final healing, so no outage was measured"
 LONG_WAIT = SECOND
 """A report names a wait of this length even if other clients were served meanwhile."""
 
@@ -92,6 +98,21 @@ def idle_lines(overview: Overview) -> Iterator[str]:
             yield f"  For load, add {listed(unloaded)}."
         for name in filter(overview.unloaded.get, idle):
             yield f"  Under [cluster.{name}], also add {overview.unloaded[name]}."
+
+
+def why_lines(result: RunResult) -> Iterator[str]:
+    """For each service that has suffered: what was down, from when, and why. Then the nodes that a service removed."""
+    for service, figures in result.figures.items():
+        yield from sentences_of(service, figures)
+    if result.overview is None:
+        return
+    removals, until = [span for span in result.overview.faults if span.setting], result.overview.until
+    for setting in dict.fromkeys(span.setting for span in removals):
+        own = [span for span in removals if span.setting == setting]
+        nodes = few_listed(list(dict.fromkeys(span.node for span in own)))
+        returns = sum(span.until < until for span in own)
+        counts = f"{counted(len(own), 'removal')}, {counted(returns, 'return')}"
+        yield f"{setting.partition('.')[0]}: removes {nodes} as dead ({setting}): {counts}."
 
 
 def check_lines(check: CheckResult, verbose: bool = False) -> list[str]:
@@ -168,7 +189,7 @@ def brief_lines(result: RunResult, with_faults: bool = True) -> list[str]:
         if overview is None or len(overview.figures) <= 2 or not overview.figures[section.service].recovery:
             lines += [f"{section.service}: {line}" for line in section.lines_in_brief]
     if overview is None:
-        lines += _clients(result)
+        lines += [*_clients(result), *why_lines(result)]
     lines += map(str, result.clients)
     lines += [_sometimes(text, held) for text, held in result.sometimes if text != AT_THE_BUDGET]
     lines += _not_done(result, FEW)
@@ -182,7 +203,10 @@ def summary_lines(result: RunResult) -> list[str]:
     lines += [*_fault_lines(result), *_leaders(result, MOST_LEADERS)]
     for section in result.sections:
         lines += [f"{section.service}: {line}" for line in section.lines]
-    lines += [*(() if result.overview else _clients(result)), *map(str, result.clients)]
+    if result.overview is None:
+        lines += [*_clients(result), *why_lines(result)]
+    lines += [line for service, figures in result.figures.items() for line in _outage_details(service, figures)]
+    lines += map(str, result.clients)
     lines += [_sometimes(text, held) for text, held in result.sometimes]
     lines += [*_not_done(result, len(result.not_done)), *result.warnings, *_files(result)]
     return [*lines, f"network: {counted(result.messages, 'message')} sent, {stats.messages_lost:,} lost"]
@@ -254,12 +278,53 @@ def _leaders(result: RunResult, most: int) -> Iterator[str]:
         yield f"leaders: {', '.join(shown)}{more}"
 
 
+def _outage_details(service: str, figures: ServiceFigures) -> Iterator[str]:
+    """What the sentence on a partial outage leaves out, and the error that clients got most often."""
+    if figures.outage and figures.outage.shards:
+        full = value_of(figures, "longest_full_outage")
+        shards = few_listed(figures.outage.shards, MOST_SHARDS)
+        yield f"{service}: the longest outage hit {shards}; the longest time without any success: {full}"
+    if figures.error:
+        yield f"{service}: the most frequent error: {figures.error}"
+
+
 def _clients(result: RunResult) -> Iterator[str]:
+    """The figures of a run with one service, as a sentence."""
+    if not result.figures:
+        yield from _operations(result)
+        return
+    (figures,) = result.figures.values()
+    if not figures.requests:
+        if result.faults and result.is_idle:
+            yield f"clients: {NOT_MEASURED}"
+        return
+    others = (
+        (figures.failed - figures.unknown, "failed"),
+        (figures.unknown, "had an unknown outcome"),
+        (figures.waiting, "still waited at the last step"),
+    )
+    counts = [f"{counted(figures.served, 'request')} succeeded", *(f"{n:,} {what}" for n, what in others if n)]
+    yield f"clients: {', '.join(counts)}; {_outage_words(figures)}"
+
+
+def _outage_words(figures: ServiceFigures) -> str:
+    if figures.longest_outage is None:
+        return "nobody asked under the faults, so no outage was measured"
+    if figures.longest_outage:
+        at_least = "at least " * ("longest_outage" in figures.at_least)
+        return f"the longest outage lasted {at_least}{lasting(figures.longest_outage)}"
+    if (figures.longest_wait or 0) >= LONG_WAIT:
+        return f"there was no outage of the service, but a client waited {lasting(figures.longest_wait or 0)}"
+    return "there was no outage"
+
+
+def _operations(result: RunResult) -> Iterator[str]:
+    """The same for programs and real clients, whose operations go on in the settle phase."""
     stats = result.stats
     outage, wait = stats.longest_outage // MS * MS, stats.longest_wait // MS * MS
     lasted = f"the longest outage lasted {write_duration(outage)}" if outage else "there was no outage"
     if not outage and result.is_idle and result.faults and not result.clients:
-        lasted = "nobody asked before the final healing, so no outage was measured"
+        lasted = NOT_MEASURED
     elif not outage and wait >= LONG_WAIT:
         lasted = f"{lasted} of the whole service, but a request waited {write_duration(wait)}"
     if not stats.operations_ok + stats.operations_refused + stats.operations_unknown:

@@ -6,9 +6,9 @@ Scripts rely on the first line, on the digest and on the `repeat:` line. `report
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from textwrap import wrap
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from rich.console import Console
 from rich.text import Text
@@ -16,7 +16,8 @@ from rich.text import Text
 from algorithms.machine import counted
 from playground.checks.verdict import CheckResult
 from playground.io.escaping import visible
-from playground.runs.results.figure_table import recovery_sentence, run_rows, table_lines
+from playground.runs.results.figure_table import OUTAGE, recovery_sentence, run_rows, table_lines
+from playground.runs.results.overview import Overview
 from playground.runs.results.report_lines import (
     brief_lines,
     caveat,
@@ -28,10 +29,11 @@ from playground.runs.results.report_lines import (
     summary_lines,
     unserved_line,
     verdict_line,
+    why_lines,
 )
 from playground.runs.results.run_result import RunResult
 from playground.runs.results.service_table import COLUMNS, traffic_rows
-from playground.runs.results.strips import Strips
+from playground.runs.results.strips import Strips, names_of_strips
 from playground.runs.shown import ReportBlock
 from playground.session.events.notation import Notations
 
@@ -46,6 +48,8 @@ HEIGHT, FIXED_LINES = 24, 6
 """The lines that a passing report aims at, and those of its verdict, axis, legend, digest and command."""
 FEWEST_LANES = 3
 ROOMY_COLUMN = 19
+MOST_WITH_EXTENT = 3
+"""With more services, a short report may leave the extent of an outage to its sentence."""
 HANG = 4
 """Columns by which the rest of a wrapped line is indented."""
 MARKS = {
@@ -81,14 +85,14 @@ def print_report(
     if result.unserved:
         _print_line(Text(unserved_line(result), "yellow"), console)
     _print_line(verdict_line(result, verbose), console)
-    _print_findings(result, console, accepted=False)
+    for line in _design_lines(result, accepted=False):
+        _print_line(Text(line, "yellow"), console)
     notations = Notations()
     _print_checks(result, verbose, console, notations)
     for line in story:
         _print_line(line, console)
         _print_notation(notations.new_in([line]), console)
-    names_faults = _print_overview(result, console)
-    _print_findings(result, console, accepted=True)
+    names_faults = _print_overview(result, console, verbose)
     for shown in result.shown:
         _print_shown(shown, verbose, console)
     lines = (
@@ -105,18 +109,25 @@ def print_report(
         console.print(Text(f"  repeat: {result.repeat}", "dim"), soft_wrap=True)
 
 
-def _print_overview(result: RunResult, console: Console) -> bool:
-    """Print the services side by side, if the run has several. Returns whether the picture has named every fault."""
-    if (overview := result.overview) is None:
-        return False
+def _print_overview(result: RunResult, console: Console, verbose: bool) -> bool:
+    """Print the services side by side, if the run has several, and what their design allows.
+
+    Returns whether the picture has named every fault.
+    """
     width = (min(console.width, WIDEST) if console.is_terminal else PLAIN) - 2
+    by_design = _design_lines(result, accepted=True)
+    if (overview := result.overview) is None:
+        for line in by_design:
+            _print_line(Text(line, "yellow"), console)
+        return False
     for line in idle_lines(overview):
         _print_line(Text(line, "yellow"), console)
-    is_roomy = (len(overview.figures) + 1) * ROOMY_COLUMN <= width
-    table = table_lines([*run_rows(overview, is_roomy), *traffic_rows(result.shown)], width)
-    if not is_roomy:
-        table += wrap(recovery_sentence(overview), width, subsequent_indent="  ")
-    spare = HEIGHT - FIXED_LINES - len(overview.figures) - len(table) - 2 * len(result.by_design)
+    why = [line for sentence in why_lines(result) for line in _wrapped(sentence, width)]
+    by_design = _in_few_lines(by_design, width)
+    room = HEIGHT - FIXED_LINES - len(names_of_strips(overview)) - len(why) - len(by_design)
+    fewest_lanes = len(Strips(overview, width, FEWEST_LANES).lanes)
+    table = _figure_lines(result, overview, width, None if verbose else room - fewest_lanes)
+    spare = room - len(table)
     strips = Strips(overview, width, max(FEWEST_LANES, spare))
     for text in strips.lines():
         _print_line(text, console)
@@ -124,13 +135,54 @@ def _print_overview(result: RunResult, console: Console) -> bool:
         console.print()
     for number, line in enumerate(table):
         _print_line(Text(line, "" if number else "bold"), console)
+    for line in why:
+        _print_line(line, console)
+    for line in by_design:
+        _print_line(Text(line, "yellow"), console)
     return strips.names_faults
 
 
-def _print_findings(result: RunResult, console: Console, accepted: bool) -> None:
-    for finding in result.by_design:
-        for line in finding.lines() if finding.is_accepted == accepted else ():
-            _print_line(Text(line, "yellow"), console)
+def _figure_lines(result: RunResult, overview: Overview, width: int, room: int | None) -> list[str]:
+    """The fullest form of the table that has room, or else the fullest of all. What is left out is shown by -v."""
+    forms = list(_forms(result, overview, width))
+    return next((form for form in forms if room is None or len(form) <= room), forms[0])
+
+
+def _forms(result: RunResult, overview: Overview, width: int) -> Iterator[list[str]]:
+    """From full to brief. The sentences below the table repeat the details that matter most."""
+
+    def table(**parts: Any) -> list[str]:
+        return table_lines([*run_rows(overview, **parts), *traffic_rows(result.shown)], width)
+
+    recovery = _wrapped(recovery_sentence(overview), width)
+    for with_quiet_rows in (True, False):
+        if (len(overview.figures) + 1) * ROOMY_COLUMN <= width:
+            yield table(with_quiet_rows=with_quiet_rows)
+        yield table(with_recovery=False, with_quiet_rows=with_quiet_rows) + recovery
+    yield table(with_recovery=False, with_quiet_rows=False)
+    yield table(with_recovery=False, with_quiet_rows=False, detailed=(OUTAGE,))
+    if len(overview.figures) > MOST_WITH_EXTENT:
+        brief = table(with_recovery=False, with_quiet_rows=False, detailed=())
+        yield from (brief + recovery, brief)
+
+
+def _design_lines(result: RunResult, accepted: bool) -> list[str]:
+    return [line for finding in result.by_design if finding.is_accepted == accepted for line in finding.lines()]
+
+
+def _in_few_lines(lines: Sequence[str], width: int) -> list[str]:
+    """The lines within this width. An indented one joins the rest of a wrapped one, if it fits there as a whole."""
+    found: list[str] = []
+    for line in lines:
+        if line.startswith(" ") and found[-1].startswith(" ") and len(f"{found[-1]} {line.lstrip()}") <= width:
+            found[-1] += f" {line.lstrip()}"
+        else:
+            found += [line] if line.startswith(" ") else _wrapped(line, width)
+    return found
+
+
+def _wrapped(sentence: str, width: int) -> list[str]:
+    return wrap(sentence, width, subsequent_indent="  ", break_on_hyphens=False)
 
 
 def _print_line(line: str | Text, console: Console, indent: int = 2) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from msgspec import field
 from msgspec.structs import replace
 
 from algorithms.machine import Record
@@ -12,9 +13,10 @@ from playground.checks.evidence import Evidence, Remark
 from playground.checks.histories.history import NotDone
 from playground.checks.holds import Verdict
 from playground.checks.verdict import CheckResult
+from playground.figures.record import ServiceFigures
 from playground.io.escaping import as_argument
 from playground.runs.real_clients import ClientReport
-from playground.runs.results.figures import Overview
+from playground.runs.results.overview import Overview
 from playground.runs.results.weaknesses import DesignFinding
 from playground.runs.shown import ReportBlock
 from playground.runs.statistics import LeaderTerm, Stats
@@ -82,6 +84,8 @@ class RunResult(Record, frozen=True):
     """The documented weaknesses that explain failed checks, unless the scenario itself expects or allows these."""
     is_idle: bool = False
     """Whether no client has sent a request before the settle phase."""
+    figures: dict[str, ServiceFigures] = field(default_factory=dict)
+    """What the clients of each service got. Programs and real clients have none: a history lacks their requests."""
 
     @property
     def excused(self) -> list[str]:

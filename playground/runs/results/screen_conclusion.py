@@ -15,23 +15,34 @@ from algorithms.machine import counted
 from playground.checks.harm import Harm
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import LINEARIZABLE, CheckResult
+from playground.figures.record import ServiceFigures
+from playground.figures.wording import sentences_of, value_of
+from playground.io.escaping import visible
 from playground.runs.results import screen_sentence
 from playground.runs.results.run_result import LIVENESS, STEPS
 from playground.runs.results.screen_ending import POINT, Cell, Ending, as_sentence
-from playground.runs.results.screen_figures import Figures, figures_of, replay_and_measure, watch_clients, with_checks
 from playground.runs.results.screen_sentence import Gist
+from playground.runs.results.screen_services import (
+    AtLastStep,
+    ServiceResult,
+    replay_and_measure,
+    service_result,
+    watch_uncounted,
+    with_seen,
+)
 from playground.runs.run import Run, allowed_to_fail
 from playground.session.language.requests import verb_of
 from playground.session.plugin.followed import Tone
 from playground.session.spec import Spec
-from playground.session.timelines import state_of
-from playground.status.outages import patience_on
-from playground.status.words import lasting, listed, they
+from playground.status.backlog import LONG_UNREAD
+from playground.status.patience import patience_on
+from playground.status.words import listed, they
 
 UNEXPECTED = "not as the scenario expects"
 LATE = " The result includes the final checks: off screen, they end all faults and send more requests."
 
 FIRST_REMARKS = 4
+FEWEST_FOR_MEDIAN = 10
 
 
 class Row(NamedTuple):
@@ -71,18 +82,21 @@ def conclude(ending: Ending) -> Conclusion:
     scenario, recording = ending.scenario, ending.recording
     expect = replace(scenario.expect, may_fail=allowed_to_fail(scenario))
     run = Run(replace(scenario, spec=recording.spec, lines=(), chaos=None, expect=expect), recording.seed)
-    boots, uncounted = watch_clients(run.session)
+    uncounted = watch_uncounted(run.session)
     moved = replay_and_measure(run, recording)
-    # The figures are those at the last step, so they are taken before the run settles.
-    figures = {name: figures_of(run, name, history, moved.get(name), boots) for name, history in run.histories.items()}
+    before = {name: AtLastStep.of(run, name) for name in run.histories}
     counting = " ".join(_what_counts(run, uncounted))
-    checks = _final_checks(run, scenario.spec)
-    figures = {name: with_checks(old, name, checks, ending.seen.get(name, Harm())) for name, old in figures.items()}
-    services, nodes = list(figures.values()), run.session.world.names
+    checks, figures = _final_checks(run, scenario.spec)
+    figures = {name: with_seen(own, ending.seen.get(name, Harm())) for name, own in figures.items()}
+    results = {
+        name: service_result(run.session, name, own, before[name], moved.get(name), checks)
+        for name, own in figures.items()
+    }
+    services, nodes = list(results.values()), run.session.world.names
 
-    harm = _harm_by_service(figures, checks)
+    harm = _harm_by_service(results, checks)
     unmet = () if STEPS in (*expect.fails, *expect.may_fail) else ending.unmet
-    titles = {name: service.title for name, service in figures.items() if len(figures) > 1}
+    titles = {name: service.title for name, service in results.items() if len(results) > 1}
     headline, gist = _summed_up(_headline(harm, checks, unmet, ending.remarks, titles), services, checks, ending)
     is_late = _is_late(ending, figures, checks)
     sentence = Cell(as_sentence(gist.text, (*nodes, *figures)) + (LATE if is_late else ""), headline.tone)
@@ -94,8 +108,9 @@ def conclude(ending: Ending) -> Conclusion:
     notes = list(_check_notes(checks, because))
     if unmet:  # Only the first is told, because later steps build on it.
         notes.append(Cell(unmet[0], "bad"))
-    if allowed := [service.title for service in services if service.stale and not service.broken]:
+    if allowed := [service.title for service in services if service.figures.stale_reads and not service.broken]:
         notes.append(Cell(f"No check forbids the stale reads: {they(allowed, 'does', 'do')} not promise fresh ones."))
+    notes += (Cell(line, "waiting") for name, own in figures.items() for line in sentences_of(name, own))
     if counting and rows and rows[0].label == screen_sentence.ANSWERED:
         notes.append(Cell(counting))
     remarks = [*ending.remarks, *(_untold_answers(ending, gist, nodes) if is_as_written else ())]
@@ -105,24 +120,22 @@ def conclude(ending: Ending) -> Conclusion:
 
 
 def _what_counts(run: Run, uncounted: set[int]) -> Iterator[str]:
-    """Sentences for where the count of requests differs from what a reader would count."""
+    """A sentence for where the count of requests differs from what a reader would count."""
     session = run.session
     asks = (ask for number, ask in session.answers.requests.items() if number in uncounted)
     if verbs := list(dict.fromkeys(f'"{verb_of(ask.request).removesuffix(" PATH")}"' for ask in asks)):
         yield f"Not counted as requests: {listed(verbs, 4)}."
-    polled = (history for name, history in run.histories.items() if "poll" in state_of(session.system(name)).blocking)
-    if any(operation.f == "commit" for history in polled for operation in history):
-        yield "Automatic offset commits count as requests."
 
 
-def _final_checks(run: Run, spec: Spec) -> list[CheckResult]:
-    """Let the run settle, and return its checks. It is a replay and has no steps, so their check is left out."""
+def _final_checks(run: Run, spec: Spec) -> tuple[list[CheckResult], dict[str, ServiceFigures]]:
+    """Let the run settle, and return its checks and figures. It is a replay, so the check of its steps is left out."""
     # Servers that are played from a transcript cannot go on after its end, and would be blamed for that.
     can_settle = not any(getattr(service.settings, "transcript", "") for service in spec.services)
     if can_settle:
         run.finish()
     left_out = (STEPS,) if can_settle else (STEPS, LIVENESS)
-    return [check for check in run.result().checks if check.name not in left_out]
+    result = run.result()
+    return [check for check in result.checks if check.name not in left_out], result.figures or run.figures()
 
 
 def _untold_answers(ending: Ending, gist: Gist, nodes: Sequence[str]) -> Iterator[Cell]:
@@ -132,10 +145,11 @@ def _untold_answers(ending: Ending, gist: Gist, nodes: Sequence[str]) -> Iterato
             yield Cell(as_sentence(answer.line, nodes))
 
 
-def _is_late(ending: Ending, figures: Mapping[str, Figures], checks: Sequence[CheckResult]) -> bool:
+def _is_late(ending: Ending, figures: Mapping[str, ServiceFigures], checks: Sequence[CheckResult]) -> bool:
     """Whether there is more harm than the screen has shown, or a check that fails only after the last step."""
-    if any(figures[name].lost > seen.lost or figures[name].stale > seen.stale for name, seen in ending.seen.items()):
-        return True
+    for name, seen in ending.seen.items():
+        if (figures[name].lost_writes or 0) > seen.lost or (figures[name].stale_reads or 0) > seen.stale:
+            return True
     return any(_is_after(check, ending.recording.until) for check in checks if check.holds is False)
 
 
@@ -144,40 +158,43 @@ def _is_after(check: CheckResult, end: int) -> bool:
 
 
 def _summed_up(
-    headline: Cell, figures: Sequence[Figures], checks: Sequence[CheckResult], ending: Ending
+    headline: Cell, services: Sequence[ServiceResult], checks: Sequence[CheckResult], ending: Ending
 ) -> tuple[Cell, Gist]:
     """The headline, which a service that serves nobody changes, and the sentence. What is amiss comes first."""
-    if harm := screen_sentence.of_harm(figures):
+    if harm := screen_sentence.of_harm(services):
         return headline, harm
     if failed := [check for check in checks if check.holds is False]:
         # The scenario knows best who is to blame for a failure that it has arranged.
         point = screen_sentence.of_point(ending.shown) if all(check.is_expected_failure for check in failed) else None
-        who, broken = next(((service.title, service.broken) for service in figures if service.broken), ("", (*failed,)))
-        return headline, point or screen_sentence.of_broken(who if figures[1:] else "", broken)
+        who, broken = next(
+            ((service.title, service.broken) for service in services if service.broken), ("", (*failed,))
+        )
+        return headline, point or screen_sentence.of_broken(who if services[1:] else "", broken)
     if headline.tone != "good":
         is_unexpected = headline.text == UNEXPECTED
         return headline, Gist("the run did not go as the scenario expects" if is_unexpected else headline.text)
-    if refused := [service for service in figures if service.error and not service.answered]:
-        text = "; ".join(f"{service.title} served no request (one error: {service.error})" for service in refused)
+    if refused := [service for service in services if service.figures.error and not service.figures.served]:
+        errors = ((service.title, visible(service.figures.error)) for service in refused)
+        text = "; ".join(f"{title} served no request (one error: {error})" for title, error in errors)
         return Cell(f"{listed([service.title for service in refused])} served no request", "waiting"), Gist(text)
     return headline, screen_sentence.of_success(
-        figures, sum(remark.tone == "good" for remark in ending.remarks), ending.shown
+        services, sum(remark.tone == "good" for remark in ending.remarks), ending.shown
     )
 
 
-def _harm_by_service(figures: Mapping[str, Figures], checks: Sequence[CheckResult]) -> dict[str, str]:
-    harm = {name: words for name, service in figures.items() if (words := _harm(service))}
+def _harm_by_service(services: Mapping[str, ServiceResult], checks: Sequence[CheckResult]) -> dict[str, str]:
+    harm = {name: words for name, service in services.items() if (words := _harm(service))}
     if general := [check.name for check in checks if check.holds is False and not check.service]:
         harm[""] = f"{listed(general)} fails"
     return harm
 
 
-def _harm(figures: Figures) -> str:
-    if words := Harm(figures.lost, figures.stale).words:
+def _harm(service: ServiceResult) -> str:
+    if words := Harm(service.figures.lost_writes or 0, service.figures.stale_reads or 0).words:
         return words
-    if figures.twice:
-        return counted(figures.twice, "duplicate write")
-    return f"{_names(figures.broken)[0]} fails" if figures.broken else ""
+    if service.twice:
+        return counted(service.twice, "duplicate write")
+    return f"{_names(service.broken)[0]} fails" if service.broken else ""
 
 
 def _names(checks: Sequence[CheckResult]) -> list[str]:
@@ -208,41 +225,42 @@ def _headline(
     return Cell("nothing lost", "good")
 
 
-def _rows(figures: Sequence[Figures], patience: int) -> Iterator[Row]:
-    def counts(label: str, numbers: Sequence[int], tone: Tone) -> Iterator[Row]:
+def _rows(services: Sequence[ServiceResult], patience: int) -> Iterator[Row]:
+    """The figures that have something to say."""
+    figures = [service.figures for service in services]
+
+    def counts(label: str, numbers: Sequence[int | None], tone: Tone) -> Iterator[Row]:
         if any(numbers):
-            yield Row(label, tuple(Cell(f"{number:,}", tone if number else "plain") for number in numbers))
+            yield Row(label, tuple(Cell("-" if n is None else f"{n:,}", tone if n else "plain") for n in numbers))
 
-    def times(label: str, durations: Sequence[int]) -> Iterator[Row]:
-        cells = (
-            Cell(lasting(duration) if duration else "-", "waiting" if duration >= patience else "plain")
-            for duration in durations
-        )
-        if any(durations):
-            yield Row(label, tuple(cells))
+    def times(label: str, name: str, least: int) -> Iterator[Row]:
+        if any((getattr(own, name) or 0) >= least for own in figures):
+            tones: list[Tone] = ["waiting" if (getattr(own, name) or 0) >= patience else "plain" for own in figures]
+            yield Row(label, tuple(Cell(value_of(own, name), tone) for own, tone in zip(figures, tones, strict=True)))
 
-    if any(service.answered or service.failed or service.unknown or service.longest_wait for service in figures):
-        yield Row(screen_sentence.ANSWERED, tuple(Cell(f"{service.answered:,}") for service in figures))
-    yield from counts("requests that failed", [service.failed for service in figures], "waiting")
-    yield from counts("outcome unknown", [service.unknown for service in figures], "waiting")
-    if any(service.is_overdue for service in figures):
-        yield from counts("still waiting", [service.waiting for service in figures], "waiting")
-    if any(service.lost or (service.is_cleared and service.unit) for service in figures):
-        cells = (Cell(f"{service.lost:,}", "bad") if service.lost else _none(service) for service in figures)
-        yield Row(screen_sentence.LOST, tuple(cells))
-    yield from counts(screen_sentence.STALE, [service.stale for service in figures], "bad")
-    yield from counts(screen_sentence.TWICE, [service.twice for service in figures], "bad")
-    if any(service.moved for service in figures):
-        yield Row(
-            screen_sentence.MOVED,
-            tuple(Cell("-" if service.moved is None else f"{service.moved:.0%}") for service in figures),
-        )
-    yield from times(screen_sentence.LONGEST, [service.longest_wait for service in figures])
-    yield from times("half answered within", [service.usual for service in figures])
+    if any(own.longest_wait is not None for own in figures):
+        yield Row(screen_sentence.ANSWERED, tuple(Cell(f"{own.served:,}") for own in figures))
+    yield from counts("requests that failed", [own.failed - own.unknown for own in figures], "waiting")
+    yield from counts("outcome unknown", [own.unknown for own in figures], "waiting")
+    yield from counts("still waiting", [own.waiting for own in figures], "waiting")
+    if any(service.figures.lost_writes or (service.is_cleared and service.unit) for service in services):
+        yield Row(screen_sentence.LOST, tuple(map(_lost, services)))
+    yield from counts(screen_sentence.STALE, [own.stale_reads for own in figures], "bad")
+    yield from counts(screen_sentence.TWICE, [service.twice for service in services], "bad")
+    if any(service.moved for service in services):
+        shares = (Cell("-" if service.moved is None else f"{service.moved:.0%}") for service in services)
+        yield Row(screen_sentence.MOVED, tuple(shares))
+    yield from times("longest outage", "longest_outage", 1)
+    yield from times(screen_sentence.LONGEST, "longest_wait", 1)
+    if any(own.requests >= FEWEST_FOR_MEDIAN for own in figures):
+        yield from times("latency p50", "latency_p50", 1)
+    yield from times("unread for", "unread_for", LONG_UNREAD)
 
 
-def _none(figures: Figures) -> Cell:
-    return Cell("0", "good") if figures.is_cleared else Cell("-")
+def _lost(service: ServiceResult) -> Cell:
+    if lost := service.figures.lost_writes:
+        return Cell(f"{lost:,}", "bad")
+    return Cell("0", "good") if lost == 0 and service.is_cleared else Cell("-")
 
 
 def _glossed(names: Sequence[str]) -> str:

@@ -13,9 +13,10 @@ from typing import NamedTuple
 from algorithms.machine import counted
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import CheckResult
+from playground.figures.wording import written
 from playground.runs.results.run_result import LIVENESS
 from playground.runs.results.screen_ending import POINT, Shown
-from playground.runs.results.screen_figures import Figures
+from playground.runs.results.screen_services import ServiceResult
 from playground.status.words import lasting, listed
 
 LOST, STALE, TWICE, MOVED = "acknowledged, then lost", "stale reads", "duplicates", "share of bytes moved"
@@ -44,21 +45,28 @@ class Gist(NamedTuple):
     told: tuple[str, ...] = ()
 
 
-def of_harm(figures: Sequence[Figures]) -> Gist | None:
+def of_harm(services: Sequence[ServiceResult]) -> Gist | None:
     """What was lost, served stale or stored twice; None if nothing was."""
-    measures: tuple[tuple[str, Callable[[Figures], int], str, str], ...] = (
-        (LOST, lambda service: service.lost, "lost {} acknowledged {}", "{} lost none"),
-        (STALE, lambda service: service.stale, "answered {} {} with an outdated value", "this run had none in {}"),
+    measures: tuple[tuple[str, Callable[[ServiceResult], int | None], str, str], ...] = (
+        (LOST, lambda service: service.figures.lost_writes, "lost {} acknowledged {}", "{} lost none"),
+        (
+            STALE,
+            lambda service: service.figures.stale_reads,
+            "answered {} {} with an outdated value",
+            "this run had none in {}",
+        ),
         (TWICE, lambda service: service.twice, "stored {} duplicate {}", "{} stored none"),
     )
     for label, count, words, none in measures:
-        if harmed := [service for service in figures if count(service)]:
+        if harmed := [service for service in services if count(service)]:
             units = ("read" if label == STALE else service.unit or "write" for service in harmed)
-            amounts = (counted(count(service), unit).split(" ", 1) for service, unit in zip(harmed, units, strict=True))
+            amounts = (
+                counted(count(service) or 0, unit).split(" ", 1) for service, unit in zip(harmed, units, strict=True)
+            )
             clauses = [
                 f"{service.title} {words.format(*amount)}" for service, amount in zip(harmed, amounts, strict=True)
             ]
-            if spared := [service.title for service in figures if not count(service) and service.is_cleared]:
+            if spared := [service.title for service in services if count(service) == 0 and service.is_cleared]:
                 clauses.append(none.format(listed(spared, len(spared))))
             return Gist("; ".join(clauses), (label,))
     return None
@@ -81,11 +89,11 @@ def of_point(shown: Sequence[Shown]) -> Gist | None:
     return Gist("; ".join(points)) if points else None
 
 
-def of_success(figures: Sequence[Figures], files: int, shown: Sequence[Shown]) -> Gist:
+def of_success(services: Sequence[ServiceResult], files: int, shown: Sequence[Shown]) -> Gist:
     """For a run without harm, in which `files` reads of a file gave its content back."""
     own = of_point(shown)
-    text, told = own or _files(files) or _moved(figures) or _shown(shown) or _leaders(figures) or _clients(figures)
-    if unit := next((service.unit for service in figures if service.unit), ""):
+    text, told = own or _files(files) or _moved(services) or _shown(shown) or _leaders(services) or _clients(services)
+    if unit := next((service.unit for service in services if service.unit), ""):
         return Gist(f"{text}; no acknowledged {unit} was lost", (*told, LOST))
     return Gist(text, (*told, LOST))
 
@@ -94,8 +102,8 @@ def _files(reads: int) -> Gist | None:
     return Gist(f"{'every' if reads > 1 else 'the'} file came back byte for byte") if reads else None
 
 
-def _moved(figures: Sequence[Figures]) -> Gist | None:
-    moved = [service for service in figures if service.moved]
+def _moved(services: Sequence[ServiceResult]) -> Gist | None:
+    moved = [service for service in services if service.moved]
     if not moved:
         return None
     first, *others = moved
@@ -103,7 +111,7 @@ def _moved(figures: Sequence[Figures]) -> Gist | None:
     text = ", ".join(
         (f"{first.title} moved {first.moved:.0%} of its bytes", *(f"while {clause}" for clause in clauses))
     )
-    return Gist(text, (MOVED,) if len(moved) == len(figures) else ())
+    return Gist(text, (MOVED,) if len(moved) == len(services) else ())
 
 
 def _shown(shown: Sequence[Shown]) -> Gist | None:
@@ -121,53 +129,52 @@ def _shown(shown: Sequence[Shown]) -> Gist | None:
     return Gist(listed([*clauses, *(f"{value} in {about}" for about, value in others)], len(values)), told)
 
 
-def _leaders(figures: Sequence[Figures]) -> Gist | None:
-    only, (leaders, gap) = figures[0], figures[0].leaders
-    if len(figures) > 1 and all(service.leaders.gap and not _requests(service) for service in figures):
+def _leaders(services: Sequence[ServiceResult]) -> Gist | None:
+    only, (leaders, gap) = services[0], services[0].leaders
+    if len(services) > 1 and all(service.leaders.gap and not service.figures.requests for service in services):
         return _compared(
-            figures, lambda service: service.leaders.gap, _time, "the longest time without a working leader"
+            services, lambda service: service.leaders.gap, _time, "the longest time without a working leader"
         )
-    if len(figures) > 1 or not leaders:
+    if len(services) > 1 or not leaders:
         return None
     if len(leaders) == 1:
-        return None if _requests(only) else Gist(f"{leaders[0]} was the only leader")
+        return None if only.figures.requests else Gist(f"{leaders[0]} was the only leader")
     few = {2: f"{leaders[1]} took over from {leaders[0]}", 3: f"the lead passed from {' to '.join(leaders)}"}
     text = few.get(len(leaders), f"the leader changed {len(leaders) - 1} times")
     return Gist(f"{text}, and the longest time without a working leader was {lasting(gap)}" if gap else text)
 
 
-def _clients(figures: Sequence[Figures]) -> Gist:
-    asked = [service for service in figures if _requests(service)]
+def _clients(services: Sequence[ServiceResult]) -> Gist:
+    asked = [service for service in services if service.figures.requests]
     if not asked:
         return Gist("the cluster kept all its guarantees")
     if len(asked) == 1:
-        only, total = asked[0], _requests(asked[0])
-        requests = {1: "its only request", 2: "both requests"}.get(total, f"all {total:,} requests")
-        if only.answered < total:
-            requests = f"{only.answered:,} of {counted(total, 'request')}"
-        elif only.waiting:
-            requests = counted(total, "request")
-        return Gist(f"{only.title} answered {requests}", (ANSWERED,) if len(figures) == 1 else ())
-    if any(service.failed or service.unknown for service in asked) and not any(
-        service.leaders.names[1:] for service in asked
-    ):
-        return _compared(asked, _answered, _percent, "the share of requests answered")
-    gist = _compared(asked, lambda service: service.longest_wait, _time, f"until the last step, the {LONGEST}")
-    return gist._replace(told=(LONGEST,) if len(figures) == len(asked) <= MOST_COMPARED else ())
+        only, total = asked[0].figures, asked[0].figures.requests
+        requests = (
+            counted(total, "request") if only.served == total else f"{only.served:,} of {counted(total, 'request')}"
+        )
+        return Gist(f"{asked[0].title} answered {requests}", (ANSWERED,) if len(services) == 1 else ())
+    if any(service.figures.failed for service in asked) and not any(service.leaders.names[1:] for service in asked):
+        return _compared(
+            asked, lambda service: service.figures.availability or 0, _percent, "the share of requests answered"
+        )
+    gist = _compared(
+        asked, lambda service: service.figures.longest_wait or 0, _time, f"until the last step, the {LONGEST}"
+    )
+    return gist._replace(told=(LONGEST,) if len(services) == len(asked) <= MOST_COMPARED else ())
 
 
 def _compared(
-    figures: Sequence[Figures], measure: Callable[[Figures], float], words: Callable[[float], str], what: str
+    services: Sequence[ServiceResult],
+    measure: Callable[[ServiceResult], float],
+    words: Callable[[float], str],
+    what: str,
 ) -> Gist:
-    ordered = sorted(figures, key=measure)
+    ordered = sorted(services, key=measure)
     clauses = [f"{words(measure(service))} in {service.title}" for service in ordered]
     if len(clauses) > MOST_COMPARED:
         return Gist(f"{what} ranged from {clauses[0]} to {clauses[-1]}")
     return Gist(f"{what} was {listed(clauses)}")
-
-
-def _answered(figures: Figures) -> float:
-    return figures.answered / _requests(figures)
 
 
 def _time(microseconds: float) -> str:
@@ -175,9 +182,4 @@ def _time(microseconds: float) -> str:
 
 
 def _percent(share: float) -> str:
-    """Rounded down, so that 100% means all."""
-    return f"{int(share * 100)}%"
-
-
-def _requests(figures: Figures) -> int:
-    return figures.answered + figures.failed + figures.unknown + figures.waiting * figures.is_overdue
+    return written("availability", share)

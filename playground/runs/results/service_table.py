@@ -14,12 +14,10 @@ import msgspec
 from algorithms.machine import Record, Send
 from algorithms.units import MS
 from nodes.observation import Observation, Turn
-from playground.checks.histories.history import Operation
+from playground.figures.record import ServiceFigures
 from playground.io.amounts import write_duration
 from playground.runs.shown import ReportBlock
-from playground.runs.statistics import latencies, longest_outage, percentile
 from playground.session.plugin.system import System
-from playground.status.outages import PATIENCE
 from playground.status.timeline import Timeline
 
 COLUMNS = (
@@ -62,20 +60,16 @@ class Tally:
 
 def scoreboard(
     tallies: tuple[Tally, ...],
-    histories: dict[str, tuple[Operation, ...]],
+    figures: Mapping[str, ServiceFigures],
     at: int,
-    patience: int = PATIENCE,
     timelines: Mapping[str, Timeline] | None = None,
 ) -> ReportBlock:
     """The table for a report, followed by the guarantee of each service.
 
     `kB moved` counts what servers sent each other, `refused` counts requests that were certainly not done, `unknown`
-    those that perhaps were. `patience` is that of `Outages`. The services' `timelines` count the leaders.
+    those that perhaps were. The services' `timelines` count the leaders.
     """
-    rows = tuple(
-        _row(tally, histories.get(tally.service, ()), patience, (timelines or {}).get(tally.service))
-        for tally in tallies
-    )
+    rows = tuple(_row(tally, figures[tally.service], (timelines or {}).get(tally.service)) for tally in tallies)
     lines = tuple(f"{tally.service}: {tally.kind.guarantee}" for tally in tallies)
     return ReportBlock(at, "the same faults, side by side", COLUMNS, rows, lines)
 
@@ -96,25 +90,24 @@ def _leaders(tally: Tally, timeline: Timeline | None) -> str:
     return str(len(tally.terms)) if tally.terms or tally.kind.inspection.roles else "-"
 
 
-def _row(tally: Tally, operations: tuple[Operation, ...], patience: int, timeline: Timeline | None) -> tuple[str, ...]:
-    ends = [operation.outcome for operation in operations]
-    took, outage = latencies(operations), longest_outage(operations, tally.kind, patience)
-    under_way = sum(operation.ended is None for operation in operations)
+def _row(tally: Tally, figures: ServiceFigures, timeline: Timeline | None) -> tuple[str, ...]:
     return (
         tally.service,
-        (_time(outage) if outage else "none") if operations else "-",
+        "none" if figures.longest_outage == 0 else _time(figures.longest_outage),
         _leaders(tally, timeline),
         f"{tally.messages:,}",
         f"{tally.moved / KILO:,.0f}",
-        str(ends.count("ok") + ends.count("refused")),
-        str(ends.count("fail")),
-        str(ends.count("info") - under_way),
-        _time(percentile(took, 50)) if took else "-",
-        _time(percentile(took, 99)) if took else "-",
+        str(figures.served),
+        str(figures.failed - figures.unknown),
+        str(figures.unknown),
+        _time(figures.latency_p50),
+        _time(figures.latency_p99),
     )
 
 
-def _time(duration: int) -> str:
+def _time(duration: int | None) -> str:
     """Rounded to a tenth of a millisecond, from 10 ms on to a whole one."""
+    if duration is None:
+        return "-"
     step = MS if duration >= 10 * MS else MS // 10
     return write_duration(duration // step * step)

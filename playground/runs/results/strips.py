@@ -3,20 +3,27 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from rich.text import Text
 
+from playground.figures.experience import Experience
+from playground.figures.record import Outage
+from playground.figures.requests import Request
 from playground.io.amounts import time_ticks
 from playground.io.escaping import visible
-from playground.runs.results.figures import Experience, Overview
+from playground.runs.results.overview import Overview
+from playground.status.backlog import LONG_UNREAD
+from playground.status.patience import VERY_LONG
 from playground.status.words import fitted
 
-FINE, TROUBLE, OUTAGE, QUIET = "▇", "▄", "_", "·"
+FINE, TROUBLE, UNREAD, PARTLY_DOWN, OUTAGE, QUIET = "▇", "▄", "~", "░", "_", "·"
 SIGNS = {
     FINE: ("served", "green"),
-    TROUBLE: ("some slow or failed", "yellow"),
-    OUTAGE: ("outage", "bold red"),
+    TROUBLE: ("slow or failed", "yellow"),
+    UNREAD: ("unread", "yellow"),
+    PARTLY_DOWN: ("partly down", "red"),
+    OUTAGE: ("down", "bold red"),
     QUIET: ("nobody asked", "dim"),
 }
 LONG_LABEL, SHORT_LABEL, LONGEST_NAME = 32, 12, 18
@@ -29,7 +36,7 @@ class Strips:
 
     def __init__(self, overview: Overview, width: int, most_lanes: int) -> None:
         self._overview = overview
-        self._margin = min(LONGEST_NAME, max(map(len, ("faults", *overview.experiences)))) + 2
+        self._margin = min(LONGEST_NAME, max(map(len, ("faults", *names_of_strips(overview))))) + 2
         self._cells = width - self._margin
         self.lanes = self._labelled_lanes(LONG_LABEL)
         self.names_faults = 0 < len(self.lanes) <= most_lanes
@@ -42,14 +49,12 @@ class Strips:
         yield self._line("", self._axis(), "dim")
         for number, lane in enumerate(self.lanes):
             yield self._line("" if number else "faults", lane, "magenta")
-        strips = {name: self._strip(experience) for name, experience in self._overview.experiences.items()}
-        used = "".join(strips.values())
+        strips = [strip for experience in self._overview.experiences.values() for strip in self._strips(experience)]
+        for name, strip in zip(names_of_strips(self._overview), strips, strict=True):
+            yield self._line(name, "") + _coloured(strip)
+        used = "".join(strips)
         legend = "  ".join(f"{sign} {meaning}" for sign, (meaning, _) in SIGNS.items() if sign in used)
-        for name, strip in (*strips.items(), ("", legend)):
-            text = Text(strip)
-            for sign, (_, style) in SIGNS.items():
-                text.highlight_regex(f"{sign}+", style)
-            yield self._line(name, "") + text
+        yield _coloured(legend.rjust(min(self._margin + len(legend), self._margin + self._cells)))
 
     def _line(self, name: str, text: str, style: str = "") -> Text:
         return Text.assemble(fitted(name, LONGEST_NAME).ljust(self._margin), (text, style))
@@ -93,14 +98,47 @@ class Strips:
         signs |= {self._cell(fault.since): "├" for fault in faults}
         return "".join(signs.get(cell, " ") for cell in range(self._cells)).rstrip()
 
-    def _strip(self, experience: Experience) -> str:
-        served = {self._cell(attempt.ended) for attempt in experience.attempts if attempt.is_served}
+    def _strips(self, experience: Experience) -> Iterator[str]:
+        """That of the service, and one for each client that was cut off."""
+        patience = experience.patience
+        unread = [(wait.since, wait.until) for wait in experience.unread if wait.length >= LONG_UNREAD]
+        yield self._strip(experience.requests, experience.outages, unread, patience)
+        for client, outages in experience.client_outages.items():
+            yield self._strip([one for one in experience.requests if one.client == client], outages, (), patience)
+
+    def _strip(
+        self, requests: Sequence[Request], outages: Sequence[Outage], unread: Sequence[tuple[int, int]], patience: int
+    ) -> str:
+        """A worse sign covers a milder one."""
         signs: dict[int, str] = {}
-        for attempt in sorted(experience.attempts, key=experience.is_troubled):
-            sign = TROUBLE if experience.is_troubled(attempt) else FINE
-            signs |= dict.fromkeys(self._covered(attempt.began, attempt.ended), sign)
-        for outage in experience.outages:
-            signs |= {cell: OUTAGE for cell in self._covered(outage.start, outage.stop) if cell not in served}
+        for request in sorted(requests, key=lambda request: request.is_troubled(patience)):
+            sign = TROUBLE if request.is_troubled(patience) else FINE
+            signs |= dict.fromkeys(self._covered(request.began, request.ended), sign)
+        for since, until in unread:
+            signs |= dict.fromkeys(self._covered(since, until), UNREAD)
+        served = {self._cell(request.ended) for request in requests if request.is_served}
+        # While some shards are down, chance brings short times without any success. They are part of that outage.
+        for outage in sorted(outages, key=lambda one: (one.length >= VERY_LONG * patience, not one.is_partial)):
+            cells = self._covered(outage.since, outage.until)
+            if outage.is_partial:
+                signs |= dict.fromkeys(cells, PARTLY_DOWN)
+            else:
+                signs |= {cell: OUTAGE for cell in cells if cell not in served}
         strip = "".join(signs.get(cell, QUIET) for cell in range(self._cells))
         pause = rf"([{FINE}{TROUBLE}]){QUIET}{{0,{min(self._cells, self._cell(PAUSE))}}}(?=\1)"
         return re.sub(pause, lambda found: found[1] * len(found[0]), strip)
+
+
+def names_of_strips(overview: Overview) -> list[str]:
+    """Each service, and below it the clients that were cut off from it."""
+    experiences = overview.experiences.items()
+    return [
+        name for service, own in experiences for name in (service, *(f" {client}" for client in own.client_outages))
+    ]
+
+
+def _coloured(signs: str) -> Text:
+    text = Text(signs)
+    for sign, (_, style) in SIGNS.items():
+        text.highlight_regex(f"{sign}+", style)
+    return text

@@ -3,15 +3,29 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
-from algorithms.machine import Record
-from playground.checks.verdict import CheckResult
+from msgspec import field
+
+from algorithms.machine import Record, counted
+from playground.checks.verdict import LINEARIZABLE, CheckResult
+from playground.figures.record import ServiceFigures
+from playground.io.wording import listed
 from playground.session.language.validity import checks_of
 from playground.session.language.values import Ask, Command
 from playground.session.plugin.checking import Weakness
 from playground.session.plugin.registry import system_of
 from playground.session.spec import Spec
+
+LOST, STALE = "lost write", "stale read"
+HARMS = {
+    **dict.fromkeys(("lost-write", "acknowledged-writes"), LOST),
+    "fresh-reads": STALE,
+    "duplicate": "duplicate record",
+    "nonmonotonic-send": "reordered record",
+    "no-resurrection": "revived value",
+}
+"""By check: what each of its findings is to a client."""
 
 
 class DesignFinding(Record, frozen=True):
@@ -25,10 +39,13 @@ class DesignFinding(Record, frozen=True):
     explanation: str
     prevention: str
     is_accepted: bool
+    harm: dict[str, int] = field(default_factory=dict)
+    """What did happen, as a noun such as `lost write`, and how often."""
 
     def lines(self) -> Iterator[str]:
+        harm = listed([counted(count, noun) for noun, count in self.harm.items()]) if self.harm else ""
         if self.is_accepted:
-            yield f"by design ({self.service}): {self.explanation}."
+            yield f"by design ({self.service}): {harm and f'{harm}; '}{self.explanation}."
         else:
             yield f"The design of {self.service} allows this: {self.explanation}."
             yield f"  To accept it, add under [expect]: may_fail = {json.dumps(self.checks)}"
@@ -54,17 +71,38 @@ def weaknesses_of(spec: Spec, commands: Sequence[Command]) -> Iterator[tuple[str
 
 
 def design_findings(
-    spec: Spec, commands: Sequence[Command], failed: Sequence[CheckResult], harmed: Sequence[str]
+    spec: Spec, commands: Sequence[Command], failed: Sequence[CheckResult], figures: Mapping[str, ServiceFigures]
 ) -> Iterator[DesignFinding]:
     """The weaknesses that explain some of the `failed` checks. The first that can explain a check gets it.
 
-    A weakness without checks shows if its service is among those `harmed` by lost writes or stale reads.
+    A weakness without checks shows if the `figures` of its service have lost writes or stale reads.
     """
-    left = [check.name for check in failed]
+    left = {check.name: check for check in failed}
     for service, weakness in weaknesses_of(spec, commands):
-        if checks := tuple(name for name in left if name in weakness.checks):
-            left = [name for name in left if name not in checks]
+        counts = _counted_harm(figures.get(service))
+        if checks := [left.pop(name) for name in list(left) if name in weakness.checks]:
             prevention = weakness.prevention and f"{service}.{weakness.prevention}"
-            yield DesignFinding(service, checks, weakness.explanation, prevention, spec.script_rules)
-        elif not weakness.checks and service in harmed:
-            yield DesignFinding(service, (), weakness.explanation, "", True)
+            names, harm = tuple(check.name for check in checks), _harm_of(checks, counts)
+            yield DesignFinding(service, names, weakness.explanation, prevention, spec.script_rules, harm)
+        elif not weakness.checks and counts:
+            yield DesignFinding(service, (), weakness.explanation, "", True, counts)
+
+
+def _counted_harm(figures: ServiceFigures | None) -> dict[str, int]:
+    counts = {LOST: figures.lost_writes, STALE: figures.stale_reads} if figures else {}
+    return {noun: count for noun, count in counts.items() if count}
+
+
+def _harm_of(checks: Sequence[CheckResult], counted_by_figures: Mapping[str, int]) -> dict[str, int]:
+    """What the checks have found. Those that clients cannot notice are left out if others say what they did notice."""
+    noticed: dict[str, int] = {}
+    others: dict[str, int] = {}
+    for check in checks:
+        name, count = check.name.rpartition(":")[2], check.total or len(check.findings) or 1
+        if noun := HARMS.get(name):
+            noticed[noun] = counted_by_figures.get(noun, count)
+        elif name == LINEARIZABLE and counted_by_figures:
+            noticed |= counted_by_figures
+        else:
+            others[f"`{name}` violation"] = count
+    return noticed or others

@@ -18,14 +18,19 @@ from nodes.faults import Fault, Kill, LinkFault, Pause, PowerLoss, Restart, Stop
 from nodes.observation import Booted, Crashed, Injected, Observation, Turn, Watch
 from nodes.world import World
 from playground.checks.harm import Harm
+from playground.figures.meter import ServiceMeter
+from playground.figures.recent import RecentRequests
+from playground.figures.record import Outage
+from playground.figures.trend import Trend
+from playground.figures.wording import what_is_down
 from playground.runs.story.actions import action_line, continues, ends_partition, fired, is_void, worth_telling
 from playground.runs.story.losses import Losses
 from playground.session.load import load_of
 from playground.session.plugin.registry import system_of
 from playground.session.spec import Spec
 from playground.session.timelines import narrator_of
-from playground.status.outages import SILENCE
-from playground.status.requests import Requests
+from playground.session.workload import WorkloadSpec
+from playground.status.patience import LONG, SILENCE, VERY_LONG
 from playground.status.state import ServiceState
 from playground.status.timeline import Timeline
 from playground.status.values import HEADLINE, RECOVERING, SENTENCE, Health, Line, LineKind, RequestCounts, Status
@@ -34,8 +39,6 @@ from playground.status.words import fitted, lasting, listed, they
 MAX_LINES = 1_000
 
 OUTAGE = "outage"
-LONG = 3
-"""The story tells of an outage that lasts this many times as long as a slow request."""
 
 TALLIED = 1_000_000
 """Beside a weak link, the requests of at most so much time are counted (us)."""
@@ -67,7 +70,9 @@ class Monitor:
             each.name: getattr(watcher, "harm", None) for each, watcher in zip(spec.services, watchers, strict=False)
         }
         self.services = {
-            each.name: ServiceMonitor(self, Timeline.of(world, each.name), harms.get(each.name) or Harm())
+            each.name: ServiceMonitor(
+                self, Timeline.of(world, each.name), spec.work(each.name), harms.get(each.name) or Harm()
+            )
             for each in spec.services
         }
         self.attach()
@@ -176,12 +181,13 @@ class Monitor:
 class ServiceMonitor:
     """Combines a service's state with what its clients get."""
 
-    def __init__(self, monitor: Monitor, timeline: Timeline, harm: Harm) -> None:
+    def __init__(self, monitor: Monitor, timeline: Timeline, workload: WorkloadSpec | None, harm: Harm) -> None:
         servers = timeline.servers
         self._world, self._name, self._clients = servers.world, servers.service, servers.clients
         self.timeline, self.system = timeline, system_of(timeline.spec.kind)
         self.narrator = narrator_of(self.system, timeline, monitor.tell)
-        self.requests = Requests(self.system.requests.reading, timeline.kind, timeline.patience, harm)
+        self.meter = ServiceMeter(timeline, workload)
+        self.requests, self.trend = RecentRequests(self.meter), Trend(self.meter)
         self.harm, self.losses = harm, Losses(harm, self.narrator)
         self.latest = Status(Health.DOWN, "starting", "The servers are starting.", is_starting=True)
         """The status at the last look, which costs nothing to read."""
@@ -211,7 +217,7 @@ class ServiceMonitor:
             return
         succeeded = self.requests.succeeded
         if seen.node in self._clients:
-            self.requests.observe(seen)
+            self._measure(seen)
         if self.losses.has_news:  # The header shows it at once. At the next look, a later command might get the blame.
             self.losses.tell(seen.at)
         for effect in seen.effects:
@@ -225,11 +231,20 @@ class ServiceMonitor:
         if seen.at >= self._next_look or is_served_again or self.timeline.leader != self._leader:
             self.look()
 
+    def _measure(self, seen: Observation) -> None:
+        stale = self.meter.stale_reads
+        for request in self.meter.observe(seen):
+            self.requests.add(request)
+            self.trend.add(request)
+        if type(seen) is Turn and not self.harm.counts_reads:
+            for _ in range(self.meter.stale_reads - stale):
+                self.harm.read_stale(seen.node)
+
     def while_idle(self) -> Iterator[tuple[int, Health]]:
         """The health at the looks that a pause in the turns has left out. Only the clients' waits change in one."""
         if self._disturbed_at is None:
             state, begin = self.state(), self._last_seen
-            status, longest = self.narrator.status(state), max(SILENCE, self.requests.outages.patience)
+            status, longest = self.narrator.status(state), max(SILENCE, self.meter.patience)
             for at in range(begin, min(self._world.now, begin + longest + 2 * CALM_LOOK), CALM_LOOK):
                 yield at, self._with_clients(state, status, at).health
 
@@ -239,11 +254,12 @@ class ServiceMonitor:
         self._next_look = seen.at + 1
         if self._disturbed_at is None:
             self._disturbed_at = seen.at
+        self._measure(seen)
         match seen:
-            case Injected(at, Kill(node) | PowerLoss(node) | Restart(node) | Pause(node)) | Crashed(at, node):
-                self.requests.abandon(node, at)
-            case Injected(at, StopService(node, self._name)):
-                self.requests.abandon(node, at)
+            case Injected(_, Kill(node) | PowerLoss(node) | Restart(node) | Pause(node)) | Crashed(_, node):
+                self.requests.forget(node)
+            case Injected(_, StopService(node, self._name)):
+                self.requests.forget(node)
 
     def look(self, turn: Turn | None = None) -> None:
         """Bring the story and the lane up to date. `turn` is the cue, if there is one."""
@@ -269,7 +285,7 @@ class ServiceMonitor:
 
         It is not told right after a command, which would seem to be its cause and may well be its cure.
         """
-        requests, patience = self.requests, self.requests.outages.patience
+        requests, patience = self.requests, self.meter.patience
         is_long = status.stalled >= LONG * patience and self._world.now - self._last_fault >= patience
         if self._outage is None and status.headline == OUTAGE and is_long:
             self._outage = requests.succeeded
@@ -291,6 +307,8 @@ class ServiceMonitor:
         """The `status` for people. Beside a lossy or slow link any diagnosis is a guess, so it has a count instead."""
         status, servers, now = self.status(), self.timeline.servers, self._world.now
         is_certain = status.health is Health.DOWN and not status.episode and servers.missing(servers.names)
+        if outage := self.meter.outages.present(now):
+            status = _with_outage(status, outage, self.meter.shard_noun)
         if is_certain or not (fault := servers.weak_links()):
             return status
         sentence = self.requests.tally(now, max(now - TALLIED, self._last_fault))
@@ -320,21 +338,22 @@ class ServiceMonitor:
 
     def _with_clients(self, state: ServiceState, status: Status, now: int) -> Status:
         """A service is as well as what its clients get. The state's words stay if they name a cause."""
-        requests = self.requests
-        if status.health is Health.DOWN and requests.last_served > max(
-            self._last_fault, now - requests.outages.patience
-        ):
+        requests, outages, patience = self.requests, self.meter.outages.full, self.meter.patience
+        if status.health is Health.DOWN and requests.last_served > max(self._last_fault, now - patience):
             return replace(status, health=Health.DEGRADED)  # Such as a cut-off leader that acknowledges alone.
         if status.health is Health.DOWN or (status.health is not Health.OK and state.has_stuck_shards):
-            stalled = requests.outages.unserved_for(now)
-            if status.health is Health.DOWN or len(requests.outages.present(now)) >= LONG * requests.outages.patience:
+            stalled = outages.unserved_for(now)
+            # If other shards have served since the fault, a short time without any success is only chance.
+            has_working_shards = self.meter.shard_noun and requests.last_served > self._last_fault
+            least = (VERY_LONG if has_working_shards else LONG) * patience
+            if status.health is Health.DOWN or len(outages.present(now)) >= least:
                 return replace(status, health=Health.DOWN, stalled=stalled)
-            return replace(status, stalled=stalled if stalled >= requests.outages.patience else 0)
+            return replace(status, stalled=stalled if stalled >= patience else 0)
         # Requests that were given up before the latest change say nothing about the service as it is now.
         # Nor does one that has only just begun.
         changed_at = max(self.narrator.last_outcome, self._last_fault)
         is_tried = bool(requests.waiting(now)) or requests.last_failed >= changed_at
-        stalled = len(requests.outages.present(now)) if is_tried else 0
+        stalled = len(outages.present(now)) if is_tried else 0
         # Without a leader, a few requests can wait for one dead server while any other would answer at once.
         if stalled and (state.has_leaders or stalled >= SILENCE or _are_cut_off(state, requests.unserved(now))):
             if client := self._stray(state, now):
@@ -365,7 +384,7 @@ class ServiceMonitor:
         """The words for an outage of a service whose servers work. They admit a leader that the picture shows, and
         name the clients, since others may be served by requests that do not count, such as a consumer's polls."""
         leads = f"{state.leader} leads" if state.leader and not state.has_shards else ""
-        is_new = self._world.now - self.narrator.last_outcome < min(stalled, LONG * self.requests.outages.patience)
+        is_new = self._world.now - self.narrator.last_outcome < min(stalled, LONG * self.meter.patience)
         if is_new and (state.leader or status.health is Health.OK):
             sentence = f"{leads} now, but the clients are still unserved." if leads else status.sentence
             return replace(status, headline=RECOVERING, sentence=sentence, offer=None)
@@ -384,11 +403,20 @@ class ServiceMonitor:
         return replace(status, headline=OUTAGE, sentence=sentence, offer=None)
 
 
+def _with_outage(status: Status, outage: Outage, noun: str) -> Status:
+    """The status with the time and the extent that a report would give a partial outage."""
+    if not outage.is_partial or status.health is Health.OK:
+        return status
+    brief = f"{len(outage.shards)} of {outage.shard_count}" if outage.shards else outage.only
+    words = (what_is_down(outage, noun), f"{brief} down") if status.health is Health.DEGRADED else ()
+    return replace(status, stalled=outage.length, extent=words)
+
+
 def is_unserved(world: World, service: str) -> bool:
     """Whether the service is down, or has served nobody since an outage began, even if the clients have given up."""
     owners = (getattr(each, "__self__", None) for each in world.observers)
     return any(
-        each.status().health is Health.DOWN or each.requests.outages.unfinished(world.now)
+        each.status().health is Health.DOWN or each.meter.outages.full.unfinished(world.now)
         for each in owners
         if isinstance(each, ServiceMonitor) and each.timeline.servers.service == service
     )

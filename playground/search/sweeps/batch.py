@@ -16,12 +16,12 @@ import msgspec
 from nodes.observation import Observer
 from playground.checks.evidence import Evidence, Remark
 from playground.debug.reports.cases import complaint_of
+from playground.figures.record import ServiceFigures
 from playground.io.errors import BadInput, RunFailed
 from playground.io.escaping import visible_lines
 from playground.io.garbage import with_lazy_collector
 from playground.io.release import hash_of_files, this_release
 from playground.runs.measuring import ProgramWatcher, evidence_of
-from playground.runs.results.figures import ServiceFigures
 from playground.runs.results.weaknesses import DesignFinding
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario

@@ -50,7 +50,7 @@ class Outcomes:
         """In how many runs each condition has been true."""
         self._spread = Spread()
         self._by_design: dict[tuple[str, str], DesignFinding] = {}
-        """By service and explanation, each with the checks that it has broken in any run."""
+        """By service and explanation, each with the checks that it has broken in any run, and the harm of all runs."""
 
     def cause(self, result: SeedResult) -> str:
         """The most telling cause of a run that is not known; empty if there is none.
@@ -71,8 +71,9 @@ class Outcomes:
         self._spread.add(details.figures, result.seed, result.repeat)
         for finding in details.by_design:
             key = finding.service, finding.explanation
-            checks = {*finding.checks, *self._by_design.get(key, finding).checks}
-            self._by_design[key] = replace(finding, checks=tuple(sorted(checks)))
+            earlier = self._by_design.get(key, replace(finding, harm={}))
+            checks, harm = {*finding.checks, *earlier.checks}, Counter(earlier.harm) + Counter(finding.harm)
+            self._by_design[key] = replace(finding, checks=tuple(sorted(checks)), harm=dict(sorted(harm.items())))
         if cause := self.cause(result):
             is_listed = cause in self.groups or len(self.groups) < MOST_CAUSES
             group = self.groups.setdefault(cause if is_listed else "other causes", Group(result))

@@ -47,25 +47,55 @@ MOST_ARGUMENTS = 16
 CAUSES = ("cut", "loss", "full queue", "dead")
 """Why a packet can be lost."""
 
+
+def _figure(form: str, least: int, meaning: str, example: str) -> Question:
+    return Question(form.partition("(")[0], least, form.count(",") + 1, form, meaning, example, gives=NUMBER)
+
+
 FIGURES = {
-    name: Question(name, 0, 1, f"{name}([SERVICE])", meaning, example, gives=NUMBER)
-    for name, meaning, example in (
-        ("availability", "the percentage of requests served so far", "availability(raft) >= 95%"),
-        ("outage", "the longest outage so far; nothing if no client was asking", "outage(raft) < 1s"),
-        ("lost-writes", "the number of acknowledged writes that are gone", "lost-writes() == 0"),
-        ("stale-reads", "the number of reads that missed an acknowledged write", "stale-reads(raft) == 0"),
+    question.name: question
+    for question in (
+        _figure("availability([SERVICE])", 0, "the percentage of requests served so far", "availability(raft) >= 95%"),
+        _figure(
+            "outage([SERVICE [, CLIENT]])",
+            0,
+            "the longest outage so far, of the worst shard or of one client; nothing if no client was asking",
+            "outage(raft) < 1s",
+        ),
+        _figure(
+            "full-outage([SERVICE])",
+            0,
+            "the longest time so far in which no request at all was served",
+            "full-outage(raft) < 1s",
+        ),
+        _figure(
+            "unread-for([SERVICE | GROUP])",
+            0,
+            "the longest time so far for which a consumer group has left a record unread",
+            "unread-for() < 2s",
+        ),
+        _figure(
+            "peak-lag([SERVICE | GROUP])",
+            0,
+            "the most records that one consumer group has had to read at one moment",
+            "peak-lag() < 50",
+        ),
+        _figure("lost-writes([SERVICE])", 0, "the number of acknowledged writes that are gone", "lost-writes() == 0"),
+        _figure(
+            "stale-reads([SERVICE])",
+            0,
+            "the number of reads that missed an acknowledged write",
+            "stale-reads(raft) == 0",
+        ),
+        _figure(
+            "recovery(SERVICE, WORK)",
+            2,
+            "the number of elections, leader-changes, rebalances, reassignments, hints or copied-keys so far",
+            "recovery(raft, elections) <= 2",
+        ),
     )
 }
 """The questions about the table of a report, by name."""
-FIGURES["recovery"] = Question(
-    "recovery",
-    2,
-    2,
-    "recovery(SERVICE, WORK)",
-    "the number of elections, leader-changes, rebalances, reassignments, hints or copied-keys so far",
-    "recovery(raft, elections) <= 2",
-    gives=NUMBER,
-)
 
 _QUESTIONS: tuple[Question, ...] = (
     Question(
@@ -187,7 +217,7 @@ _QUESTIONS: tuple[Question, ...] = (
         1,
         1,
         "rate(SERVICE)",
-        "the number of operations that succeeded in the last second",
+        "the number of requests that were served in the last second",
         "rate(raft) >= 15",
         gives=NUMBER,
     ),
@@ -196,7 +226,7 @@ _QUESTIONS: tuple[Question, ...] = (
         2,
         2,
         "latency(SERVICE, PERCENTILE)",
-        "the time that successful operations have taken so far: p50, p99, p100 or any other percentile",
+        "the time that requests have taken or waited so far: p50, p99, p100 or any other percentile",
         "latency(raft, p99) < 50ms",
         gives=NUMBER,
     ),

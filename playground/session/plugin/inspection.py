@@ -14,7 +14,8 @@ from playground.io.errors import BadInput
 from playground.io.keywords import old_keywords
 from playground.session.events.service_log import ServiceNotes
 from playground.session.language.values import PlaceSelector
-from playground.status.state import Member, ServiceState
+from playground.status.backlog import Backlog
+from playground.status.state import Member, Past, ServiceState
 from playground.status.story import Narrator
 
 if TYPE_CHECKING:
@@ -72,6 +73,14 @@ class Consumer(Record, frozen=True):
     group: str
     """Empty if it reads without a group."""
     up: bool
+
+
+class Removed(Record, frozen=True):
+    """The nodes that are out of a service because of this `setting`. Of two accounts, the higher `epoch` is newer."""
+
+    epoch: int
+    nodes: tuple[str, ...]
+    setting: str
 
 
 class Inspection:
@@ -164,6 +173,14 @@ class Inspection:
     def recovery_in(self, turn: Turn) -> Iterable[str]:
         """One of `recovery` for each piece of such work in a server's turn."""
         return ()
+
+    def removed_in(self, turn: Turn) -> Removed | None:
+        """The nodes that the service has removed by itself, if a server has learnt of a change in this turn."""
+        return None
+
+    def backlog(self, timeline: Past) -> Backlog | None:
+        """Create what follows the records that wait for the service's consumers; None if it has no consumers."""
+        return None
 
     def section(self, world: World, service: str, ledger: Any) -> Section | None:
         """What a report says of this service, beyond what it says of every service."""

@@ -236,25 +236,5 @@ def topics(world: World, service: str) -> tuple[str, ...]:
     return tuple(topic for topic in image.topics if topic not in INTERNAL) if image is not None else ()
 
 
-def lag(world: World, service: str, group: Group) -> int | None:
-    """The number of readable records beyond the group's committed offsets.
-
-    It covers the partitions that members own or that have a committed offset, except those of deleted topics. None
-    while one of them has no running leader.
-    """
-    assigned = (partition for member in group.members.values() for partition in member.assignment)
-    total = 0
-    for partition in dict.fromkeys((*assigned, *group.offsets)):
-        if record_of(world, service, partition) is None:
-            continue
-        replica = leading_replica(world, service, partition)
-        if replica is None:
-            return None
-        committed = group.offsets.get(partition)
-        start = committed.offset if committed is not None else replica.log.start_offset
-        total += max(0, replica.last_stable_offset - start)
-    return total
-
-
 def carried(message: Record) -> Record:
     return message.message if isinstance(message, MetadataQuorum) else message

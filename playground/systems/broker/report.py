@@ -20,6 +20,7 @@ from algorithms.broker.commands import (
     Transact,
 )
 from algorithms.broker.groups.group import Group
+from algorithms.broker.records import batch_size
 from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
 from algorithms.machine import Answer, Asked, Invoke, Note, Record, counted
 from algorithms.units import MS
@@ -33,6 +34,7 @@ from playground.systems.broker import lookup
 from playground.systems.broker.checks.lost_records import acknowledged_by
 from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.lookup import cleanup_policies, client_of, leading_replicas, newest_image
+from playground.systems.broker.state.service import BrokerState
 
 Place = tuple[str, TopicPartition]
 """A group and a partition."""
@@ -299,7 +301,7 @@ FEW_GROUPS = 3
 
 
 class TopicFacts(Record, frozen=True):
-    """One topic. `records` and `bytes` count what its leaders' logs hold."""
+    """One topic. `records` and `bytes` count its leaders' logs, or an in-sync replica's during a hand-over."""
 
     topic: str
     partitions: int
@@ -323,8 +325,7 @@ class GroupFacts(Record, frozen=True):
     state: str
     generation: int
     members: int
-    lag: int | None
-    """None if a partition has no running leader."""
+    lag: int
     stopped_time: int
     """The total time that members were without partitions because the group rebalanced (us)."""
     protocol: str = "classic"
@@ -354,34 +355,35 @@ def section_of(world: World, service: str, ledger: BrokerLedger) -> Section | No
     if image is None:
         return None
     states = lookup.brokers(world, service)
-    active = Timeline.of(world, service).state().leaders
+    now = BrokerState(Timeline.of(world, service))
+    active = now.leaders
     facts = BrokerFacts(
         active[0].node if active else "",
         active[0].term if active else 0,
         len(image.brokers),
         sum(each.is_fenced for each in image.brokers.values()),
         sum(each.consumed_records for each in lookup.client_views(world, service).values()),
-        tuple(_topic(world, service, topic, ledger) for topic in lookup.topics(world, service)),
-        tuple(_group(world, service, each, ledger) for each in lookup.groups(world, service).values() if each.exists),
+        tuple(_topic(now, topic, ledger) for topic in lookup.topics(world, service)),
+        tuple(_group(now, each, ledger) for each in lookup.groups(world, service).values() if each.exists),
         tuple(sum(r.leading is not None for r in state.replicas.values()) for state in states.values()),
     )
     brief = (*map(_topic_in_brief, facts.topics[:FEW]), *map(_of_group, facts.groups[:FEW_GROUPS]))
     return Section(service, _lines(facts, tuple(states), world.now), facts, brief)
 
 
-def _group(world: World, service: str, group: Group, ledger: BrokerLedger) -> GroupFacts:
-    lag, stopped = lookup.lag(world, service, group), ledger.stopped(group.name) or 0
+def _group(state: BrokerState, group: Group, ledger: BrokerLedger) -> GroupFacts:
+    lag, stopped = sum((state.committed_lags(group.name) or {}).values()), ledger.stopped(group.name) or 0
     protocol = "classic" if group.consumer is None else "consumer"
     unread = tuple((write_partition(key), time) for key, time in ledger.unread(group.name).items())
     return GroupFacts(group.name, group.state, group.generation, len(group.members), lag, stopped, protocol, unread)
 
 
-def _topic(world: World, service: str, topic: str, ledger: BrokerLedger) -> TopicFacts:
+def _topic(state: BrokerState, topic: str, ledger: BrokerLedger) -> TopicFacts:
+    world, service = state.world, state.service
     image = lookup.newest_image(world, service)
     assert image is not None, "the topic comes from an image"
     records = image.of_topic(topic)
-    replicas = [lookup.leading_replica(world, service, each.partition) for each in records]
-    led = [each for each in replicas if each is not None]
+    batches = [batch for record in records for batch in state.batches(record.partition, state.keeper_of(record))]
     seats = [each for key, each in Timeline.of(world, service).shards.items() if key.topic == topic]
     return TopicFacts(
         topic,
@@ -390,8 +392,8 @@ def _topic(world: World, service: str, topic: str, ledger: BrokerLedger) -> Topi
         sum(not each.leader for each in records),
         sum(len(each.in_sync_replicas) < len(each.replicas) for each in records),
         max(each.leader_epoch for each in records),
-        sum(len(batch.records) for each in led for batch in each.log.batches if not batch.control),
-        sum(each.log.size for each in led),
+        sum(len(batch.records) for batch in batches if not batch.control),
+        sum(map(batch_size, batches)),
         sum(each.partition.topic == topic for each in ledger.acknowledged),
         sum(each.changes for each in seats),
         sum(each.time_vacant(world.now) for each in seats),
@@ -433,7 +435,7 @@ def _of_topic(topic: TopicFacts, now: int) -> str:
 
 
 def _of_group(group: GroupFacts) -> str:
-    lag = "an unknown lag" if group.lag is None else f"a lag of {counted(group.lag, 'record')}"
+    lag = f"a lag of {counted(group.lag, 'record')}"
     count = "generation" if group.protocol == "classic" else "epoch"
     clauses = [
         f'the consumer group "{group.group}" ends in {count} {group.generation} ({group.state}), with '

@@ -47,6 +47,7 @@ from playground.systems.broker.lookup import brokers, carried, controllers, grou
 from playground.systems.broker.report import BrokerLedger, recovery_in, section_of
 from playground.systems.broker.settings import CLIENT_RANGES, RANGES, REAL_TIMINGS, VARIABLES, check, implied
 from playground.systems.broker.showing import SHOWING
+from playground.systems.broker.state.backlog import GroupBacklog
 from playground.systems.broker.state.service import BrokerState
 from playground.systems.broker.state.settling import BrokerSettling, repair_time
 from playground.systems.broker.story.events import BrokerLog
@@ -119,6 +120,7 @@ class BrokerInspection(Inspection):
     welcome = staticmethod(welcome)
     consumers = staticmethod(consumers)
     ledger = staticmethod(BrokerLedger)
+    backlog = staticmethod(GroupBacklog)
     section = staticmethod(section_of)
 
     def status(self, world: World, service: str) -> tuple[str, ...]:

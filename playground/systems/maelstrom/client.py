@@ -218,7 +218,7 @@ class MaelstromClient(Client):
             self._try(opened)
         elif opened is not None:
             self._turn = self._place_after(opened.asked)
-            self._end(opened, opened.refusal or Unknown(f"{opened.asked} did not reply"))
+            self._end(opened, Unknown(f"{opened.asked} did not reply") if opened.refusal is None else opened.refusal)
 
     def _place_after(self, server: str) -> int:
         """The server may have left meanwhile."""

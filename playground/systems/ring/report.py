@@ -11,11 +11,13 @@ from algorithms.machine import Received, Record, Save, counted
 from algorithms.placement.buckets import Modulo
 from algorithms.ring.hints import Hint
 from algorithms.ring.messages import FetchKeys, KeysFetched
+from algorithms.ring.table import Ring, names_of
 from algorithms.ring.versions import size_of
 from algorithms.ring.view import HotKey, RingView
 from nodes.observation import Turn
 from nodes.world import World
 from playground.io.amounts import write_bytes
+from playground.session.plugin.inspection import Removed
 from playground.session.plugin.system import Holdings, Section
 from playground.systems.ring.lookup import alive, newest, servers, store_of, table
 from playground.systems.ring.movement import numbered
@@ -90,6 +92,14 @@ def recovery_in(turn: Turn) -> Iterator[str]:
             yield "hints"
         elif type(effect) is Save and is_copying and effect.cell.startswith("key/"):
             yield "copied-keys"
+
+
+def removed_in(turn: Turn) -> Removed | None:
+    """The nodes that the operator has removed as dead, according to a table that a server saves."""
+    for effect in turn.effects:
+        if type(effect) is Save and type(effect.value) is Ring:
+            return Removed(effect.value.epoch, tuple(names_of(effect.value.evicted)), "remove_dead_after")
+    return None
 
 
 def _facts(view: RingView, weights: dict[str, float]) -> NodeFacts:

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from functools import cached_property, lru_cache
 from itertools import chain, permutations, product
 from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
-from algorithms.machine import Ok, counted
+from algorithms.machine import Ok, Record, counted
 from algorithms.placement.ring import HashRing
 from algorithms.ring.commands import FILES, Found, Read
 from algorithms.ring.epochs import Change as ChangeCommand
@@ -24,13 +24,14 @@ from algorithms.ring.view import RingClientView
 from nodes.world import World
 from playground.session.probe import Probe
 from playground.status.servers import SPLIT
-from playground.status.state import Member, Past, ServiceState
+from playground.status.state import WHOLE, Member, Past, ServiceState
 from playground.status.values import SENTENCE, Health, Offer, Status
 from playground.status.words import lasting, listed, they
 from playground.systems.ring.checks.reads import PROBE_KEY
 from playground.systems.ring.eviction import Countdown, HeldBack, eviction_of
 from playground.systems.ring.lookup import Store, alive, deleted_keys, servers, store_of, table
 from playground.systems.ring.movement import Change, copies_of, movement
+from playground.systems.ring.shards import down_ranges, range_names, range_of
 
 if TYPE_CHECKING:
     from playground.session.plugin.running import Running
@@ -47,6 +48,7 @@ class RingState(ServiceState):
     """
 
     title = "the ring"
+    shard_noun = "range"
     blocking = ("file-put", "file-get")  # A large file takes long in a healthy ring; `_transfer` looks at its chunks.
 
     def __init__(self, timeline: Past) -> None:
@@ -138,6 +140,19 @@ class RingState(ServiceState):
     @property
     def has_stuck_shards(self) -> bool:
         return self._shortage is not None
+
+    @classmethod
+    def shards_of(cls, timeline: Past, client: str, request_id: int, command: Record) -> tuple[str, ...]:
+        return range_of(timeline.servers.world, timeline.spec, command)
+
+    @property
+    def shards(self) -> Collection[str]:
+        return range_names(placement(self.ring.members, self.settings)) if self.ring.members else ()
+
+    def down_shards(self, is_read: bool) -> Mapping[str, str]:
+        if not self.sides:
+            return {WHOLE: "no node is running"}
+        return down_ranges(self.servers, self.ring, self.sides, self.settings, is_read)
 
     @cached_property
     def _shortage(self) -> Status | None:

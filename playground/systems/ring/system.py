@@ -43,7 +43,7 @@ from playground.systems.ring.checks.watcher import RingWatcher
 from playground.systems.ring.checks.weaknesses import weaknesses
 from playground.systems.ring.faults.kinds import HastyRingFaults, RingFaults
 from playground.systems.ring.lookup import servers, store_of, value
-from playground.systems.ring.report import holdings, recovery_in, section_of
+from playground.systems.ring.report import holdings, recovery_in, removed_in, section_of
 from playground.systems.ring.settings import CLIENT_RANGES, RANGES, VARIABLES, check
 from playground.systems.ring.showing import SHOWING
 from playground.systems.ring.state import RingSettling, RingState
@@ -126,6 +126,7 @@ class RingInspection(Inspection):
     is_sharded = True
     recovery = ("hints", "copied-keys")
     recovery_in = staticmethod(recovery_in)
+    removed_in = staticmethod(removed_in)
     state, narrator = RingState, RingNarrator
     select = staticmethod(place)
     value = staticmethod(value)

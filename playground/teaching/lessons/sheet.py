@@ -17,7 +17,7 @@ from playground.io.amounts import duration
 from playground.io.browser import IN_BROWSER
 from playground.io.escaping import brief
 from playground.runs.captions.steps import captions
-from playground.runs.meter import checked
+from playground.runs.meter import second_run
 from playground.runs.predicates import calls_in
 from playground.runs.script import named
 from playground.session.language.conditions import Condition
@@ -263,7 +263,7 @@ def readings(player: LessonPlayer) -> Iterator[Passage]:
         value = scene.value(gauge.term)
         yield Passage("plain", "-" if value is None else rounded(value), f"{gauge.text}:")
     if focus.operations is not None:
-        run = checked(scene.session)
+        run = second_run(scene.session)
         operations = run.histories[focus.service] if focus.service else run.operations
         chosen = [each for each in operations if focus.operations in ("", str(each.key))]
         yield Passage("drawing", _bars(chosen)) if chosen else Passage("muted", player.say("no-operations"))
@@ -307,7 +307,7 @@ def _check(name: str, player: LessonPlayer) -> Iterator[Passage]:
 @lru_cache(maxsize=1)
 def _results(session: Session, now: int, commands: int) -> dict[str, CheckResult]:
     """Checking is costly, and a page is drawn many times in one state. The numbers tell the states apart."""
-    return {each.name: each for each in checked(session).result().checks}
+    return {each.name: each for each in second_run(session).checks()}
 
 
 def _bars(operations: Sequence[Operation]) -> str:

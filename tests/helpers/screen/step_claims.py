@@ -15,7 +15,8 @@ class Write:
 
     @property
     def outcome(self):
-        self._outcome = self._outcome or self.f.session.outcome(self._request_id)  # The session forgets it.
+        if self._outcome is None:
+            self._outcome = self.f.session.outcome(self._request_id)  # The session forgets it.
         return self._outcome
 
     @property

@@ -156,7 +156,7 @@ def test_one_run_names_several_mistakes():
 
 def test_a_service_in_the_place_of_a_group_gets_the_form_of_the_question():
     (claim,) = played(script("wait 1ms\nexpect lag(broker) == 0")).script.claims
-    assert claim.detail.endswith("the form is lag(GROUP)")
+    assert claim.detail.endswith("the form is lag(GROUP[, TOPIC/N])")
 
 
 def test_a_command_waits_for_its_leader_and_a_request_for_its_answer():

@@ -1,5 +1,6 @@
 """A scenario's conclusion comes from its run, and lost or stale data is never green."""
 
+import re
 from functools import cache
 
 import pytest
@@ -132,7 +133,7 @@ def test_a_service_that_serves_nothing_is_not_green_and_its_error_is_told():
 
 def test_a_request_that_is_still_open_at_the_end_counts_as_a_wait():
     steps = "wait 1s\nput x 1\nwait 100ms\npause n1 n2 n3 n4 n5\nput x 2 refused\nwait 400ms"
-    assert row(concluded(read_scenario(f'title = "t"\nsteps = """{steps}"""', "t", "t")), LONGEST) == ["400 ms"]
+    assert row(concluded(read_scenario(f'title = "t"\nsteps = """{steps}"""', "t", "t")), LONGEST) == ["≥ 400 ms"]
 
 
 def test_a_scenario_that_does_not_go_as_it_expects_does_not_begin_with_its_own_sentence():
@@ -169,10 +170,11 @@ def test_a_step_that_is_left_open_is_told_in_english(steps, note):
 
 
 @pytest.mark.parametrize(
-    ("steps", "has_one"), [("wait 1s", True), ("wait 220ms", False), ("wait 600ms\nkill all\nwait 1s", False)]
+    ("steps", "median"), [("wait 1s", r"\d+ ms"), ("wait 220ms", ""), ("wait 600ms\nkill all\nwait 1s", r"≥ \d+ ms")]
 )
-def test_a_wait_is_usual_only_if_most_of_many_requests_had_it(steps, has_one):
-    assert ("half answered within" in dict(of_steps(steps, "[workload]\nrate = 25").rows)) == has_one
+def test_a_median_needs_many_requests_and_includes_those_that_wait(steps, median):
+    cells = dict(of_steps(steps, "[workload]\nrate = 25").rows).get("latency p50", ())
+    assert re.fullmatch(median, "".join(cell.text for cell in cells))
 
 
 def test_a_failure_that_a_scenario_arranges_is_told_in_its_words_and_a_wait_for_a_lock_counts():
@@ -243,26 +245,23 @@ def test_a_poll_counts_where_it_is_answered_at_once():
 def test_the_longest_wait_lasts_until_the_end_if_the_client_still_waits():
     scenario = load("maelstrom-lock")
     lines = read_scenario('title = "t"\nsteps = "kill n1\\nwait 8s"', "t", "t").lines
-    assert float(row(concluded(replace(scenario, lines=lines)), LONGEST)[0].removesuffix(" s")) > 7
+    assert float(row(concluded(replace(scenario, lines=lines)), LONGEST)[0].removeprefix("≥ ").removesuffix(" s")) > 7
 
 
 def test_the_request_of_a_killed_client_is_not_among_all_that_were_answered():
     conclusion = of_steps("put x 1\nwait 600ms\nput x 2 on c1\nwait 1ms\nkill c1\nwait 10ms")
-    assert conclusion.sentence.text.startswith("Raft answered 1 of 2 requests")
+    assert conclusion.sentence.text.startswith("Raft answered 1 request;")
 
 
 def test_a_step_that_was_only_just_sent_is_not_among_all_that_were_answered():
-    assert of_steps("put x 1\nwait 600ms\nput x 2\nwait 1ms").sentence.text.startswith("Raft answered 1 of 2 requests")
+    conclusion = of_steps("put x 1\nwait 600ms\nput x 2\nwait 1ms")
+    assert conclusion.sentence.text.startswith("Raft answered 1 request;")
+    assert ("The scenario ends with 1 step still unanswered.", "plain") in conclusion.notes
 
 
 def test_the_result_names_the_requests_that_it_does_not_count():
     conclusion = of_steps("put x 1\nwait 600ms\ntransfer n1\nwait 100ms")
     assert ('Not counted as requests: "transfer".', "plain") in conclusion.notes
-
-
-@pytest.mark.parametrize(("name", "commits"), [("broker-shared-instance-id", True), ("broker-lost-response", False)])
-def test_the_result_says_so_if_it_counts_commits_that_no_step_asked_for(name, commits):
-    assert any("offset commits count" in each.text for each in of(name).notes) == commits
 
 
 def test_the_longest_time_without_a_leader_may_be_the_present_one():
@@ -315,7 +314,7 @@ def test_harm_that_the_screen_has_not_shown_comes_with_its_origin(lost):
     assert ("includes the final checks" in conclude(ending).sentence.text) == (not lost)
 
 
-def test_a_request_that_has_just_begun_is_still_waiting():
+def test_a_request_is_still_waiting_once_it_is_slow():
     rest = '[cluster]\nservices = ["balancer"]\n[workload]\nrate = 100'
     assert "answered all" not in of_steps("wait 1s", rest).sentence.text
-    assert int(row(of_steps("wait 1s\npause n1\nwait 150ms", rest), "still waiting")[0]) >= 15
+    assert int(row(of_steps("wait 1s\npause n1\nwait 250ms", rest), "still waiting")[0]) >= 15

@@ -3,26 +3,19 @@
 import json
 import random
 import re
-from functools import cache
-from io import StringIO
-from itertools import pairwise
-from pathlib import Path
-from tempfile import TemporaryDirectory
 
 import pytest
-from rich.console import Console
+from helpers.measured import report, script, toml
 
 from playground.debug.event_report import story_of
 from playground.debug.reports.page import chapter
+from playground.figures.record import ServiceFigures
 from playground.io.terminal import IN_ASCII
 from playground.runs.results.fault_spans import fault_spans
 from playground.runs.results.figure_table import Spread, sweep_rows
-from playground.runs.results.figures import ServiceFigures
 from playground.runs.results.report_json import as_json
-from playground.runs.results.report_terminal import print_report
 from playground.runs.run import Run
-from playground.runs.scenario import load, read_scenario
-from playground.runs.what_if import edited
+from playground.runs.scenario import read_scenario
 from playground.session.recording import Intervention
 from playground.systems.broker.lookup import leading_replicas
 
@@ -30,25 +23,6 @@ SECOND, SLOW = 1_000_000, 100_000
 SPLIT = "wait 1s\npartition n1 n2 | n3 n4 n5\nwait 2s\n"
 ALL_DEAD = "wait 1s\nkill n1 n2 n3 n4 n5\nwait 2s\n"
 TWO = '[cluster]\nservices = ["ring", "raft"]\n'
-
-
-@cache
-def script(text, *settings, seed=1):
-    with TemporaryDirectory() as folder:
-        path = Path(folder, "t.chaos")
-        path.write_text(text, encoding="utf-8")
-        run = Run(edited(load(str(path)), settings), seed).play()
-    return run, run.result()
-
-
-def toml(steps, rest):
-    return Run(read_scenario(f'title = "T"\nsteps = """\n{steps}"""\n{rest}', "t", "t.toml")).play().result()
-
-
-def report(result):
-    console = Console(file=StringIO(), width=80)
-    print_report(result, 1.0, console)
-    return console.file.getvalue()
 
 
 # ---------------------------------------------------------------- against the history
@@ -62,12 +36,6 @@ def random_script(rng):
         fault = rng.choice([f"kill {some}", f"pause {some}", *[f"partition {some} | {others}"] * 2])
         lines += ["calm", fault, f"wait {rng.randint(200, 1500)}ms"]
     return "\n".join(lines)
-
-
-def silences(asked, served, end):
-    """Between each two successes: the time from the first new request to the second success."""
-    for before, after in pairwise([0, *sorted(one.ended_at for one in served), end]):
-        yield after - min((one.invoked_at for one in asked if before <= one.invoked_at <= after), default=after)
 
 
 def stale_bounds(history):
@@ -92,16 +60,11 @@ def test_the_figures_agree_with_the_clients_history(seed):
     assert result.outcome == "pass"
     for service, history in run.histories.items():
         figures = table[service]
-        sent = [one for one in history if one.f != "poll" and one.invoked_at < end]
+        sent = [one for one in history if one.f not in ("poll", "commit") and one.invoked_at < end]
         asked = [one for one in sent if (one.ended_at or end + 1) <= end or end - one.invoked_at >= SLOW]
         served = [one for one in asked if one.outcome == "ok" and one.ended_at <= end]
-        took = sorted(one.ended_at - one.invoked_at for one in served)
         assert (figures["requests"], figures["served"]) == (len(asked), len(served))
         assert f"{100 * len(served) // len(asked)}% of {len(asked)}" in report(result)
-        assert (figures["latency_p50"], figures["latency_p99"]) == (took[len(took) // 2], took[len(took) * 99 // 100])
-        # A short silence is no outage if some client has not asked in it.
-        gaps = list(silences(asked, served, end))
-        assert figures["longest_outage"] in ([max(gaps)] if max(gaps) >= 4 * SLOW else [0, *gaps])
         certain, possible = stale_bounds(history)
         assert certain <= (figures["stale_reads"] or 0) <= (possible if service == "ring" else certain)
     logs = leading_replicas(run.session.world, "broker", "orders").values()

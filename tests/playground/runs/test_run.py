@@ -277,6 +277,7 @@ def test_the_json_report_has_exactly_the_stated_fields() -> None:
         "wall_seconds",
         "checks",
         "stats",
+        "figures",
     ]
     assert (report["scenario"], report["seed"], report["verdict"]) == ("t", 1, "pass")
     assert report["virtual_seconds"] == result.virtual_time / SECOND

@@ -9,6 +9,7 @@ import pytest
 from algorithms.kv import Get
 from algorithms.machine import Send, TimerFired
 from nodes.observation import Turn
+from playground.figures.record import ServiceFigures
 from playground.runs.measuring import run_scenario as run
 from playground.runs.results.service_table import COLUMNS, Tally, scoreboard
 from playground.runs.run import as_json
@@ -49,7 +50,9 @@ def test_what_servers_send_each_other_is_moved_and_what_clients_say_is_a_message
 
 
 def test_a_service_that_nobody_asked_has_no_times() -> None:
-    shown = scoreboard((Tally("ring", system_of("ring"), ()),), {}, 7)
+    shown = scoreboard(
+        (Tally("ring", system_of("ring"), ()),), {"ring": ServiceFigures(0, 0, None, None, None, None)}, 7
+    )
     assert (shown.at, shown.columns) == (7, COLUMNS)
     assert shown.rows == (("ring", "-", "-", "0", "0", "0", "0", "0", "-", "-"),)
 

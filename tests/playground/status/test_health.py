@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from playground.checks.histories.history import HistoryRecorder
+from playground.runs.run import Run
 from playground.runs.scenario import read_scenario
-from playground.runs.statistics import longest_outage
 from playground.runs.story.monitor import Monitor
 from playground.session.session import Session
 from playground.session.timelines import state_of
@@ -127,8 +127,9 @@ def test_the_monitor_and_the_report_measure_the_same_outage(kind):
     assert (last.health, last.stalled > SECOND) == (Health.DOWN, True)
     watched.session.do("heal")
     assert watched.recovers()
-    outage = watched.monitor.services[kind].requests.outages.longest(watched.session.world.now)
-    assert longest_outage(watched.history.operations, watched.system) == outage >= last.stalled
+    figures = watched.monitor.services[kind].meter.figures(watched.session.world.now)
+    reported = Run.of(watched.session.recording()).play().figures()[kind]
+    assert reported.longest_outage == figures.longest_outage >= figures.longest_full_outage >= last.stalled
     assert sum("succeeds, after an outage of" in line.text for line in watched.monitor.story) == 1
 
 

@@ -58,7 +58,7 @@ def draw_notes(
         flow.line().say(f"{names} {why if len(names + why) < canvas.width else why.partition(':')[0]}", colors.gold)
     named = [each for each in groups if each.name]
     for group in named[:1]:
-        _group(flow.line(), group, is_starved=state.is_starved)
+        _group(flow.line(), group, is_starved=state.is_starved, has_gaps=state.has_stuck_shards)
         draw_members(flow, group, min(rows_of_members(group, canvas.width), flow.rows_left))
     transactions = _transactions(state)  # Their markers take offsets, so the log's length would not count records.
     acknowledged = sum(each.produced_records for each in clients_of(scene).values())
@@ -85,10 +85,11 @@ def draw_notes(
             flow.key(sign, drawn[sign], words)
 
 
-def _group(flow: Flow, group: Group, unread: int = 0, is_starved: bool = False) -> None:
+def _group(flow: Flow, group: Group, unread: int = 0, is_starved: bool = False, has_gaps: bool = False) -> None:
     """One row. It counts the consumers that the coordinator counts, and `unread` partitions that no table shows.
 
-    A group `is_starved` if no partition takes writes. Its lag of 0 is then no good news.
+    A group `is_starved` if no partition takes writes, and its input `has_gaps` if some take none. Its lag of 0 is then
+    no good news.
     """
     row, colors = flow.canvas.part(0, flow.y, flow.canvas.width, 1), flow.canvas.colors
     is_calm = group.state is not None and not group.is_rebalancing
@@ -104,7 +105,8 @@ def _group(flow: Flow, group: Group, unread: int = 0, is_starved: bool = False) 
         count = f"{'generation' if known.group.consumer is None else 'epoch'} {known.group.generation}"
         lag = "no input" if is_starved and not known.lag else f"lag {known.lag:,}"
         lag = lag if known.positions or group.committed else "no offsets"
-        for fact in (lag, count, f"coordinator {known.coordinator}"):
+        facts = (lag, count, f"coordinator {known.coordinator}")
+        for fact in facts[1:] if has_gaps and not (is_starved or known.lag) else facts:
             if x + len(fact) + 2 > row.width:
                 break
             x = row.text(x, 0, f", {fact}")

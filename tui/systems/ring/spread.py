@@ -74,10 +74,15 @@ class Spread(Struct, frozen=True, eq=False):
         """Whether the tokens are too many to be shown one by one."""
         return max(len(self.old.bounds), len(self.new.bounds)) > STRIPES
 
+    @property
+    def online(self) -> list[Collection[str]]:
+        """The keys of each member that runs. What a removed node still holds is no copy that a client could read."""
+        members = self.ring.everyone
+        return [own for name, own in self.stored.items() if name in members and name not in self.idle]
+
     def is_even(self) -> bool:
-        """Whether the nodes that run hold equally many copies of each key."""
-        keys = (key for name, own in self.stored.items() if name not in self.idle for key in own)
-        return len({*Counter(keys).values()}) == 1
+        """Whether the members that run hold equally many copies of each key."""
+        return len({*Counter(key for own in self.online for key in own).values()}) == 1
 
 
 def take_spread(moment: Moment, spec: ServiceSpec) -> Spread:

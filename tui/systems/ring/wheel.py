@@ -299,7 +299,7 @@ class Wheel:
         count = f"{len(spread.keys):,}{'+' if spread.is_sample else ''}"
         noun, copies = "key" if count == "1" else "keys", min(spread.settings.n, len(self._new.nodes))
         keys, tokens = f"{count} {noun}", counted(len(self._new.bounds), "token")
-        held = sum(len(own) for name, own in spread.stored.items() if name not in spread.idle)  # The sum of the bars.
+        held = sum(map(len, spread.online))
         each = copies_of(held) + " online" * any(name in spread.idle for name in self._new.nodes)
         is_even = held == copies * len(spread.keys) > copies and self._scene.cached("even", spread, spread.is_even)
         each = f"{copies_of(copies)} each" if is_even else each

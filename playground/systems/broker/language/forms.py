@@ -356,7 +356,11 @@ FORMS = Forms(
         ),
         _question("coordinator(GROUP)", "the broker that coordinates the group", "coordinator(g) != n2", NODE),
         _question("committed(GROUP, TOPIC/N)", "the group's committed offset", "committed(g, orders/0) == 5"),
-        _question("lag(GROUP)", "the number of records that the group has not committed yet", "lag(g) == 0"),
+        _question(
+            "lag(GROUP[, TOPIC/N])",
+            "the number of records that the group has not committed yet, in all partitions or in one",
+            "lag(g) == 0",
+        ),
         _question(
             "member-epoch(GROUP, NODE)",
             "the client's member epoch, with the consumer protocol",

@@ -1,7 +1,7 @@
 """Answers the questions about brokers in conditions.
 
-Questions are read-only. They see running nodes only; an answer is None if it is unknown. A question that names no
-service refers to the first broker service.
+Questions are read-only. Except for `lag`, they see running nodes only; an answer is None if it is unknown. A question
+that names no service refers to the first broker service.
 """
 
 from __future__ import annotations
@@ -20,6 +20,7 @@ from playground.io.amounts import read_duration
 from playground.runs.inquiry import Answer, Inquiry, Nodes, Value
 from playground.systems.broker import lookup
 from playground.systems.broker.report import BrokerLedger
+from playground.systems.broker.state.service import BrokerState
 from playground.systems.broker.validation import partition_named
 
 
@@ -134,8 +135,13 @@ def _of_group(read: Callable[[Group], Value], inquiry: Inquiry, name: str) -> Va
     return read(found[0]) if found is not None else None
 
 
-def _lag(inquiry: Inquiry, name: str) -> Value:
-    return _of_group(lambda group: lookup.lag(inquiry.world, _service(inquiry), group), inquiry, name)
+def _lag(inquiry: Inquiry, name: str, partition: str = "") -> int | None:
+    """That of one partition, or the sum of all."""
+    states = (inquiry.session.state(service) for service in inquiry.services())
+    state = next((state for state in states if isinstance(state, BrokerState)), None)
+    if state is None or (lags := state.committed_lags(name)) is None:
+        return None
+    return lags.get(partition_named(partition)) if partition else sum(lags.values())
 
 
 def _owned(inquiry: Inquiry, name: str, client: str) -> Value:

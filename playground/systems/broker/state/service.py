@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import cached_property
 from typing import Any
 
+from algorithms.broker.client.outcomes import ABORTED
 from algorithms.broker.discovery import GROUP, partition_of
+from algorithms.broker.errors import Error
 from algorithms.broker.groups.coordinator import stored_in
 from algorithms.broker.groups.group import Group
 from algorithms.broker.image import Image
@@ -16,14 +18,24 @@ from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.records import RecordBatch
 from algorithms.broker.state import State
 from algorithms.broker.topics import INTERNAL, OFFSETS_TOPIC, TopicPartition
-from algorithms.machine import counted
-from playground.status.state import Leader, Member, Past, ServiceState
+from algorithms.machine import Record, counted
+from playground.status.state import WHOLE, Leader, Member, Past, ServiceState
 from playground.status.values import Health, Status
 from playground.status.words import listed, they
-from playground.systems.broker.lookup import brokers, client_of, controllers, has_restarted, saved_batches, saved_start
+from playground.systems.broker.language.verbs import write_partition
+from playground.systems.broker.lookup import (
+    brokers,
+    client_of,
+    controllers,
+    group_and_coordinator,
+    has_restarted,
+    saved_batches,
+    saved_start,
+)
 from playground.systems.broker.state.brokers import Brokers
 from playground.systems.broker.state.groups import FEW, GroupState
 from playground.systems.broker.state.settling import unrest
+from playground.systems.broker.state.shards import partitions_of
 
 LONGEST_LIST = 25
 """Characters. A sentence has no room for more names of partitions."""
@@ -38,7 +50,9 @@ class BrokerState(ServiceState):
 
     title, term_noun = "the broker", "epoch"
     has_leaders = has_shards = True
-    blocking = ("poll",)
+    shard_noun = "partition"
+    blocking, background = ("poll",), ("poll", "commit")
+    refusals = (ABORTED,)
     servers: Brokers
 
     def __init__(self, timeline: Past) -> None:
@@ -162,6 +176,43 @@ class BrokerState(ServiceState):
                 log = max(filter(None, logs), key=lambda each: each[-1].next_offset, default=())
                 found |= stored_in(next(iter(self.states.values())), log)
         return {name: group for name, group in found.items() if group.generation}
+
+    def committed_lags(self, name: str) -> dict[TopicPartition, int] | None:
+        """By partition: the readable records beyond a group's committed offset. None if there is no such group.
+
+        It covers the partitions that members own or that have a committed offset. Where a coordinator or a leader is
+        missing, the logs on the disks answer in its place.
+        """
+        found = group_and_coordinator(self.world, self.service, name)
+        if (group := found[0] if found else self.uncoordinated().get(name)) is None:
+            return None
+        assigned = (partition for member in group.members.values() for partition in member.assignment)
+        lags = {}
+        for key in dict.fromkeys((*assigned, *group.offsets)):
+            if key in self.image.partitions:
+                start, end = self._readable(self.image.partitions[key])
+                lags[key] = max(0, end - (group.offsets[key].offset if key in group.offsets else start))
+        return lags
+
+    def _readable(self, record: PartitionRecord) -> tuple[int, int]:
+        """The first offset, and the end of what the leader hands out, or else of what the `keeper_of` has."""
+        key = record.partition
+        if self.acts_as_leader(record):
+            replica = self.states[record.leader].replicas[key]
+            return replica.log.start_offset, replica.last_stable_offset
+        keeper = self.keeper_of(record)
+        batches, start = self.batches(key, keeper), self.start_of(key, keeper)
+        return start, batches[-1].next_offset if batches else start
+
+    def keeper_of(self, record: PartitionRecord) -> str:
+        """The broker whose log stands for the partition: its leader, or else the in-sync one with the longest log."""
+        if self.acts_as_leader(record):
+            return record.leader
+
+        def end(name: str) -> int:
+            return next((batch.next_offset for batch in self.batches(record.partition, name)[-1:]), 0)
+
+        return max(record.in_sync_replicas or record.eligible_leader_replicas or record.replicas, key=end)
 
     @cached_property
     def consumers(self) -> dict[str, tuple[str, str]]:
@@ -304,6 +355,61 @@ class BrokerState(ServiceState):
     def listed(self, records: Sequence[PartitionRecord]) -> str:
         """The `names` of these partitions."""
         return self.names(each.partition for each in records)
+
+    # ------------------------------------------------------------ shards, and why they are down
+
+    @classmethod
+    def shards_of(cls, timeline: Past, client: str, request_id: int, command: Record) -> tuple[str, ...]:
+        return partitions_of(timeline, client, request_id, command)
+
+    @property
+    def shards(self) -> Collection[str]:
+        return [write_partition(each.partition) for each in self.partitions]
+
+    def down_shards(self, is_read: bool) -> Mapping[str, str]:
+        if not any(map(self.servers.runs, self.states)):
+            return {WHOLE: "no broker can write to its disk" if self.servers.full(self.states) else "no broker runs"}
+        found: dict[TopicPartition, str] = {}
+        if not is_read and self.timeline.spec.client.acks == "all":
+            found |= {each.partition: self._why_too_few(each) for each in self.too_few()}
+            led = (each for each in self.blocked() if self.servers.runs(each.leader))
+            found |= {each.partition: self._why_blocked(each) for each in led if self.awaited(each)}
+        found |= {each.partition: self._why_without_leader(each) for each in self.leaderless()}
+        return {write_partition(partition): found[partition] for partition in sorted(found)}
+
+    @cached_property
+    def _can_fail_over(self) -> bool:
+        return bool(self.leader) or any(map(self.reaches_majority, self.states))
+
+    @property
+    def _why_no_fail_over(self) -> str:
+        if full := list(filter(self.servers.is_out_of_space, self.states)):
+            return f"{self.servers.absence(full)}, and no controller has a majority"
+        return "no controller has the majority to replace lost brokers"
+
+    def _why_too_few(self, record: PartitionRecord) -> str:
+        return f"fewer than {self.needed(record)} replicas are in sync ({Error.NOT_ENOUGH_REPLICAS.name})"
+
+    def _why_blocked(self, record: PartitionRecord) -> str:
+        if not self._can_fail_over:
+            return self._why_no_fail_over
+        awaited = self.awaited(record)
+        if not {*awaited} <= {*self.gone} and record.leader not in self.gone:
+            return f"{self.servers.gap(record.leader, *awaited)}, until the in-sync replicas shrink"
+        return self._until_fenced(awaited)
+
+    def _why_without_leader(self, record: PartitionRecord) -> str:
+        if not self._can_fail_over:
+            return self._why_no_fail_over
+        if not record.leader:
+            return "no in-sync replica is left to lead"
+        if record.leader in self.restarting:
+            return f"{record.leader} has restarted, until the controller names a new leader"
+        return self._until_fenced([record.leader])
+
+    def _until_fenced(self, names: Sequence[str]) -> str:
+        names = self.unfenced or names
+        return f"{self.servers.absence(names)}, until the controller fences {'them' if names[1:] else 'it'}"
 
     # ------------------------------------------------------------ health
 

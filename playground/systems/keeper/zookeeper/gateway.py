@@ -25,7 +25,7 @@ from playground.session.language import write_duration
 from playground.session.language.sockets import SocketOpened
 from playground.session.plugin.adapter import Adapter
 from playground.session.plugin.vocabulary import Vocabulary
-from playground.status.outages import PATIENCE
+from playground.status.patience import PATIENCE
 from playground.systems.keeper.checks.names import BARRIERS, FENCING, MOVES_ON
 from playground.systems.keeper.settings import REAL_TIMINGS
 from playground.systems.keeper.zookeeper import protocol, words

@@ -1,6 +1,6 @@
-"""The one definition of an outage, for the screen and for reports.
+"""Finds the full outages of a service: the times in which no request at all was served.
 
-An outage lasts from the first request that is not served until the next success. It counts if that takes at least
+One lasts from the first request that is not served until the next success. It counts if that takes at least
 `patience`, and if every client that uses the service is affected or the success itself had to wait that long. So a
 service has no outage while nobody asks, nor while one client is cut off and the others are served at once,
 nor if the very next request is served at once, unless a client has waited for the first until it failed.
@@ -10,29 +10,14 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from nodes.draws import typical
-from nodes.faults import Latency
-
-PATIENCE = 100_000
-"""A request that takes this long is slow (us), on a network whose links take a few milliseconds."""
-
-HOPS = 15
-"""On a slower network, it is one that takes as long as this many messages in a row."""
-
-SILENCE = 1_000_000
-"""A client that has had no open request for this long does not use the service (us)."""
+from playground.status.patience import PATIENCE, SILENCE
 
 
-def patience_on(latency: Latency) -> int:
-    """How long a request may take on links with this latency before it is slow (us)."""
-    return max(PATIENCE, HOPS * typical(latency))
+class FullOutages:
+    """Tell it of each request's beginning and end, in the order of time (us).
 
-
-class Outages:
-    """Finds the outages of one service. Tell it of each request's beginning and end, in the order of time (us).
-
-    If only some clients ask all the time, they are the `regulars`. It is then enough that all of these are affected: a
-    consumer that gets no records has nothing to commit, and its silence must not hide the outage.
+    If only some clients ask all the time, they are the `regulars`. It is then enough that all of these are affected:
+    the silence of a client that has carried a single command must not hide the outage.
     """
 
     def __init__(self, patience: int = PATIENCE, regulars: Collection[str] = ()) -> None:
@@ -44,8 +29,8 @@ class Outages:
         self._unserved: dict[str, int] = {}
         """By client: when it first asked since the last success."""
         self._is_certain = False
-        """Whether all clients have been affected at some moment since then."""
-        self._asked = 0
+        """Whether all clients have been affected at some moment since then, or the servers were seen to be down."""
+        self.asked = 0
         """How many requests have begun since then."""
         self._has_given_up = False
         """Whether a request has failed since then after a long wait."""
@@ -66,9 +51,22 @@ class Outages:
         if not is_served:
             self._has_given_up |= has_waited
             return range(0)
-        if self._asked == 2 and not has_waited and not self._has_given_up:  # The very next request was served at once.
+        if self.asked == 2 and not (has_waited or self._has_given_up):  # The very next request was served at once.
             self._unserved = {}
         return self._close(at, has_waited)
+
+    def confirm(self) -> None:
+        """The servers cannot serve anybody, so it does not matter which clients have asked."""
+        self._is_certain = True
+
+    @property
+    def unserved(self) -> list[str]:
+        """The clients that have asked since the last success."""
+        return sorted(self._unserved)
+
+    def users(self, now: int) -> list[str]:
+        """The clients that use the service now."""
+        return [client for client in self._clients() if client in self._unserved or not self._is_gone(client, now)]
 
     def unserved_for(self, now: int) -> int:
         """How long clients have asked without any success, whether or not that counts as an outage yet."""
@@ -89,10 +87,10 @@ class Outages:
 
     def _ask(self, client: str, at: int) -> None:
         if not self._unserved:
-            self._since, self._asked, self._is_certain, self._has_given_up = at, 0, False, False
+            self._since, self.asked, self._is_certain, self._has_given_up = at, 0, False, False
         elif at - self._since >= self.patience:
             self._is_certain = self._affects_all(at)
-        self._asked += 1
+        self.asked += 1
         self._unserved.setdefault(client, at)
         self._used[client] = at
 
@@ -105,12 +103,17 @@ class Outages:
 
     def _affects_all(self, now: int) -> bool:
         """Whether every client that uses the service has gone unserved for a while."""
-        clients = [client for client in self._used if client in self._regulars] or self._used
-        return self._is_certain or all(self._is_unserved_or_gone(client, now) for client in clients)
+        return self._is_certain or all(self._is_unserved_or_gone(client, now) for client in self._clients())
+
+    def _clients(self) -> Collection[str]:
+        return [client for client in self._used if client in self._regulars] or self._used
 
     def _is_unserved_or_gone(self, client: str, now: int) -> bool:
         if client in self._unserved:  # A request that has only just begun proves nothing.
             return now - self._unserved[client] >= self.patience // 2
+        return self._is_gone(client, now)
+
+    def _is_gone(self, client: str, now: int) -> bool:
         return now - self._used[client] > SILENCE
 
     def _close(self, at: int, has_waited: bool) -> range:

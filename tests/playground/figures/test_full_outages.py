@@ -1,31 +1,29 @@
-"""What counts as an outage, and how requests are counted in slices of time."""
+"""What counts as a full outage and as a latency, and how requests are counted in slices of time."""
 
 from __future__ import annotations
 
 import pytest
+from helpers.measured import MS, feed, healthy_meter
 
-from algorithms.kv import Get
-from algorithms.machine import Answer, Failed, Invoke, Ok, TimerFired
+from algorithms.machine import Failed, Ok
 from nodes.faults import Constant
-from nodes.observation import Turn
-from playground.checks.histories.history import KvReading
-from playground.status.outages import PATIENCE, patience_on
-from playground.status.requests import MAX_BUCKETS, Requests
-from playground.status.state import ServiceState
+from playground.figures.recent import MAX_BUCKETS, RecentRequests
+from playground.status.patience import patience_on
 from playground.status.values import RequestCounts
 
-MS = 1_000
 OK, FAILED = Ok(None), Failed("no leader")
 
 
+def figures_of(requests, now=1_000):
+    feed(meter := healthy_meter(), requests)
+    return meter.figures(now * MS)
+
+
 def observed(requests):
-    """Each request is (client, began, ended, result), in ms; `ended` is None for one that stays open."""
-    found = Requests(KvReading(), ServiceState, PATIENCE)
-    turns = [(began, client, Invoke(began, Get("x"))) for client, began, _, _ in requests]
-    turns += [(ended, client, Answer(began, result)) for client, began, ended, result in requests if ended is not None]
-    for at, client, effect in sorted(turns, key=lambda each: each[0]):
-        found.observe(Turn(at * MS, client, "s", TimerFired("work"), (effect,)))
-    return found
+    recent = RecentRequests(meter := healthy_meter())
+    for request in feed(meter, requests):
+        recent.add(request)
+    return recent
 
 
 @pytest.mark.parametrize(
@@ -53,7 +51,33 @@ def observed(requests):
     ],
 )
 def test_an_outage_lasts_from_the_first_request_in_vain_to_the_next_success(requests, outage):
-    assert observed(requests).outages.longest(1_000 * MS) == outage * MS
+    figures = figures_of(requests)
+    assert figures.longest_outage == figures.longest_full_outage == outage * MS
+
+
+def test_an_outage_ends_with_its_last_failure_if_nobody_asks_for_an_hour():
+    assert figures_of([("c1", 0, 500, FAILED), ("c1", 3_600_000, 3_600_010, OK)], 3_600_010).longest_outage == 500 * MS
+
+
+@pytest.mark.parametrize(
+    ("last", "p99", "is_lower_bound"),
+    [
+        pytest.param(("c1", 100, 400, OK), 300, False, id="it is answered late"),
+        pytest.param(("c1", 100, 400, FAILED), 300, True, id="it fails after a wait"),
+        pytest.param(("c1", 100, None, OK), 900, True, id="it still waits"),
+        pytest.param(("c1", 100, 101, FAILED), 10, False, id="it is refused at once"),
+        pytest.param(("c1", 999, None, OK), 10, False, id="it has only just begun"),
+    ],
+)
+def test_a_request_enters_the_latency_with_the_time_that_it_has_waited(last, p99, is_lower_bound):
+    figures = figures_of([("c1", 0, 10, OK), ("c1", 20, 30, OK), last])
+    assert (figures.latency_p99, "latency_p99" in figures.at_least) == (p99 * MS, is_lower_bound)
+    assert (figures.latency_p50, "latency_p50" in figures.at_least) == (10 * MS, False)
+
+
+def test_failed_requests_are_told_from_waiting_ones():
+    figures = figures_of([("c1", 0, 10, OK), ("c1", 20, 30, FAILED), ("c1", 40, None, OK), ("c1", 50, None, OK)])
+    assert (figures.requests, figures.served, figures.failed, figures.waiting) == (4, 1, 1, 2)
 
 
 def test_a_slow_network_gets_more_patience():

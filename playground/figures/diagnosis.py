@@ -1,0 +1,138 @@
+"""Reads from the state of the servers why requests are not served."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Iterable
+from functools import cached_property
+from typing import NamedTuple
+
+from playground.status.servers import hindrance
+from playground.status.state import WHOLE, ServiceState
+from playground.status.words import they
+
+NEARLY_ALL = 0.75
+"""A shard belongs to an outage if it was down for this share of its time."""
+
+
+class Symptom(NamedTuple):
+    """What one look at the servers has shown about some unserved requests."""
+
+    cause: str
+    is_down: bool = False
+    """Whether the servers could not have served them, whoever had asked."""
+    is_cut_off: bool = False
+    """Whether their clients did not reach the servers."""
+    is_hindered: bool = False
+    """Whether a fault made answers late, as a slow link does."""
+    shards: tuple[str, ...] = ()
+    """All shards that were down, unless the whole service was."""
+
+
+class Diagnosis:
+    """One look at a service. It is valid until the world goes on."""
+
+    def __init__(self, state: ServiceState) -> None:
+        self._state = state
+        self._down = {is_read: state.down_shards(is_read) for is_read in (False, True)}
+        self.down = (*dict.fromkeys((*self._down[False], *self._down[True])),)
+        """The shards whose reads or writes are down."""
+        self._shards = {is_read: () if WHOLE in down else tuple(down) for is_read, down in self._down.items()}
+        self._gaps: dict[str, str] = {}
+        self.shard_count = len(state.shards)
+
+    def of_shard(self, shard: str, is_read: bool, clients: Collection[str]) -> Symptom:
+        """Why the reads or the writes of these clients to one shard are not served."""
+        down = self._down[is_read]
+        if cause := down.get(WHOLE) or down.get(shard):
+            return Symptom(cause, is_down=True, shards=self._shards[is_read])
+        return self._of_clients(clients)
+
+    def of_service(self, clients: Collection[str]) -> Symptom:
+        """Why these clients get no answer at all."""
+        down = self._down[False] or self._down[True]
+        if WHOLE in down:
+            return Symptom(down[WHOLE], is_down=WHOLE in self._down[True])
+        symptom = self._of_clients(clients)
+        if down and not symptom.is_cut_off:  # Clients that wait for each answer get stuck on one shard.
+            return Symptom(commonest(down.values()), shards=tuple(down))
+        return symptom
+
+    def _of_clients(self, clients: Collection[str]) -> Symptom:
+        gaps = [self._gap(client) for client in clients]
+        return Symptom(gaps[0], is_cut_off=True) if gaps and all(gaps) else self._circumstance
+
+    def _gap(self, client: str) -> str:
+        """Which of the servers that run are out of the client's reach; empty if none is."""
+        if client not in self._gaps:
+            state, servers = self._state, self._state.servers
+            running = list(filter(servers.runs, servers.names))
+            beyond = [name for name in running if not servers.talk(client, name)] if servers.runs(client) else []
+            if not beyond:
+                self._gaps[client] = ""
+            elif beyond == running:
+                self._gaps[client] = f"{client} is cut off from every server"
+            elif state.leader in beyond and not state.shards:
+                self._gaps[client] = f"{servers.gap(client, state.leader)}, the leader"
+            else:
+                self._gaps[client] = servers.gap(client, *beyond)
+        return self._gaps[client]
+
+    @cached_property
+    def _circumstance(self) -> Symptom:
+        """The fault that is in force, where the state does not say that the service must be down."""
+        servers = self._state.servers
+        if full := servers.full_disks(servers.names):
+            return Symptom(full)
+        if weak := servers.weak_links():
+            return Symptom(f"there are {weak}", is_hindered=True)
+        nodes = [servers.world.node(name) for name in filter(servers.runs, servers.names)]
+        if slow := [node.name for node in nodes if node.service_time > node.usual_service_time]:
+            return Symptom(they(slow, "is slow", "are slow"), is_hindered=True)
+        if slow := [node.name for node in nodes if hindrance(node)]:
+            return Symptom(they(slow, "has a slow disk", "have slow disks"), is_hindered=True)
+        missing = servers.missing(servers.names)
+        return Symptom(servers.absence(missing) if missing else servers.broken_link(servers.names))
+
+
+class Symptoms:
+    """What the looks during one stretch of unserved requests have shown."""
+
+    def __init__(self) -> None:
+        self._counts: Counter[Symptom] = Counter()
+        self._balance = 0
+
+    def add(self, symptom: Symptom) -> None:
+        self._counts[symptom] += 1
+        self._balance += symptom.is_down - symptom.is_cut_off
+
+    @property
+    def is_down(self) -> bool:
+        """Whether the servers are to blame. A brief fault of theirs does not explain a client's long isolation."""
+        return self._balance > 0
+
+    @property
+    def main(self) -> Symptom:
+        """The symptom that was seen most often, with the shards that were down nearly all the time.
+
+        If the servers are to blame, it is one of theirs.
+        """
+        fitting = {symptom: count for symptom, count in self._counts.items() if symptom.is_down or not self.is_down}
+        causes: Counter[str] = Counter()
+        for symptom, count in fitting.items():
+            causes[symptom.cause] += count
+        main = max(fitting, key=lambda one: (bool(one.cause), causes[one.cause], fitting[one]), default=Symptom(""))
+        if not main.is_down:
+            return main
+        least = NEARLY_ALL * sum(fitting.values()) - sum(count for one, count in fitting.items() if not one.shards)
+        if least <= 0:
+            return main._replace(shards=())
+        shards: Counter[str] = Counter()
+        for symptom, count in fitting.items():
+            shards.update(dict.fromkeys(symptom.shards, count))
+        return main._replace(shards=tuple(shard for shard, count in shards.items() if count >= least) or main.shards)
+
+
+def commonest(texts: Iterable[str]) -> str:
+    """The text that occurs most often, and the first of several; empty if there is none."""
+    return next((text for text, _ in Counter(texts).most_common(1)), "")

@@ -1,0 +1,270 @@
+"""Measures one service by what its clients get."""
+
+from __future__ import annotations
+
+from collections import Counter, deque
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from algorithms.machine import Answer, Asked, Failed, Invoke, Record, Unknown
+from algorithms.units import SECOND
+from nodes.faults import Kill, Pause, PowerLoss, Restart, StopService
+from nodes.observation import Crashed, Injected, Observation, Turn
+from playground.checks.stale_reads import READS, WRITES, StaleReads
+from playground.figures.diagnosis import Diagnosis
+from playground.figures.latencies import Latencies, Percentile
+from playground.figures.outages import Outages
+from playground.figures.record import GroupFigures, ServiceFigures
+from playground.figures.requests import End, Kind, OpenRequest, Request
+from playground.session.plugin.registry import system_of
+from playground.session.workload import WorkloadSpec
+from playground.status.backlog import LONG_UNREAD, Unread
+from playground.status.timeline import Timeline
+
+LOOK = 50_000
+"""The least time between two looks at the servers while requests are unserved (us)."""
+READING = frozenset((*READS, "read", "exists", "stat", "ls", "poll"))
+"""The operations of histories that change nothing."""
+MOST_ERRORS = 100
+"""How many different reasons of failures are counted. Some name a key, so there may be any number."""
+ENDS = {"ok": End.OK, "refused": End.REFUSED, "fail": End.FAILED, "info": End.UNKNOWN}
+
+
+class ServiceMeter:
+    """Counts the requests of one service. Give `observe` its clients' turns, and what happens to nodes.
+
+    What it records depends on the observations alone, and reading it changes nothing. So the screen and a report have
+    the same figures for the same run. It keeps no list of requests, so it can run for any time.
+    """
+
+    def __init__(self, timeline: Timeline, workload: WorkloadSpec | None) -> None:
+        system = system_of(timeline.spec.kind)
+        self._timeline, self._kind, self._reading = timeline, timeline.kind, system.requests.reading
+        self.patience, self.shard_noun = timeline.patience, self._kind.shard_noun
+        self.open: dict[tuple[str, int], OpenRequest] = {}
+        """The plain requests that are under way, by client and number, oldest first."""
+        self.lengthy: dict[tuple[str, int], OpenRequest] = {}
+        """The others that are under way."""
+        self.outages = Outages(self.patience, bool(self.shard_noun), workload.clients if workload else ())
+        self.client_outages: dict[str, Outages] = {}
+        self.backlog = system.inspection.backlog(timeline)
+        self.ends: Counter[End] = Counter()
+        """Of the requests that count. `WAITING` ones were overdue when their clients stopped."""
+        self.uncounted = 0
+        """How many commands the figures leave out: no history records them, or their client stopped too soon."""
+        self._slow = self._longest_plain_wait = self._longest_wait = 0
+        self.stale_reads = 0
+        self.has_written = self.has_read = False
+        self._stale = StaleReads()
+        self._paused: dict[tuple[str, int], Record] = {}
+        """The commands of paused clients. They count no longer, but their outcomes decide which reads are stale."""
+        self._latencies = Latencies()
+        self._errors: Counter[str] = Counter()
+        self._served_at: deque[int] = deque()
+        """The ends of the served requests, for the last second."""
+        self._next_look = 0
+
+    # ------------------------------------------------------------ observing
+
+    def observe(self, seen: Observation) -> Sequence[Request]:
+        """Returns the requests that have ended with this observation."""
+        if type(seen) is not Turn:
+            return self._disturb(seen)
+        if seen.at >= self._next_look:
+            self._look(seen.at)
+        if self.backlog is not None:
+            self.backlog.observe(seen)
+        if type(seen.event) is Asked:
+            self._begin(seen, seen.event.request_id, seen.event.command, is_asked=True)
+        ended = []
+        for effect in seen.effects:
+            if type(effect) is Invoke:
+                self._begin(seen, effect.request_id, effect.command, is_asked=False)
+            elif type(effect) is Answer and (request := self._take_answer(seen, effect)):
+                ended.append(request)
+        return ended
+
+    def _look(self, now: int) -> None:
+        troubled = [outages for outages in (self.outages, *self.client_outages.values()) if outages.wants_look(now)]
+        if troubled:
+            diagnosis, self._next_look = Diagnosis(self._timeline.state()), now + LOOK
+            for outages in troubled:
+                outages.look(diagnosis, now)
+        else:
+            self._next_look = now + LOOK // 5
+
+    def _begin(self, turn: Turn, number: int, command: Record, is_asked: bool) -> None:
+        client, call = turn.node, self._reading.call(command)
+        if (client, number) in self.open or (client, number) in self.lengthy:
+            return
+        if call is None:
+            if is_asked:
+                self.uncounted += 1
+                self.lengthy[client, number] = OpenRequest(client, number, turn.at, command, Kind.UNCOUNTED)
+            return
+        operation = call[0]
+        if operation in self._kind.background and not is_asked:
+            return
+        self.has_written |= operation in WRITES
+        self._stale.begin((client, number), *call)
+        if operation in self._kind.blocking:
+            self.lengthy[client, number] = OpenRequest(client, number, turn.at, command, Kind.BLOCKING)
+            return
+        shards = self._kind.shards_of(self._timeline, client, number, command)
+        request = OpenRequest(client, number, turn.at, command, Kind.PLAIN, shards, operation in READING)
+        self.open[client, number] = request
+        if client not in self.client_outages:
+            self.client_outages[client] = Outages(self.patience, bool(self.shard_noun))
+        self.outages.begin(request)
+        self.client_outages[client].begin(request)
+
+    def _take_answer(self, turn: Turn, answer: Answer) -> Request | None:
+        key, result = (turn.node, answer.request_id), answer.result
+        if key in self._paused:
+            self.stale_reads += self._stale.end(key, *self._reading.outcome(self._paused.pop(key), result))
+        if (request := self.open.pop(key, None) or self.lengthy.pop(key, None)) is None:
+            return None
+        error = result.reason if type(result) is Failed or type(result) is Unknown else ""
+        if request.kind is Kind.UNCOUNTED:
+            outcome = {Failed: "fail", Unknown: "info"}.get(type(result), "ok")
+        else:
+            outcome, value = self._reading.outcome(request.command, result)
+            self.stale_reads += self._stale.end(key, outcome, value)
+            self.has_read |= request.is_read and outcome == "ok"
+        if outcome == "fail" and self._kind.is_served(outcome, error):
+            return self._end(request, turn.at, End.REFUSED)
+        return self._end(request, turn.at, ENDS[outcome], error)
+
+    def _disturb(self, seen: Observation) -> Sequence[Request]:
+        match seen:
+            case Injected(at, Pause(node)):
+                return self._abandon(node, at, may_go_on=True)
+            case Injected(at, Kill(node) | PowerLoss(node) | Restart(node)) | Crashed(at, node):
+                return self._abandon(node, at, may_go_on=False)
+            case Injected(at, StopService(node, service)) if service == self._timeline.servers.service:
+                return self._abandon(node, at, may_go_on=False)
+        return ()
+
+    def _abandon(self, client: str, at: int, may_go_on: bool) -> list[Request]:
+        """End the requests of a client that has stopped waiting. The service is not to blame for the time after it."""
+        ended = []
+        for requests in (self.open, self.lengthy):
+            for key in [key for key in requests if key[0] == client]:
+                request = requests.pop(key)
+                if request.kind is not Kind.UNCOUNTED:
+                    self._paused[key] = request.command
+                    ended.append(self._end(request, at, End.WAITING))
+        for key in [key for key in self._paused if key[0] == client and not may_go_on]:
+            del self._paused[key]
+            self._stale.end(key, "info")
+        counted = list(filter(self.counts, ended))
+        self.uncounted += len(ended) - len(counted)
+        return counted
+
+    def _end(self, opened: OpenRequest, at: int, end: End, error: str = "") -> Request:
+        outage = 0
+        if opened.kind is Kind.PLAIN:
+            outage = self.outages.end(opened, at, end)
+            self.client_outages[opened.client].end(opened, at, end)
+            self._longest_plain_wait = max(self._longest_plain_wait, at - opened.began)
+        request = Request(opened.client, opened.began, at, end, opened.kind, error, outage)
+        if self.counts(request):
+            self._count(request)
+        return request
+
+    def counts(self, request: Request) -> bool:
+        """Whether it is one of the figures' requests. An open one is too young to tell until it is slow."""
+        if request.end is End.WAITING:
+            return request.kind is Kind.PLAIN and request.took >= self.patience
+        return request.kind is not Kind.UNCOUNTED
+
+    def _count(self, request: Request) -> None:
+        self.ends[request.end] += 1
+        self._longest_wait = max(self._longest_wait, request.took)
+        if request.has_latency(self.patience):
+            self._latencies.add(request.took, request.is_served)
+        if request.is_served:
+            self._slow += request.is_troubled(self.patience)
+            self._served_at.append(request.ended)
+            while self._served_at[0] <= request.ended - SECOND:
+                self._served_at.popleft()
+        elif request.error in self._errors or (request.error and len(self._errors) < MOST_ERRORS):
+            self._errors[request.error] += 1
+
+    # ------------------------------------------------------------ reading
+
+    def overdue(self, now: int) -> list[Request]:
+        """The open requests that count as waiting."""
+        waiting = (Request(request.client, request.began, now, End.WAITING) for request in self.open.values())
+        return list(filter(self.counts, waiting))
+
+    def longest_plain_wait(self, now: int) -> int:
+        """The longest time that a plain request took, or has taken so far."""
+        return max([self._longest_plain_wait, *(now - request.began for request in self.open.values())])
+
+    def rate(self, now: int) -> int:
+        """How many requests were served in the last second."""
+        return sum(at > now - SECOND for at in self._served_at)
+
+    def percentiles(self, now: int, *percents: float) -> list[Percentile] | None:
+        """Of the latency so far; None if no request has one."""
+        return self._latencies.percentiles(percents, (request.took for request in self.overdue(now)))
+
+    def figures(self, now: int) -> ServiceFigures:
+        """What the clients have got until now. Lost writes, stale reads and recovery are for the run to add."""
+        ends, outages = self.ends, self.outages
+        served, failed = ends[End.OK] + ends[End.REFUSED], ends[End.FAILED] + ends[End.UNKNOWN]
+        waiting = ends[End.WAITING] + len(self.overdue(now))
+        requests = served + failed + waiting
+        p50, p99 = self.percentiles(now, 50, 99) or (None, None)
+        outage, full = outages.longest(now), outages.full.longest(now)
+        under_way = (*self.open.values(), *self.lengthy.values())
+        waits = [now - request.began for request in under_way if request.kind is not Kind.UNCOUNTED]
+        apart = {client: own.not_shared_with(outages, now) for client, own in sorted(self.client_outages.items())}
+        of_clients = {client: self.client_outages[client].longest(now) for client in apart}
+        waits += [own.length for own in of_clients.values() if own and own.is_open]
+        longest_ended = max([self._longest_wait, *(own.length for own in of_clients.values() if own)])
+        unread = self.backlog.waits(now) if self.backlog else []
+        groups = self._groups(unread)
+        figures = ServiceFigures(
+            requests=requests,
+            served=served,
+            availability=100 * served / requests if requests else None,
+            longest_outage=(outage.length if outage else 0) if requests else None,
+            latency_p50=p50.value if p50 else None,
+            latency_p99=p99.value if p99 else None,
+            failed=failed,
+            unknown=ends[End.UNKNOWN],
+            waiting=waiting,
+            slow=self._slow,
+            hindrance=outages.hindrances.main.cause,
+            error=max(self._errors, key=self._errors.__getitem__, default=""),
+            longest_wait=max([longest_ended, *waits]) if requests or waits else None,
+            longest_full_outage=full if requests else None,
+            outage=outage,
+            wider_outage=outages.widest(now),
+            shard_noun=self.shard_noun,
+            client_outages=of_clients,
+            cut_off={client: own for client, own in apart.items() if own},
+            unread_for=max((group.unread_for for group in groups.values()), default=None),
+            peak_lag=max((group.peak_lag for group in groups.values()), default=None),
+            groups=groups,
+        )
+        is_lower_bound = {
+            "longest_outage": outage and outage.is_open,
+            "longest_full_outage": full and full == len(outages.full.unfinished(now)),
+            "latency_p50": p50 and p50.is_lower_bound,
+            "latency_p99": p99 and p99.is_lower_bound,
+            "longest_wait": waits and max(waits) >= longest_ended,
+            "unread_for": any(
+                wait.is_open and (wait == figures.unread or wait.length >= LONG_UNREAD) for wait in unread
+            ),
+        }
+        return replace(figures, at_least=tuple(name for name, is_so in is_lower_bound.items() if is_so))
+
+    def _groups(self, unread: Sequence[Unread]) -> dict[str, GroupFigures]:
+        if self.backlog is None:
+            return {}
+        longest = {wait.group: wait for wait in sorted(unread, key=lambda wait: wait.length)}
+        return {group: GroupFigures(lag, longest.get(group)) for group, lag in self.backlog.peak_lags.items()}

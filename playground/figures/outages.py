@@ -1,0 +1,282 @@
+"""Finds the outages of a service, shard by shard, so that healthy shards cannot hide a dead one.
+
+The reads and the writes of each shard are followed apart. Their *stretch* lasts from the first request after a success
+until the next success. It covers only time that was observed: while no request is open, it ends with the last failure.
+
+A shard gets few requests, so a stretch alone proves little. One request may be slow by chance, and one client may be
+cut off. A stretch is therefore an outage only if it lasts as long as a slow request, and has a second witness:
+
+- the state of the servers has shown that the shard could not serve, or
+- several requests have failed or waited very long, and these came from all clients.
+
+`full_outages` adds the times in which nothing at all was served. Behind slow or lossy links, such a time must be very
+long to count: a service whose answers come late is slow, and not down.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from playground.figures.diagnosis import NEARLY_ALL, Diagnosis, Symptom, Symptoms
+from playground.figures.full_outages import FullOutages
+from playground.figures.record import Outage
+from playground.figures.requests import End, OpenRequest
+from playground.status.patience import LONG, SILENCE, VERY_LONG
+from playground.status.state import WHOLE
+
+SEVERAL = 3
+"""So many bad requests in a row are no accident of a lossy link."""
+MOST_OUTAGES = 2_000
+"""Beyond that, the shorter half is forgotten."""
+
+Part = tuple[str, bool]
+"""A shard, and whether its reads or its writes are meant."""
+
+
+class Found(NamedTuple):
+    """An outage, the shard whose requests have shown it, and what the servers' state showed."""
+
+    outage: Outage
+    shard: str
+    symptom: Symptom
+
+
+class Stretch:
+    """The requests to one part since its last success."""
+
+    def __init__(self, since: int) -> None:
+        self.since = self.last_end = since
+        self.open: dict[tuple[str, int], int] = {}
+        """By client and request: when it began."""
+        self.bad: dict[str, int] = {}
+        """By client: how many of its requests have failed, or were given up after a very long wait."""
+        self.symptoms = Symptoms()
+        self.is_down_now = False
+        self.others_served: list[int] = []
+        """The first and the last instant at which a newer request of the other kind was served."""
+
+    def until(self, now: int) -> int:
+        return now if self.open else self.last_end
+
+    @property
+    def clients(self) -> list[str]:
+        return sorted({*self.bad, *(client for client, _ in self.open)})
+
+
+class Outages:
+    """The outages that some clients see. Tell it of each request's beginning and end, in the order of time (us).
+
+    `regulars` are the clients that ask all the time, as in `FullOutages`.
+    """
+
+    def __init__(self, patience: int, is_sharded: bool, regulars: Collection[str] = ()) -> None:
+        self._patience, self._is_sharded = patience, is_sharded
+        self.full = FullOutages(patience, regulars)
+        self._full_symptoms = Symptoms()
+        self._stretches: dict[Part, Stretch] = {}
+        """Oldest first."""
+        self._ended: list[Found] = []
+        self.hindrances = Symptoms()
+        """The faults that were in force while requests were slow."""
+        self._looked_at = self._shard_count = 0
+        self._down: tuple[str, ...] = ()
+        self._spread_at = 0
+        """The shards that were down at the last look, and when an outage has last spread to further ones."""
+
+    # ------------------------------------------------------------ observing
+
+    def begin(self, request: OpenRequest) -> None:
+        at, asked = request.began, self.full.asked
+        self._keep(self._full_outage(self.full.begin(request.client, at), asked))
+        if self.full.asked == 1:
+            self._full_symptoms = Symptoms()
+        for part in _parts_of(request):
+            if part in self._stretches and self._is_forgotten(self._stretches[part], at):
+                self._close(part, at)
+            stretch = self._stretches.get(part) or self._stretches.setdefault(part, Stretch(at))
+            stretch.open[request.client, request.number] = at
+
+    def end(self, request: OpenRequest, at: int, end: End) -> int:
+        """Returns the length of the full outage that ends with this request, which is usually 0."""
+        is_served, asked = end is End.OK or end is End.REFUSED, self.full.asked
+        full = self.full.end(request.client, request.began, at, is_served)
+        self._keep(self._full_outage(full, asked))
+        for part in _parts_of(request):
+            if is_served:
+                self._serve(part, request, at)
+            elif (stretch := self._stretches.get(part)) and (request.client, request.number) in stretch.open:
+                del stretch.open[request.client, request.number]
+                stretch.last_end = at
+                if end is not End.WAITING or at - request.began >= VERY_LONG * self._patience:
+                    stretch.bad[request.client] = stretch.bad.get(request.client, 0) + 1
+        return len(full)
+
+    def _serve(self, part: Part, request: OpenRequest, at: int) -> None:
+        shard, is_read = part
+        if (other := self._stretches.get((shard, not is_read))) and request.began > other.since:
+            other.others_served[1:] = [at] if other.others_served else [at, at]
+        if (stretch := self._stretches.get(part)) is None:
+            return
+        if at - request.began < self._patience:  # A prompt answer does not say when the shard came back.
+            stretch.open.pop((request.client, request.number), None)
+        self._close(part, at)
+
+    def wants_look(self, now: int) -> bool:
+        """Whether requests have been unserved for long enough to look for the reason, before it is gone."""
+        oldest = next(iter(self._stretches.values()), None)
+        return oldest is not None and now - oldest.since >= self._patience // 4
+
+    def look(self, diagnosis: Diagnosis, now: int) -> None:
+        """Note what the state of the servers shows."""
+        if self._down and now - self._looked_at <= SILENCE and not {*diagnosis.down} <= {*self._down}:
+            self._spread_at = now
+        self._looked_at, self._shard_count, self._down = now, diagnosis.shard_count, diagnosis.down
+        if self.full.unserved_for(now):
+            symptom = diagnosis.of_service(self.full.unserved)
+            self._full_symptoms.add(symptom)
+            if symptom.is_down:
+                self.full.confirm()
+        for part, stretch in list(self._stretches.items()):
+            symptom = diagnosis.of_shard(*part, stretch.clients)
+            has_recovered, stretch.is_down_now = stretch.is_down_now and not symptom.is_down, symptom.is_down
+            if (has_recovered and not stretch.open) or self._is_forgotten(stretch, now):
+                self._close(part, now)
+            else:
+                stretch.symptoms.add(symptom)
+                if symptom.is_hindered and stretch.open and now - stretch.since >= self._patience:
+                    self.hindrances.add(symptom)
+
+    def _is_forgotten(self, stretch: Stretch, now: int) -> bool:
+        """Whether nobody has asked for a while. Two failures are one outage if the shard was down between them."""
+        is_still_down = stretch.is_down_now and now - self._looked_at <= SILENCE
+        return not stretch.open and not is_still_down and now - stretch.last_end > SILENCE
+
+    def _close(self, part: Part, now: int) -> None:
+        self._keep(self._outage_of(part, self._stretches.pop(part), now))
+
+    def _keep(self, found: Found | None) -> None:
+        if found is not None:
+            self._ended.append(found)
+        if len(self._ended) > MOST_OUTAGES:
+            self._ended.sort(key=lambda one: -one.outage.length)
+            del self._ended[MOST_OUTAGES // 2 :]
+
+    # ------------------------------------------------------------ what counts as an outage
+
+    def _outage_of(self, part: Part, stretch: Stretch, now: int) -> Found | None:
+        (shard, is_read), since, until = part, stretch.since, stretch.until(now)
+        if until - since < self._patience or not (stretch.symptoms.is_down or self._fails_all_clients(stretch, until)):
+            return None
+        others, symptom = stretch.others_served, stretch.symptoms.main
+        is_alone = bool(others) and others[0] < (since + until) // 2 < others[1]
+        if not (self._is_sharded or is_alone):  # Neither kind was served, so it is among the full outages.
+            return None
+        only = ("reads" if is_read else "writes") if is_alone else ""
+        shards = self._extent(symptom.shards if symptom.is_down else (shard,) * (shard != WHOLE))
+        return Found(Outage(since, until, False, shards, self._shard_count, only, symptom.cause), shard, symptom)
+
+    def _fails_all_clients(self, stretch: Stretch, until: int) -> bool:
+        overdue = [client for (client, _), began in stretch.open.items() if until - began >= VERY_LONG * self._patience]
+        is_several = sum(stretch.bad.values()) + len(overdue) >= SEVERAL
+        return is_several and {*self.full.users(until)} <= {*stretch.bad, *overdue}
+
+    def _full_outage(self, time: range, asked: int) -> Found | None:
+        """The outage for a time without any success, in which so many requests were `asked`."""
+        if not time or len(time) < self._shortest_full(asked) * self._patience:
+            return None
+        symptom = self._full_symptoms.main
+        shards = self._extent(symptom.shards)
+        return Found(Outage(time.start, time.stop, False, shards, self._shard_count, "", symptom.cause), WHOLE, symptom)
+
+    def _shortest_full(self, asked: int) -> int:
+        """In units of the patience. Among the requests to many shards, two slow ones in a row are common."""
+        symptom = self._full_symptoms.main
+        if symptom.is_down or not (symptom.is_hindered or self._is_sharded):
+            return 1
+        return VERY_LONG if symptom.is_hindered or asked < 2 else LONG
+
+    def _extent(self, shards: Collection[str]) -> tuple[str, ...]:
+        """An outage names no shards if all are down."""
+        return tuple(shards) if len(shards) < self._shard_count else ()
+
+    # ------------------------------------------------------------ reading
+
+    def all(self, now: int) -> list[Outage]:
+        """All outages so far. Those of different shards overlap."""
+        return [found.outage for found in self._found(now)]
+
+    def longest(self, now: int) -> Outage | None:
+        """The longest outage so far, with all shards that were down with it."""
+        return _longest_of(self._found(now))
+
+    def present(self, now: int) -> Outage | None:
+        """What is down now, and since when all of that has been. None if nothing is, or if nobody asks any more."""
+        outage = _longest_of([found for found in self._unfinished(now) if now - found.outage.until <= SILENCE])
+        if outage is None or not self._down or not self._is_sharded:
+            return outage
+        shards = () if WHOLE in self._down else self._extent(self._down)
+        return replace(outage, since=min(outage.until, max(outage.since, self._spread_at)), shards=shards)
+
+    def widest(self, now: int) -> Outage | None:
+        """The very long outage that took down most shards, if they are more than those of the longest.
+
+        One that begins with the longest is left out. It is the fail-over of the shards that could be saved.
+        """
+        found, long = self._found(now), VERY_LONG * self._patience
+        if (longest := _longest_of(found)) is None or not longest.shards:
+            return None
+        apart = (one for one in found if one.outage.length >= long and abs(one.outage.since - longest.since) >= long)
+        wider = [one for one in apart if _width(one.outage) > len(longest.shards)]
+        most = max((_width(one.outage) for one in wider), default=0)
+        return _longest_of([one for one in wider if _width(one.outage) == most])
+
+    def not_shared_with(self, service: Outages, now: int) -> Outage | None:
+        """The longest of these outages of one client, among those that the service's own do not explain."""
+        explained = sorted(service.all(now), key=lambda outage: outage.since)
+        return _longest_of([found for found in self._found(now) if self._is_apart(found, explained)])
+
+    def _found(self, now: int) -> list[Found]:
+        return [*self._ended, *self._unfinished(now)]
+
+    def _unfinished(self, now: int) -> Iterator[Found]:
+        of_parts = (self._outage_of(part, stretch, now) for part, stretch in self._stretches.items())
+        for found in (self._full_outage(self.full.unfinished(now), self.full.asked), *of_parts):
+            if found is not None:
+                yield found._replace(outage=replace(found.outage, is_open=True))
+
+    def _is_apart(self, found: Found, explained: Sequence[Outage]) -> bool:
+        """After an outage, each client needs its own time to find the way again. That is no outage of its own."""
+        outage, shard, symptom = found
+        if outage.length < LONG * self._patience or (symptom.is_hindered and outage.is_partial):
+            return False
+        # For a while, all requests of a client may happen to need the shards that are down.
+        is_coincidence = shard == WHOLE and not (symptom.is_cut_off and outage.length >= VERY_LONG * self._patience)
+        covered, reached = 0, outage.since
+        for other in explained:
+            if not other.shards or is_coincidence or shard in other.shards:
+                covered += other.overlap(reached, outage.until)
+                reached = max(reached, other.until)
+        alone = outage.length - covered
+        return alone >= VERY_LONG * self._patience or (alone >= LONG * self._patience and alone > covered)
+
+
+def _width(outage: Outage) -> int:
+    return len(outage.shards) or outage.shard_count
+
+
+def _longest_of(found: Sequence[Found]) -> Outage | None:
+    """The longest of these. Its extent includes the shards of those that share nearly all of its time."""
+    worst = max((one.outage for one in found), key=lambda outage: outage.length, default=None)
+    if worst is None or not worst.shards:
+        return worst
+    alike = [one for one in found if one.outage.overlap(worst.since, worst.until) >= NEARLY_ALL * worst.length]
+    shards = dict.fromkeys((*worst.shards, *(one.shard for one in alike if one.shard != WHOLE)))
+    is_whole = len(shards) >= worst.shard_count or any(not one.outage.shards for one in alike)
+    return replace(worst, shards=() if is_whole else tuple(shards))
+
+
+def _parts_of(request: OpenRequest) -> list[Part]:
+    return [(shard, request.is_read) for shard in request.shards or (WHOLE,)]

@@ -1,0 +1,125 @@
+"""The latest requests of one service, for the screen: who is stuck, and how many requests ended how."""
+
+from __future__ import annotations
+
+from collections import deque
+from itertools import takewhile
+
+from algorithms.machine import counted
+from playground.figures.meter import ServiceMeter
+from playground.figures.requests import End, Kind, Request
+from playground.status.patience import SILENCE
+from playground.status.values import RequestCounts
+from playground.status.words import lasting
+
+BUCKET = 10_000
+"""Requests that end within this time are counted together (us)."""
+MAX_BUCKETS = 2_000
+MAX_WAITS = 500
+
+GRUDGE = 500_000
+"""A client counts as stuck for this long after a request has failed (us), so that the health does not flicker."""
+
+OK, SLOW, FAILED = 1, 2, 3
+"""Places in a bucket, after its time."""
+
+
+class RecentRequests:
+    """Counts requests in slices of time. Give `add` each request that the `meter` returns."""
+
+    def __init__(self, meter: ServiceMeter) -> None:
+        self._meter, self._patience = meter, meter.patience
+        self.succeeded = 0
+        self.last_served = 0
+        """When the request began that succeeded last."""
+        self.last_client = ""
+        """Whose request that was."""
+        self.last_outage = 0
+        """How long the outage was that it ended; 0 if there was none, or if the clients had stopped asking."""
+        self._served_at = 0
+        self.last_failed = 0
+        """When the newest request began that has ended without a proper answer."""
+        self._failed: dict[str, int] = {}
+        """By client: when its latest failure was."""
+        self._buckets: deque[tuple[int, ...]] = deque(maxlen=MAX_BUCKETS)
+        self._waits: deque[tuple[int, int]] = deque(maxlen=MAX_WAITS)
+        """The beginning and the end of the latest requests that took long."""
+
+    def add(self, request: Request) -> None:
+        client, at = request.client, request.ended
+        if request.kind is not Kind.PLAIN:
+            self._count(at, OK if request.is_served else FAILED)
+            return
+        is_slow = request.took >= self._patience
+        if is_slow:
+            self._waits.append((request.began, at))
+        if request.is_served:
+            self.succeeded, self.last_served, self.last_client = self.succeeded + 1, request.began, client
+            if request.ended_outage or at != self._served_at:  # One turn can answer a whole batch.
+                self.last_outage, self._served_at = request.ended_outage, at
+            self._count(at, SLOW if is_slow else OK)
+        elif request.end is not End.WAITING:
+            self._failed[client], self.last_failed = at, max(self.last_failed, request.began)
+            self._count(at, FAILED)
+
+    def forget(self, client: str) -> None:
+        """A client is gone or paused, so its failures say nothing about the present."""
+        self._failed.pop(client, None)
+
+    def _count(self, at: int, place: int) -> None:
+        start, buckets = at - at % BUCKET, self._buckets
+        counts = list(buckets.pop()) if buckets and buckets[-1][0] == start else [start, 0, 0, 0]
+        counts[place] += 1
+        buckets.append(tuple(counts))
+
+    @property
+    def clients(self) -> set[str]:
+        return {client for client, _ in self._meter.open}
+
+    def unserved(self, now: int) -> list[str]:
+        """The clients that wait, or whose request has failed since the last one began that succeeded."""
+        failed = (client for client, at in self._failed.items() if at >= max(self.last_served, now - SILENCE))
+        return sorted({*self.clients, *failed})
+
+    def waiting(self, now: int) -> dict[str, int]:
+        """The clients with an overdue request, each with its longest wait (us)."""
+        found: dict[str, int] = {}
+        for request in self._meter.open.values():
+            if now - request.began < self._patience:
+                break
+            found.setdefault(request.client, now - request.began)
+        return found
+
+    def failing(self, now: int) -> list[str]:
+        """The clients that have just had a request fail."""
+        return sorted(client for client, at in self._failed.items() if now - at < GRUDGE)
+
+    def tally(self, now: int, since: int) -> str:
+        """How many of the requests that have ended lately, or are still open, were served."""
+        since += -since % BUCKET  # Up to the start of a bucket, so that the sentence is exact.
+        ended = list(takewhile(lambda bucket: bucket[0] >= since, reversed(self._buckets)))
+        served = sum(bucket[OK] + bucket[SLOW] for bucket in ended)
+        still_open = len(self._meter.open)
+        total = served + sum(bucket[FAILED] for bucket in ended) + still_open
+        if since >= now or not total:
+            return f"{counted(still_open, 'request')} {'is' if still_open == 1 else 'are'} open."
+        verb = "was" if 1 in (served, total) else "were"
+        return f"{served:,} of {counted(total, 'request')} {verb} served in the last {lasting(now - since)}."
+
+    def served(self, now: int, slices: int, width: int) -> tuple[RequestCounts, ...]:
+        """The requests in each of the last `slices` stretches of `width` (us), oldest first."""
+        first = now // width - slices + 1
+        counts = [[0, 0, 0, 0] for _ in range(slices)]
+        for at, ok, slow, failed in reversed(self._buckets):
+            if at // width < first:
+                break
+            in_slice = counts[at // width - first]
+            in_slice[:3] = in_slice[0] + ok, in_slice[1] + slow, in_slice[2] + failed
+        # A slow request also counts as waiting in every slice at whose end it was open.
+        overdue = [(request.began, now + width) for request in self._meter.overdue(now)]
+        for began, ended in (*overdue, *reversed(self._waits)):
+            if ended // width <= first:
+                break
+            for place in range(max(first, began // width), ended // width):
+                counts[place - first][3] += 1
+        return tuple(RequestCounts(*in_slice) for in_slice in counts)

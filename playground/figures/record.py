@@ -1,0 +1,105 @@
+"""The figures of one service, as values. Times are microseconds of true time."""
+
+from __future__ import annotations
+
+from msgspec import field
+
+from algorithms.machine import Record
+from playground.status.backlog import Unread
+
+
+class Outage(Record, frozen=True):
+    """A time in which requests to a service, or to some of its shards, were not served."""
+
+    since: int
+    until: int
+    is_open: bool = False
+    """Whether no success was seen after it. It has then lasted at least that long."""
+    shards: tuple[str, ...] = ()
+    """The shards that were down, unless all were."""
+    shard_count: int = 0
+    """How many shards the service had; 0 if it is not sharded."""
+    only: str = ""
+    """`reads` or `writes`, if the others were served."""
+    cause: str = ""
+    """What the servers' state showed for most of that time, as a clause; empty if it showed nothing."""
+
+    @property
+    def length(self) -> int:
+        return self.until - self.since
+
+    @property
+    def is_partial(self) -> bool:
+        return bool(self.shards or self.only)
+
+    def overlap(self, since: int, until: int) -> int:
+        """How much of it lies between these instants."""
+        return max(0, min(self.until, until) - max(self.since, since))
+
+
+class GroupFigures(Record, frozen=True):
+    """How one consumer group did."""
+
+    peak_lag: int
+    longest: Unread | None
+    """The longest time for which it left a record unread; None if it was never behind."""
+
+    @property
+    def unread_for(self) -> int:
+        return self.longest.length if self.longest else 0
+
+
+class ServiceFigures(Record, frozen=True):
+    """How one service did. A figure is None if it was not measured: nobody asked, or nothing can tell it."""
+
+    requests: int
+    served: int
+    availability: float | None
+    """The share of the requests that were served, in percent."""
+    longest_outage: int | None
+    """The outage of the shard that was down for longest."""
+    latency_p50: int | None
+    latency_p99: int | None
+    lost_writes: int | None = None
+    stale_reads: int | None = None
+    recovery: dict[str, int] = field(default_factory=dict)
+    """The work that the service did since the first command, by kind, such as `elections` or `hints`."""
+    failed: int = 0
+    """The requests that ended with an error or an unknown outcome."""
+    unknown: int = 0
+    """The failed requests that may have been carried out."""
+    waiting: int = 0
+    """The requests that were overdue and still open."""
+    slow: int = 0
+    """The requests that were served, but late."""
+    hindrance: str = ""
+    """The fault that was in force for most of the time in which requests were slow, if it makes answers late."""
+    error: str = ""
+    """The most frequent reason for which a request failed."""
+    longest_wait: int | None = None
+    """The longest time that one client waited for a request, or went through an outage."""
+    longest_full_outage: int | None = None
+    """The longest time in which no request at all was served."""
+    outage: Outage | None = None
+    """The longest outage, with its extent and its cause."""
+    wider_outage: Outage | None = None
+    """Another long outage that took down more shards, if there was one."""
+    shard_noun: str = ""
+    """What a shard of the service is called; empty if it is not sharded."""
+    client_outages: dict[str, Outage | None] = field(default_factory=dict)
+    """For each client that has asked: its own longest outage, or None if it had none."""
+    cut_off: dict[str, Outage] = field(default_factory=dict)
+    """By client: its longest outage that was no outage of the service."""
+    unread_for: int | None = None
+    """The longest time for which a readable record lay unread."""
+    peak_lag: int | None = None
+    """The most records that one group had to read at one moment."""
+    groups: dict[str, GroupFigures] = field(default_factory=dict)
+    at_least: tuple[str, ...] = ()
+    """The names of the figures that are lower bounds, since what they measure had not ended."""
+
+    @property
+    def unread(self) -> Unread | None:
+        """What `unread_for` has measured."""
+        longest = (group.longest for group in self.groups.values() if group.longest)
+        return max(longest, key=lambda unread: unread.length, default=None)

@@ -1,0 +1,55 @@
+"""Counts what a service does to recover from faults."""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import NamedTuple
+
+from nodes.observation import Observation, Turn
+from playground.session.plugin.inspection import Removed
+from playground.session.session import Session
+
+
+class Removal(NamedTuple):
+    """A service has removed a node by itself, because of a `setting`. `until` is when it took it back (us)."""
+
+    node: str
+    setting: str
+    since: int
+    until: int | None = None
+
+
+class RecoveryWork:
+    """The work of one service. What happens before the first command is its start, and is left out."""
+
+    def __init__(self, session: Session, service: str) -> None:
+        self._commands, self._timeline = session.interventions, session.timelines[service]
+        self._inspection = session.system(service).inspection
+        self._counts = Counter(dict.fromkeys(self._inspection.recovery, 0))
+        self.removals: list[Removal] = []
+        self._epoch = 0
+        if self._counts:
+            session.watch(service, self._observe, only_servers=True)
+
+    def _observe(self, seen: Observation) -> None:
+        if type(seen) is Turn and self._commands:
+            for kind in self._inspection.recovery_in(seen):
+                self._counts[kind] += 1
+            if (removed := self._inspection.removed_in(seen)) and removed.epoch > self._epoch:
+                self._follow(removed, seen.at)
+
+    def _follow(self, removed: Removed, at: int) -> None:
+        self._epoch = removed.epoch
+        out = {removal.node: place for place, removal in enumerate(self.removals) if removal.until is None}
+        for node, place in out.items():
+            if node not in removed.nodes:
+                self.removals[place] = self.removals[place]._replace(until=at)
+        self.removals += (Removal(node, removed.setting, at) for node in removed.nodes if node not in out)
+
+    def counts(self) -> dict[str, int]:
+        timeline, found = self._timeline, {}
+        if timeline.kind.has_leaders:
+            found["elections"] = len(timeline.elected[1:])
+        if timeline.kind.has_shards:
+            found["leader-changes"] = sum(seat.changes for seat in timeline.shards.values())
+        return found | dict(self._counts)

@@ -1,0 +1,138 @@
+"""The figures of a service in words: the same labels, values and sentences wherever they are shown."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from typing import Any, NamedTuple
+
+from algorithms.machine import counted
+from playground.figures.record import Outage, ServiceFigures
+from playground.io.escaping import brief, visible
+from playground.status.backlog import LONG_UNREAD, Unread
+from playground.status.words import lasting
+
+AT_LEAST = "≥ "
+LONGEST_ERROR = 100
+
+
+class Measure(NamedTuple):
+    """A figure that is one number: its label, and how a value is written."""
+
+    label: str
+    written: Callable[[Any], str]
+    is_more_better: bool = False
+
+
+def _percent(share: float) -> str:
+    """Rounded down, so that 100% means all."""
+    return f"{int(share)}%"
+
+
+def _time_or_none(time: int) -> str:
+    return lasting(time) if time else "none"
+
+
+MEASURES = {
+    "availability": Measure("served", _percent, is_more_better=True),
+    "longest_outage": Measure("longest outage", _time_or_none),
+    "latency_p50": Measure("latency p50", lasting),
+    "latency_p99": Measure("latency p99", lasting),
+    "unread_for": Measure("unread for", _time_or_none),
+    "peak_lag": Measure("peak lag", "{:,}".format),
+    "lost_writes": Measure("lost writes", "{:,}".format),
+    "stale_reads": Measure("stale reads", "{:,}".format),
+}
+"""By the field of `ServiceFigures`."""
+DETAILS = {
+    "longest_full_outage": Measure("longest full outage", _time_or_none),
+    "longest_wait": Measure("longest wait", _time_or_none),
+}
+"""The fields that no table has by default."""
+
+
+def measure_of(name: str) -> Measure:
+    """That of a field, or else of a count, such as a kind of recovery."""
+    return MEASURES.get(name) or DETAILS.get(name) or Measure(name.replace("-", " "), "{:,}".format)
+
+
+def numbers_of(figures: ServiceFigures) -> dict[str, float]:
+    """The `MEASURES` that were taken, and the work of recovery, by name."""
+    values = {name: getattr(figures, name) for name in MEASURES} | figures.recovery
+    return {name: value for name, value in values.items() if value is not None}
+
+
+def written(name: str, value: float | None, is_lower_bound: bool = False) -> str:
+    """A value of the figure with this name."""
+    return "-" if value is None else AT_LEAST * is_lower_bound + measure_of(name).written(value)
+
+
+def value_of(figures: ServiceFigures, name: str) -> str:
+    """One of `MEASURES` or `DETAILS` as text."""
+    return written(name, getattr(figures, name), name in figures.at_least)
+
+
+def extent_of(outage: Outage, noun: str) -> str:
+    """What was down, as in `4 of 6 partitions` or `writes only`; empty if all was. `noun` is that of a shard."""
+    shards = f"{len(outage.shards):,} of {counted(outage.shard_count, noun)}" if outage.shards else ""
+    if outage.only:
+        return f"{outage.only} to {shards}" if shards else f"{outage.only} only"
+    return shards
+
+
+def what_is_down(outage: Outage, noun: str) -> str:
+    """`4 of 6 partitions down`, `writes down`, or just `down`."""
+    return f"{extent_of(outage, noun).removesuffix(' only')} down".lstrip()
+
+
+# ---------------------------------------------------------------- sentences
+
+
+def sentences_of(service: str, figures: ServiceFigures) -> Iterator[str]:
+    """What a service that has suffered went through, and why. Clients and consumers that fared worse follow."""
+    outage, unread = figures.outage, figures.unread
+    for told in sorted(filter(None, (outage, figures.wider_outage)), key=lambda one: one.since):
+        yield f"{service}: {what_is_down(told, figures.shard_noun)} {_time_of(told)}{_because(told.cause, figures)}"
+    is_troubled = figures.failed or figures.waiting or (figures.slow and figures.hindrance)
+    if is_troubled and not outage and not figures.cut_off:
+        yield f"{service}: no outage, but {_troubled(figures)}{_because(figures.hindrance, figures)}"
+    for client, own in figures.cut_off.items():
+        extent = extent_of(own, figures.shard_noun)
+        what = f"unserved ({extent})" if extent else "unserved"
+        yield f"{service}: {client} {what} {_time_of(own)}{_because(own.cause, figures)}"
+    if unread and _is_news(unread, outage):
+        yield f"{service}: {_unread_words(unread, figures)}"
+
+
+def _time_of(stretch: Outage) -> str:
+    since = f"from {stretch.since / 1e6:,.1f} s"
+    return f"{since} on" if stretch.is_open else f"{since} for {lasting(stretch.length)}"
+
+
+def _because(cause: str, figures: ServiceFigures) -> str:
+    """The cause that the servers' state gave, or else that of the errors."""
+    cause = cause or (figures.error and f'clients get "{_error(figures)}"')
+    return f": {visible(cause)}." if cause else "."
+
+
+def _error(figures: ServiceFigures) -> str:
+    return visible(brief(figures.error, LONGEST_ERROR))
+
+
+def _troubled(figures: ServiceFigures) -> str:
+    failed, late = f"{counted(figures.failed, 'request')} failed", figures.slow + figures.waiting
+    if not late:
+        return failed
+    slow = f"{counted(late, 'request')} {'was' if late == 1 else 'were'} {'slow' if figures.slow else 'not answered'}"
+    return f"{slow} and {figures.failed:,} failed" if figures.failed else slow
+
+
+def _is_news(unread: Unread, outage: Outage | None) -> bool:
+    """Records lie unread during an outage too, and its sentence has the reason for that."""
+    explained = outage.overlap(unread.since, unread.until) if outage else 0
+    return unread.length - explained >= LONG_UNREAD
+
+
+def _unread_words(unread: Unread, figures: ServiceFigures) -> str:
+    since, longest = f"{unread.behind_since / 1e6:,.1f} s", value_of(figures, "unread_for")
+    cause = f": {visible(unread.cause)}" if unread.cause else ""
+    return f'the group "{visible(unread.group)}" falls behind at {since}, by {longest}{cause}.'

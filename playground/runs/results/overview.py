@@ -1,0 +1,24 @@
+"""The services of a run side by side."""
+
+from __future__ import annotations
+
+from algorithms.machine import Record
+from playground.figures.experience import Experience
+from playground.figures.record import ServiceFigures
+from playground.runs.results.fault_spans import FaultSpan
+
+
+class Overview(Record, frozen=True):
+    """The services by name, up to the final healing at `until` (us)."""
+
+    until: int
+    faults: tuple[FaultSpan, ...]
+    experiences: dict[str, Experience]
+    figures: dict[str, ServiceFigures]
+    unloaded: dict[str, str]
+    """The services without a workload, each with the `prerequisite` of one."""
+
+    @property
+    def idle(self) -> list[str]:
+        """The services to which no client was sending, under the faults if there were any."""
+        return [name for name, figures in self.figures.items() if figures.longest_outage is None]

@@ -1,0 +1,54 @@
+"""The nodes and services that a question can be about."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import TYPE_CHECKING
+
+from playground.io.errors import BadInput
+from playground.session.language.names import no_such
+from playground.session.plugin.registry import system_of
+
+if TYPE_CHECKING:
+    from playground.session.plugin.system import System
+    from playground.session.session import Session
+
+
+class Subjects:
+    """Checks the names in a question about a session; about the service `meant`, if one was named."""
+
+    def __init__(self, session: Session, meant: str = "") -> None:
+        self._meant = meant
+        self.session, self.world = session, session.world
+        self._kinds = {each.name: each.kind for each in session.spec.services}
+
+    def node(self, name: str) -> str:
+        """`name`, if there is a node of this name. Raises BadInput."""
+        if name not in self.world.nodes:
+            raise BadInput(no_such("node", name, self.world.names, self.world.names))
+        return name
+
+    def services(self, named: str = "") -> tuple[str, ...]:
+        """The service of this name, or all services in the order of the spec if the name is empty. Raises BadInput."""
+        named = named or self._meant
+        return (self.service(named),) if named else tuple(self._kinds)
+
+    def first_of(self, services: Iterable[str]) -> str:
+        """The one of these that was named, or the first if none was; empty if there is no such service."""
+        return next((each for each in services if self._meant in ("", each)), "")
+
+    def service(self, name: str) -> str:
+        """`name`, if there is a service of this name. Raises BadInput."""
+        if name not in self._kinds:
+            raise BadInput(no_such("service", name, self._kinds, self._kinds))
+        return name
+
+    def subject(self, name: str) -> str:
+        """`name`, if it is the name of a service or a node. Raises BadInput."""
+        if name not in self._kinds and name not in self.world.nodes:
+            known = (*self._kinds, *self.world.names)
+            raise BadInput(no_such("service or node", name, known, known))
+        return name
+
+    def system(self, service: str) -> System:
+        return system_of(self._kinds[service])

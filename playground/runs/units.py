@@ -1,0 +1,74 @@
+"""Finds the comparisons in a condition that do not mean what they seem to, such as `availability(raft) > 0.99`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from playground.session.language.conditions import (
+    Both,
+    Call,
+    Condition,
+    Constant,
+    Either,
+    Negation,
+    Term,
+    ValueComparison,
+    Word,
+)
+from playground.session.language.write import write_term
+from playground.session.plugin.catalogue import all_forms
+from playground.session.spec import Spec
+
+UNITS = {"availability": "%", **dict.fromkeys(("outage", "full-outage", "unread-for", "latency"), "ms")}
+"""By question: the unit of its answer."""
+
+
+def misread(condition: Condition, spec: Spec) -> Iterator[str]:
+    """A clause for each such mistake, with what to write instead. This needs no running cluster."""
+    match condition:
+        case Either(parts) | Both(parts):
+            for part in parts:
+                yield from misread(part, spec)
+        case Negation(part):
+            yield from misread(part, spec)
+        case ValueComparison(_, left, right):
+            for asked, other in ((left, right), (right, left)):
+                if isinstance(asked, Call) and (mistake := _wrong_question(asked, other, spec) or _unit(asked, other)):
+                    yield mistake
+        case Call():
+            if mistake := _wrong_question(condition, None, spec):
+                yield mistake
+
+
+def as_percent(share: float) -> str:
+    """`99%` for 0.99."""
+    return f"{share * 100:.10g}%"
+
+
+def _is_percent(term: Term | None) -> bool:
+    return isinstance(term, Constant) and term.with_unit.endswith("%")
+
+
+def _wrong_question(call: Call, other: Term | None, spec: Spec) -> str:
+    """The table's row `served` is `availability`. One system has a question `served`, which is a count."""
+    kinds = {service.name: service.kind for service in spec.services}
+    if call.function != "served" or not isinstance(subject := call.arguments[0], Word) or subject.text not in kinds:
+        return ""
+    forms = all_forms().get(kinds[subject.text])
+    if forms and any(question.name == call.function for question in forms.questions) and not _is_percent(other):
+        return ""
+    return f'the row "served" of the report has another name in conditions; write availability({subject.text})'
+
+
+def _unit(call: Call, other: Term) -> str:
+    unit = UNITS.get(call.function)
+    if unit is None or not isinstance(other, Constant) or isinstance(other.value, bool | str | None):
+        return ""
+    if unit == "ms":
+        return f"{write_term(call)} is a time; compare it with one such as 500ms" if _is_percent(other) else ""
+    if not other.with_unit and 0 < other.value <= 1:
+        meant = as_percent(other.value)
+        return f"{write_term(call)} is in percent, so {other.value:g} would be {other.value:g}%; write {meant}"
+    if other.with_unit and not _is_percent(other):
+        return f"{write_term(call)} is in percent; compare it with a share such as 99%"
+    return ""

@@ -1,0 +1,23 @@
+"""How long a client may wait before that counts as trouble. Times are microseconds."""
+
+from __future__ import annotations
+
+from nodes.draws import typical
+from nodes.faults import Latency
+
+PATIENCE = 100_000
+"""A request that takes this long is slow, on a network whose links take a few milliseconds."""
+
+HOPS = 15
+"""On a slower network, it is one that takes as long as this many messages in a row."""
+
+LONG, VERY_LONG = 3, 10
+"""So many times the patience: trouble that is worth a sentence, and a wait that no retry explains."""
+
+SILENCE = 1_000_000
+"""A client that has had no open request for this long does not use the service."""
+
+
+def patience_on(latency: Latency) -> int:
+    """How long a request may take on links with this latency before it is slow."""
+    return max(PATIENCE, HOPS * typical(latency))

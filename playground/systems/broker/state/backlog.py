@@ -1,0 +1,190 @@
+"""How long records lie unread, and how many: the figures of the simulated consumer groups.
+
+A record waits from when its leader would hand it out until a member of the group has delivered it to its application.
+A record that is delivered again after a rebalance has been read already. Times are microseconds of true time.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, deque
+from collections.abc import Iterator, Mapping
+
+from algorithms.broker.client.machine import BrokerClient
+from algorithms.broker.replica import Replica
+from algorithms.broker.topics import TopicPartition
+from algorithms.machine import Answer
+from nodes.observation import Turn
+from playground.status.backlog import LONG_UNREAD, Unread
+from playground.status.patience import LONG
+from playground.status.state import WHOLE, Past
+from playground.status.words import listed
+from playground.systems.broker.language.verbs import write_partition
+from playground.systems.broker.lookup import client_of, leading_replica
+from playground.systems.broker.state.service import BrokerState
+
+SAMPLE, LOOK = 50_000, 100_000
+"""The longest time between two readings of logs and positions, and the least between two searches for a cause."""
+MOST_MARKS, MOST_WAITS = 2_000, 1_000
+
+
+class _Reader:
+    """One group in one partition."""
+
+    def __init__(self, topic_id: int, position: int) -> None:
+        self.topic_id, self.position = topic_id, position
+        self.marks: deque[tuple[int, int]] = deque()
+        """Each end of the log that lies beyond the position, and when the log reached it."""
+        self.behind_since = 0
+        self.causes: Counter[str] = Counter()
+        """What was seen at each look since the group has last kept up."""
+
+    @property
+    def lag(self) -> int:
+        return self.marks[-1][0] - self.position if self.marks else 0
+
+    def follow_log(self, replica: Replica, now: int) -> None:
+        while self.marks and self.marks[-1][0] > replica.log.end_offset:  # A new leader lacks these records.
+            self.marks.pop()
+        self.position = max(min(self.position, replica.log.end_offset), replica.log.start_offset)
+        if replica.last_stable_offset > self.position + self.lag:
+            self.behind_since = self.behind_since if self.marks else now
+            at = self.marks.pop()[1] if len(self.marks) >= MOST_MARKS else now
+            self.marks.append((replica.last_stable_offset, at))
+
+
+class GroupBacklog:
+    """Implements `status.backlog.Backlog`. A group counts from when one of its members first subscribes."""
+
+    def __init__(self, timeline: Past) -> None:
+        self._timeline, self._servers = timeline, timeline.servers
+        self._topics: dict[tuple[str, str], bool] = {}
+        """By group and topic: whether it begins with the oldest record."""
+        self._members: dict[str, dict[str, None]] = {}
+        """By group: the clients that have been in it."""
+        self._readers: dict[tuple[str, TopicPartition], _Reader] = {}
+        self._peaks: dict[str, int] = {}
+        self._longest: dict[str, Unread] = {}
+        self._long: deque[Unread] = deque(maxlen=MOST_WAITS)
+        self._next_sample = self._next_look = 0
+
+    @property
+    def peak_lags(self) -> Mapping[str, int]:
+        return self._peaks
+
+    def waits(self, now: int) -> list[Unread]:
+        unfinished = (self._wait(key, reader, now, True) for key, reader in self._readers.items() if reader.marks)
+        return [*self._long, *self._longest.values(), *unfinished]
+
+    def observe(self, turn: Turn) -> None:
+        """Records become readable just before they are acknowledged, and are read in polls. Both end with an answer."""
+        if turn.at < self._next_sample and not any(type(effect) is Answer for effect in turn.effects):
+            return
+        self._next_sample = turn.at + SAMPLE
+        consumers = {name: client for name, client in self._clients() if client.consumer.group}
+        for name, client in consumers.items():
+            self._subscribe(name, client)
+        self._follow_logs(turn.at)
+        for client in consumers.values():
+            for read in client.consumer.consumed_view():
+                if reader := self._readers.get((client.consumer.group, read.partition)):
+                    reader.position = max(reader.position, read.position)
+        lags: Counter[str] = Counter()
+        for key, reader in self._readers.items():
+            self._end_waits(key, reader, turn.at)
+            lags[key[0]] += reader.lag
+        self._peaks = {group: max(peak, lags[group]) for group, peak in self._peaks.items()}
+        if turn.at >= self._next_look:
+            self._look(turn.at)
+
+    def _clients(self) -> Iterator[tuple[str, BrokerClient]]:
+        for name in self._servers.clients:
+            if client := client_of(self._servers.world, name, self._servers.service):
+                yield name, client
+
+    def _subscribe(self, name: str, client: BrokerClient) -> None:
+        group = client.consumer.group
+        self._peaks.setdefault(group, 0)
+        self._members.setdefault(group, {})[name] = None
+        for topic in client.consumer.topics:
+            self._topics.setdefault((group, topic), client.session.settings.auto_offset_reset == "earliest")
+
+    def _follow_logs(self, now: int) -> None:
+        if (image := self._timeline.memory) is None:
+            return
+        for key in [key for key, reader in self._readers.items() if image.is_deleted(key[1].topic, reader.topic_id)]:
+            del self._readers[key]
+        for (group, topic), is_from_start in self._topics.items():
+            for partition in (record.partition for record in image.of_topic(topic)):
+                replica = leading_replica(self._servers.world, self._servers.service, partition, image)
+                if replica is None:
+                    continue
+                if (group, partition) not in self._readers:
+                    position = 0 if is_from_start else replica.last_stable_offset
+                    self._readers[group, partition] = _Reader(replica.topic_id, position)
+                self._readers[group, partition].follow_log(replica, now)
+
+    def _end_waits(self, key: tuple[str, TopicPartition], reader: _Reader, now: int) -> None:
+        if not reader.marks or reader.marks[0][0] > reader.position:
+            return
+        wait = self._wait(key, reader, now, False)
+        if wait.group not in self._longest or wait.length > self._longest[wait.group].length:
+            self._longest[wait.group] = wait
+        if wait.length >= LONG_UNREAD:
+            self._long.append(wait)
+        while reader.marks and reader.marks[0][0] <= reader.position:
+            reader.marks.popleft()
+        if not self._is_behind(reader, now):
+            reader.causes.clear()
+
+    def _wait(self, key: tuple[str, TopicPartition], reader: _Reader, now: int, is_open: bool) -> Unread:
+        cause = max(reader.causes, key=reader.causes.__getitem__, default="")
+        return Unread(key[0], write_partition(key[1]), reader.marks[0][1], now, is_open, reader.behind_since, cause)
+
+    # ------------------------------------------------------------ why a group does not read
+
+    def _is_behind(self, reader: _Reader, now: int) -> bool:
+        return bool(reader.marks) and now - reader.marks[0][1] >= LONG * self._timeline.patience
+
+    def _look(self, now: int) -> None:
+        if behind := [key for key, reader in self._readers.items() if self._is_behind(reader, now)]:
+            state, self._next_look = BrokerState(self._timeline), now + LOOK
+            down = state.down_shards(is_read=True)
+            for group, partition in behind:
+                cause = (
+                    down.get(WHOLE) or down.get(write_partition(partition)) or self._why_unread(state, group, partition)
+                )
+                self._readers[group, partition].causes[cause] += 1
+
+    def _why_unread(self, state: BrokerState, group: str, partition: TopicPartition) -> str:
+        """What keeps the group from a partition that has a leader."""
+        servers = state.servers
+        members = {name: client for name, client in self._clients() if client.consumer.group == group}
+        running = [name for name in members if servers.runs(name)]
+        absent = [name for name in self._members[group] if not servers.runs(name)]
+        if not running:
+            return servers.absence(absent) if absent else "the group has no member"
+        owners = [name for name in running if partition in members[name].consumer.reading()]
+        if owners:
+            return self._why_slow(state, owners[0], members[owners[0]], partition)
+        if group not in state.groups:
+            return "the group has no coordinator"
+        known = state.groups[group]
+        if known.absent:
+            return f"the group waits for {listed(known.absent, 3)}, which its coordinator does not hear"
+        if known.cannot_rebalance:
+            return "the group cannot rebalance, since its own log lacks in-sync replicas"
+        return "the group is rebalancing"
+
+    def _why_slow(self, state: BrokerState, name: str, client: BrokerClient, partition: TopicPartition) -> str:
+        record = state.image.partitions.get(partition)
+        leader, asked = record.leader if record else "", client.session.leader(partition)
+        if leader and not state.servers.talk(name, leader):
+            return f"{state.servers.gap(name, leader)}, the leader"
+        if leader and asked not in ("", leader):
+            return f"{name} still takes {asked} for the leader"
+        if not client.consumer.is_busy:
+            return f"{name} waits for its fetch"
+        settings = client.session.settings
+        if settings.process_time * settings.max_poll_records > settings.max_poll_interval:
+            return "a full poll takes longer than max_poll_interval, which ends the membership"
+        return f"{name} is busy with earlier records"

@@ -1,0 +1,166 @@
+"""Every place that shows a run shows the same figures, and no assertion on them passes by mistake."""
+
+import json
+import re
+from xml.etree import ElementTree
+
+import pytest
+from helpers.measured import SECOND, flowing, report, scenario_of, script
+
+from playground import BadInput, Failed, Ok, Unknown
+from playground.debug.reports.cases import junit, suite_of
+from playground.debug.reports.page import chapter
+from playground.debug.travel.differences import differences, measured
+from playground.figures.wording import value_of
+from playground.runs.predicates import calls_in
+from playground.runs.results.figure_table import ROWS
+from playground.runs.results.report_json import as_json, plain
+from playground.runs.results.screen_conclusion import conclude
+from playground.runs.results.screen_ending import Ending
+from playground.runs.script import Script
+from playground.runs.shares import Count, Percent
+from playground.runs.story.monitor import Monitor
+from playground.session.language.table import FIGURES
+from playground.session.session import Session
+
+README = "wait 1s\nkill leader\nwait 2s\npartition n1 n2 | n3 n4 n5\nwait 2s\n"
+
+
+def on_the_screen(text):
+    """The script's steps, and the monitor that has watched them."""
+    scenario = scenario_of(text)
+    steps = Script(Session(scenario.spec, scenario.seed), scenario.lines, scenario.where)
+    monitor = Monitor(steps.session.world, scenario.spec)
+    steps.play()
+    return scenario, steps, monitor
+
+
+@pytest.mark.slow
+def test_the_tiles_the_result_on_the_screen_the_report_json_junit_and_diff_agree():
+    result, (scenario, steps, monitor) = script(README)[1], on_the_screen(README)
+    rows = {row.label: [cell.text for cell in row.cells] for row in conclude(Ending.of(scenario, steps)).rows}
+    in_json, of_diff = json.loads(as_json(result, 1.0))["figures"], measured(scenario)
+    in_diff = {(row.service, row.label): row.one for row in differences(of_diff, of_diff)}
+    suite = ElementTree.fromstring(b"".join(junit([suite_of(result, 1.0)])))
+    in_junit = {found.get("name"): found.get("value") for found in suite.iter("property")}
+    for place, (service, figures) in enumerate(result.figures.items()):
+        live, outage = monitor.services[service].meter.figures(steps.now), value_of(figures, "longest_outage")
+        unchecked = plain(figures) | {"lost_writes": None, "stale_reads": None, "recovery": {}}
+        assert plain(live) == unchecked
+        assert (in_json[service], of_diff.services[service]) == (json.loads(json.dumps(plain(figures))), figures)
+        assert outage == rows["longest outage"][place] == in_diff[service, "longest outage"]
+        assert rows["requests answered"][place] == in_junit[f"{service}.served"] == str(figures.served)
+        assert rows["stale reads"][place] == value_of(figures, "stale_reads")
+        assert f"{outage}" in report(result)
+    tile, broker = monitor.services["broker"].told(), result.figures["broker"]
+    extent = f"{len(broker.outage.shards)} of 6 partitions"
+    assert (tile.extent[0], tile.stalled) == (f"{extent} down", broker.longest_outage)
+    assert in_junit["broker.outage_extent"] == extent
+
+
+@pytest.mark.slow
+def test_an_outage_that_spreads_is_told_with_both_extents():
+    text = "wait 1s\nkill n1 n2\nwait 4s\nkill n3\nwait 2s"
+    assert re.search(r"2 of 6 partitions down from 1\.\d s on.*5 of 6 partitions down from 5", flowing(script(text)[1]))
+    tile = on_the_screen(text)[2].services["broker"].told()
+    assert (tile.extent[0], tile.stalled) == ("5 of 6 partitions down", pytest.approx(2 * SECOND, abs=SECOND / 5))
+
+
+@pytest.mark.slow
+def test_diff_shows_the_writes_that_the_faster_setting_loses():
+    steps = "wait 1s\nisolate partition-leader(orders/0)\nwait 3s\nheal\nwait 2s"
+    rows = differences(measured(scenario_of(steps)), measured(scenario_of(steps, "broker.client.acks=1")))
+    (lost,) = (row for row in rows if row.matters and row.label == "lost writes")
+    assert (lost.service, lost.one, int(lost.other) > 0) == ("broker", "0", True)
+
+
+@pytest.mark.slow
+def test_the_page_of_a_failed_expectation_draws_its_service_at_the_outage():
+    html = chapter(*script(f"{README}expect outage(raft) < 1s")).html
+    assert "Timeline of raft" in html
+    since, until = map(float, re.search(r"From ([\d.]+) s to ([\d.]+) s, the frame", html).groups())
+    assert since <= 3.1 <= until + 0.1 < 4.5
+
+
+@pytest.mark.slow
+def test_offset_commits_are_no_requests_of_the_workload():
+    run, result = script("wait 1s\nrestart coordinator(billing)\nwait 2s")
+    history = [one for one in run.histories["broker"] if one.invoked_at < result.overview.until]
+    assert any(one.f == "commit" and one.outcome != "ok" for one in history)
+    assert result.figures["broker"].availability == 100
+
+
+@pytest.mark.slow
+def test_harm_by_design_is_named_and_counted():
+    result = script("wait 1s\nkill partition-leader(orders/0)\nwait 1s\nrestart it\nwait 1s", "broker.client.acks=1")[1]
+    (finding,) = result.by_design
+    reordered = next(check.total for check in result.checks if check.name == "nonmonotonic-send")
+    assert finding.harm == {"reordered record": reordered}
+    assert f"by design (broker): {reordered} reordered record" in flowing(result)
+
+
+@pytest.mark.slow
+def test_an_automatic_removal_is_among_the_faults_until_the_node_returns():
+    result = script("wait 1s\nkill n2\nwait 5s\nrestart n2\nwait 3s")[1]
+    (removal,) = (span for span in result.overview.faults if span.setting)
+    assert 4 * SECOND < removal.since < 6 * SECOND < removal.until < result.overview.until
+    assert "removes n2 as dead (ring.remove_dead_after): 1 removal, 1 return" in flowing(result)
+
+
+@pytest.mark.slow
+def test_lag_is_read_from_the_logs_while_the_group_has_no_coordinator():
+    by_partition = " + ".join(f"lag(billing, orders/{number})" for number in range(6))
+    steps = f"kill coordinator(billing)\nwait 2s\nexpect lag(billing) > 20 and lag(billing) == {by_partition}"
+    run, _ = script(steps, "broker.offsets_topic_replication_factor=1")
+    assert [claim.held for claim in run.script.claims] == [True]
+
+
+@pytest.mark.slow
+def test_a_topic_holds_its_records_during_a_hand_over_too():
+    result = script("wait 1s\nkill n1\nwait 1s\nrestart n1\nwait 2.3s")[1]
+    (topic,) = next(section.facts.topics for section in result.sections if section.service == "broker")
+    assert topic.records >= topic.acknowledged > 0
+
+
+# ---------------------------------------------------------------- assertions
+
+
+@pytest.mark.parametrize(
+    ("step", "advice"),
+    [
+        ("expect availability(raft) > 0.99", "write 99%"),
+        ("expect not 0.999 <= availability()", "write 99.9%"),
+        ("wait until availability(ring) >= 1 within 1s", "write 100%"),
+        ("expect outage(raft) < 1%", "is a time"),
+        ("expect served(ring) > 99%", "write availability(ring)"),
+        ("show served(raft)", "write availability(raft)"),
+    ],
+)
+def test_a_condition_that_would_be_misread_is_refused_before_the_run(step, advice):
+    with pytest.raises(BadInput, match=f"line 2: .*{re.escape(advice)}"):
+        scenario_of(f"wait 1s\n{step}")
+
+
+@pytest.mark.parametrize("label", [*ROWS, "recovery", "peak lag", "latency p99"])
+@pytest.mark.parametrize("joint", " -_")
+def test_each_label_of_the_table_is_a_condition_or_is_refused_with_the_one_that_is(label, joint):
+    line = f"expect {label.replace(' ', joint)}(broker) < 5"
+    try:
+        scenario_of(line)
+    except BadInput as refusal:
+        line = "expect {} < 5".format(
+            re.search(r"(?:did you mean: expect|write) ([\w-]+\(broker.*?\))", str(refusal))[1]
+        )
+    (call,) = calls_in(scenario_of(line).lines[-1].step.condition)
+    assert call.function in (*FIGURES, "latency")
+
+
+def test_an_outcome_is_true_only_if_the_request_succeeded():
+    assert [bool(outcome) for outcome in (Ok(), Ok(0), Failed("no leader"), Unknown("no answer"))] == [1, 1, 0, 0]
+
+
+@pytest.mark.parametrize("figure", [Percent(22.0), Count(22)])
+def test_a_figure_in_a_test_refuses_to_be_compared_with_a_share(figure):
+    assert 21.5 < figure <= 22 == figure
+    with pytest.raises(BadInput, match="compare availability with 99"):
+        assert figure > 0.99
