@@ -127,7 +127,9 @@ async def test_a_setting_mends_a_stale_read_and_the_comparison_shows_it() -> Non
         await pilot.press("exclamation_mark")
         assert "no check fails" in main.status.plain
         await pilot.press("V", "d", "right", "minus", "left")
-        assert "check `linearizable` fails 1 0 -1" in " ".join(pilot.app.screen.canvas.plain.split())
+        shown = " ".join(pilot.app.screen.canvas.plain.split())
+        assert "checks: linearizable fails passes" in shown
+        assert "raft: stale reads 1 0 -1" in shown
         assert main.run.branches.names == ["main", "b1"]
 
 
