@@ -19,7 +19,7 @@ from playground.figures.record import GroupFigures, ServiceFigures
 from playground.figures.requests import End, Kind, OpenRequest, Request
 from playground.session.plugin.registry import system_of
 from playground.session.workload import WorkloadSpec
-from playground.status.backlog import LONG_UNREAD, Unread
+from playground.status.backlog import LONG_UNREAD, Unread, time_behind
 from playground.status.timeline import Timeline
 
 LOOK = 50_000
@@ -267,4 +267,6 @@ class ServiceMeter:
         if self.backlog is None:
             return {}
         longest = {wait.group: wait for wait in sorted(unread, key=lambda wait: wait.length)}
-        return {group: GroupFigures(lag, longest.get(group)) for group, lag in self.backlog.peak_lags.items()}
+        behind = {group: time_behind(wait, unread) for group, wait in longest.items()}
+        peaks = self.backlog.peak_lags.items()
+        return {group: GroupFigures(lag, longest.get(group), behind.get(group)) for group, lag in peaks}

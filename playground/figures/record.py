@@ -43,6 +43,8 @@ class GroupFigures(Record, frozen=True):
     peak_lag: int
     longest: Unread | None
     """The longest time for which it left a record unread; None if it was never behind."""
+    behind: Unread | None
+    """The whole time around `longest` in which some record lay unread for long."""
 
     @property
     def unread_for(self) -> int:

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
 from algorithms.machine import counted
+from algorithms.units import SECOND
 from playground.figures.record import Outage, ServiceFigures
 from playground.io.escaping import brief, visible
 from playground.status.backlog import LONG_UNREAD, Unread
@@ -103,8 +104,12 @@ def sentences_of(service: str, figures: ServiceFigures) -> Iterator[str]:
         yield f"{service}: {_unread_words(unread, figures)}"
 
 
+def _instant(at: int) -> str:
+    return f"{at / SECOND:,.1f} s"
+
+
 def _time_of(stretch: Outage) -> str:
-    since = f"from {stretch.since / 1e6:,.1f} s"
+    since = f"from {_instant(stretch.since)}"
     return f"{since} on" if stretch.is_open else f"{since} for {lasting(stretch.length)}"
 
 
@@ -133,6 +138,10 @@ def _is_news(unread: Unread, outage: Outage | None) -> bool:
 
 
 def _unread_words(unread: Unread, figures: ServiceFigures) -> str:
-    since, longest = f"{unread.behind_since / 1e6:,.1f} s", value_of(figures, "unread_for")
-    cause = f": {visible(unread.cause)}" if unread.cause else ""
-    return f'the group "{visible(unread.group)}" falls behind at {since}, by {longest}{cause}.'
+    behind, longest = figures.groups[unread.group].behind or unread, value_of(figures, "unread_for")
+    until = f"on, by {longest}" if behind.is_open else f"to {_instant(behind.until)}, by up to {longest}"
+    cause = behind.cause
+    if behind.first_cause not in ("", cause):
+        cause = f"first {behind.first_cause}; then {cause}"
+    why = f": {visible(cause)}." if cause else "."
+    return f'the group "{visible(unread.group)}" is behind from {_instant(behind.since)} {until}{why}'

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Protocol
+
+from msgspec.structs import replace
 
 from algorithms.machine import Record
 from nodes.observation import Turn
@@ -20,14 +22,27 @@ class Unread(Record, frozen=True):
     since: int
     until: int
     is_open: bool
-    behind_since: int
-    """Since when the group has had unread records of the shard without a break."""
     cause: str = ""
     """What kept the group from reading for most of that time, as a clause; empty if nothing was seen."""
+    first_cause: str = ""
+    """What kept it from reading at first. A backlog can outlast its trigger."""
 
     @property
     def length(self) -> int:
         return self.until - self.since
+
+
+def time_behind(longest: Unread, waits: Sequence[Unread]) -> Unread:
+    """The group's longest wait, extended by its other long waits that adjoin it without a break."""
+    whole = longest
+    others = [wait for wait in waits if wait.group == longest.group and wait.length >= LONG_UNREAD]
+    for wait in sorted(others, key=lambda wait: -wait.since):
+        if wait.since < whole.since <= wait.until:
+            whole = replace(whole, since=wait.since, first_cause=wait.first_cause)
+    for wait in sorted(others, key=lambda wait: wait.until):
+        if wait.since <= whole.until < wait.until:
+            whole = replace(whole, until=wait.until, is_open=wait.is_open)
+    return whole
 
 
 class Backlog(Protocol):

@@ -211,8 +211,8 @@ class ElectionState(ServiceState):
             return {WHOLE: self._shortage_with("; ")}
         old = self.timeline.seat.last
         if old in self.voters and old not in self.eligible:
-            return {WHOLE: f"the leader {self._electorate.absence([old])}, until another is elected"}
-        return {WHOLE: f"{old} no longer leads, until the next election ends" if old else "no leader is elected yet"}
+            return {WHOLE: f"the leader {self._electorate.absence([old])}, and no other is elected yet"}
+        return {WHOLE: f"{old} no longer leads, and no other is elected yet" if old else "no leader is elected yet"}
 
     def _led(self) -> Status:
         """The status while a leader works. Of several troubles, the first one below is told."""

@@ -43,7 +43,7 @@ def run_rows(
     labels = [label for label in ROWS if shows_unread or label != UNREAD]
     rows = [("", *overview.figures), *((label, *(column[label] for column in columns)) for label in labels)]
     if with_recovery:
-        works = (_work(figures) or ["none" if figures.recovery else "-"] for figures in overview.figures.values())
+        works = (_work(figures) or ["no work" if figures.recovery else "-"] for figures in overview.figures.values())
         rows += zip_longest(["recovery"], *works, fillvalue="")
     return rows
 
@@ -51,7 +51,7 @@ def run_rows(
 def recovery_sentence(overview: Overview) -> str:
     """The last rows of the table in less room."""
     works = ((name, ", ".join(_work(figures))) for name, figures in overview.figures.items())
-    return f"recovery: {'; '.join(f'{name} {work}' for name, work in works if work) or 'none'}"
+    return f"recovery: {'; '.join(f'{name} {work}' for name, work in works if work) or 'no work'}"
 
 
 def _work(figures: ServiceFigures) -> list[str]:
@@ -80,7 +80,10 @@ def _cells(overview: Overview, service: str) -> dict[str, str]:
 def _served(figures: ServiceFigures) -> str:
     if not figures.requests:
         return "no requests"
-    others = (f"{count:,} {what}" for count, what in ((figures.failed, "failed"), (figures.waiting, "wait")) if count)
+    counts = {"failed": figures.failed, "wait": figures.waiting}
+    if figures.outage and figures.served == figures.requests:  # Otherwise 100% would seem to deny the outage.
+        counts["late"] = figures.slow
+    others = (f"{count:,} {what}" for what, count in counts.items() if count)
     return ", ".join((f"{value_of(figures, 'availability')} of {figures.requests:,}", *others))
 
 

@@ -78,7 +78,7 @@ class Strips:
         for fault in self._overview.faults:
             start = self._cell(fault.since)
             inner = self._cell(fault.until) - start - (1 if fault.until == self._overview.until else 2)
-            label = fitted(visible(fault.command), max(inner, longest))
+            label = _shortened(visible(fault.command), max(inner, longest))
             bar = f"├{'─' * inner}┤" if inner >= 0 else "│"
             if len(label) <= inner:
                 text = f"├{label.ljust(inner, '─')}┤"
@@ -135,6 +135,14 @@ def names_of_strips(overview: Overview) -> list[str]:
     return [
         name for service, own in experiences for name in (service, *(f" {client}" for client in own.client_outages))
     ]
+
+
+def _shortened(command: str, width: int) -> str:
+    """A command within this width. The amount at its end, such as `30%`, says more than a long list of nodes."""
+    start, _, amount = command.rpartition(" ")
+    if len(command) > width > 2 * len(amount) and amount[:1].isdigit():
+        return f"{fitted(start, width - len(amount) - 1)} {amount}"
+    return fitted(command, width)
 
 
 def _coloured(signs: str) -> Text:

@@ -91,6 +91,26 @@ def test_offset_commits_are_no_requests_of_the_workload():
 
 
 @pytest.mark.slow
+def test_a_backlog_is_told_from_the_fault_that_began_it():
+    """The survivor takes over the partitions of c1, and is then too slow for all of them."""
+    _, result = script("wait 1s\nisolate c1\nwait 4s\n")
+    behind = result.figures["broker"].groups["billing"].behind
+    assert behind.is_open
+    assert SECOND <= behind.since < 1.3 * SECOND
+    assert "first c1 cannot reach" in flowing(result)
+
+
+def test_a_service_that_has_served_all_requests_after_an_outage_says_how_many_were_late():
+    _, result = script("wait 1s\nkill leader\nwait 2s\n")
+    raft = result.figures["raft"]
+    assert raft.slow > 0
+    assert f"100% of {raft.requests}, {raft.slow} late" in flowing(result)
+
+
+def test_a_long_label_of_a_fault_keeps_its_amount():
+    assert "... 60ms" in flowing(script("wait 1s\nslow * -- * 60ms\nwait 500ms\n")[1])
+
+
 def test_harm_by_design_is_named_and_counted():
     result = script("wait 1s\nkill partition-leader(orders/0)\nwait 1s\nrestart it\nwait 1s", "broker.client.acks=1")[1]
     (finding,) = result.by_design

@@ -34,7 +34,6 @@ class _Reader:
         self.topic_id, self.position = topic_id, position
         self.marks: deque[tuple[int, int]] = deque()
         """Each end of the log that lies beyond the position, and when the log reached it."""
-        self.behind_since = 0
         self.causes: Counter[str] = Counter()
         """What was seen at each look since the group has last kept up."""
 
@@ -47,7 +46,6 @@ class _Reader:
             self.marks.pop()
         self.position = max(min(self.position, replica.log.end_offset), replica.log.start_offset)
         if replica.last_stable_offset > self.position + self.lag:
-            self.behind_since = self.behind_since if self.marks else now
             at = self.marks.pop()[1] if len(self.marks) >= MOST_MARKS else now
             self.marks.append((replica.last_stable_offset, at))
 
@@ -137,8 +135,8 @@ class GroupBacklog:
             reader.causes.clear()
 
     def _wait(self, key: tuple[str, TopicPartition], reader: _Reader, now: int, is_open: bool) -> Unread:
-        cause = max(reader.causes, key=reader.causes.__getitem__, default="")
-        return Unread(key[0], write_partition(key[1]), reader.marks[0][1], now, is_open, reader.behind_since, cause)
+        cause, first = max(reader.causes, key=reader.causes.__getitem__, default=""), next(iter(reader.causes), "")
+        return Unread(key[0], write_partition(key[1]), reader.marks[0][1], now, is_open, cause, first)
 
     # ------------------------------------------------------------ why a group does not read
 
@@ -183,7 +181,8 @@ class GroupBacklog:
         if leader and asked not in ("", leader):
             return f"{name} still takes {asked} for the leader"
         if not client.consumer.is_busy:
-            return f"{name} waits for its fetch"
+            weak = state.servers.weak_links()
+            return f"there are {weak}" if weak else f"{name} waits for its fetch"
         settings = client.session.settings
         if settings.process_time * settings.max_poll_records > settings.max_poll_interval:
             return "a full poll takes longer than max_poll_interval, which ends the membership"

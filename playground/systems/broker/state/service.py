@@ -395,7 +395,7 @@ class BrokerState(ServiceState):
             return self._why_no_fail_over
         awaited = self.awaited(record)
         if not {*awaited} <= {*self.gone} and record.leader not in self.gone:
-            return f"{self.servers.gap(record.leader, *awaited)}, until the in-sync replicas shrink"
+            return f"{self.servers.gap(record.leader, *awaited)}, and the in-sync replicas have not shrunk yet"
         return self._until_fenced(awaited)
 
     def _why_without_leader(self, record: PartitionRecord) -> str:
@@ -404,12 +404,12 @@ class BrokerState(ServiceState):
         if not record.leader:
             return "no in-sync replica is left to lead"
         if record.leader in self.restarting:
-            return f"{record.leader} has restarted, until the controller names a new leader"
+            return f"{record.leader} has restarted, and no new leader is named yet"
         return self._until_fenced([record.leader])
 
     def _until_fenced(self, names: Sequence[str]) -> str:
         names = self.unfenced or names
-        return f"{self.servers.absence(names)}, until the controller fences {'them' if names[1:] else 'it'}"
+        return f"{self.servers.absence(names)}, and not yet fenced by the controller"
 
     # ------------------------------------------------------------ health
 
