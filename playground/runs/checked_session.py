@@ -187,9 +187,8 @@ class CheckedSession:
         shortest = SILENCE if self.session.spec.work(name) else 0
         lasting = [span for span in spans if span.until - span.since > shortest]
         requests = experience.requests
-        if not lasting or any(
-            one.began < span.until and one.ended > span.since for span in lasting for one in requests
-        ):
+        was_asked = any(one.began < span.until and one.ended > span.since for span in lasting for one in requests)
+        if was_asked or not lasting:
             return experience
         untested = replace(
             experience.figures, longest_outage=None, longest_full_outage=None, outage=None, wider_outage=None

@@ -42,11 +42,8 @@ class TextQuestion:
         value = look_up(self._condition, self._session, named(self._names))
         if isinstance(value, Nodes):
             return next(iter(value.names), None) if value.single else list(value.names), tell(value)
-        if (
-            isinstance(self._condition, Call)
-            and UNITS.get(self._condition.function) == "%"
-            and isinstance(value, float)
-        ):
+        is_percent = isinstance(self._condition, Call) and UNITS.get(self._condition.function) == "%"
+        if is_percent and isinstance(value, float):
             return Percent(value), tell(value)
         return value, tell(value)
 

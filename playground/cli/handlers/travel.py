@@ -99,9 +99,8 @@ def _effect(one: Recording | Scenario, other: Recording | Scenario, pairs: int, 
         counts = [sum(bool(run.get(key)) for run in side) for side in (a, b)]
         _say_in_how_many(f"{key[0]} has {measure_of(key[1]).label}", *counts)
     for check in dict.fromkeys(check for run in figures for check in run.broken):
-        _say_in_how_many(
-            f"check `{check}` fails", *(sum(check in run.broken for run in side) for side in (ours, theirs))
-        )
+        counts = [sum(check in run.broken for run in side) for side in (ours, theirs)]
+        _say_in_how_many(f"check `{check}` fails", *counts)
 
 
 def _say_in_how_many(what: str, ours: int, theirs: int) -> None:
@@ -126,9 +125,8 @@ def _table(headings: tuple[str, ...], rows: list[tuple[Difference, tuple[str, ..
     lines, last = [("", "", *headings)], ""
     for row, further in rows:
         if row.service in shown:
-            lines.append(
-                ("" if row.service == last else row.service, row.label, row.one, row.other, row.change, *further)
-            )
+            service = "" if row.service == last else row.service
+            lines.append((service, row.label, row.one, row.other, row.change, *further))
             last = row.service
     first, second, *widths = (max(map(len, column)) for column in zip(*lines, strict=True))
     say("")

@@ -166,9 +166,8 @@ def _summed_up(
     if failed := [check for check in checks if check.holds is False]:
         # The scenario knows best who is to blame for a failure that it has arranged.
         point = screen_sentence.of_point(ending.shown) if all(check.is_expected_failure for check in failed) else None
-        who, broken = next(
-            ((service.title, service.broken) for service in services if service.broken), ("", (*failed,))
-        )
+        blamed = ((service.title, service.broken) for service in services if service.broken)
+        who, broken = next(blamed, ("", (*failed,)))
         return headline, point or screen_sentence.of_broken(who if services[1:] else "", broken)
     if headline.tone != "good":
         is_unexpected = headline.text == UNEXPECTED

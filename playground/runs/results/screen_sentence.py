@@ -150,10 +150,10 @@ def _clients(services: Sequence[ServiceResult]) -> Gist:
         return Gist("the cluster kept all its guarantees")
     if len(asked) == 1:
         only, total = asked[0].figures, asked[0].figures.requests
-        requests = (
-            counted(total, "request") if only.served == total else f"{only.served:,} of {counted(total, 'request')}"
+        part = "" if only.served == total else f"{only.served:,} of "
+        return Gist(
+            f"{asked[0].title} answered {part}{counted(total, 'request')}", (ANSWERED,) if len(services) == 1 else ()
         )
-        return Gist(f"{asked[0].title} answered {requests}", (ANSWERED,) if len(services) == 1 else ())
     if any(service.figures.failed for service in asked) and not any(service.leaders.names[1:] for service in asked):
         return _compared(
             asked, lambda service: service.figures.availability or 0, _percent, "the share of requests answered"
