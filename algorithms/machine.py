@@ -123,7 +123,10 @@ Event = Started | Received | TimerFired | Asked
 
 
 class Terminate(Record, frozen=True):
-    """The command that asks a server to stop in an orderly way, as SIGTERM does. It ends when it answers `Ok`."""
+    """The command that asks a server to stop in an orderly way, as SIGTERM does. It ends when it answers `Ok`.
+
+    A machine that understands it says so with the attribute `hands_over = True`.
+    """
 
 
 # ---------------------------------------------------------------- effects

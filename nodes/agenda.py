@@ -74,7 +74,7 @@ class Question(Record, frozen=True):
 
 @final
 class Exit(Record, frozen=True):
-    """The machine of `service` has agreed to a `Terminate`, and ends."""
+    """The machine of `service` has agreed to a `Terminate`, and ends. Without a service, the whole process does."""
 
     node: str
     service: str

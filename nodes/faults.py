@@ -50,6 +50,19 @@ class PowerLoss(Record, frozen=True):
     node: str
 
 
+class ShutDown(Record, frozen=True):
+    """End the process in an orderly way. Each service that can is asked to hand over and to stop, with `Terminate`.
+
+    A `Kill` follows when they have, or after `GRACE` at the latest, as a service manager would send one.
+    """
+
+    node: str
+
+
+GRACE = 5_000_000
+"""How long the services of a node get to shut down (us)."""
+
+
 class Restart(Record, frozen=True):
     """Boot the node from its disk. If it is up, it is killed first."""
 
@@ -377,7 +390,7 @@ class When(Record, frozen=True):
     always: bool = False
 
 
-LifeFault = Kill | PowerLoss | Restart | Pause | Resume
+LifeFault = Kill | PowerLoss | ShutDown | Restart | Pause | Resume
 ServiceFault = StopService | StartService
 ClockFault = SlowNode | Skew | Drift
 DiskFault = SlowDisk | FailDisk | LyingDisk | CorruptDisk | UnreadableDisk | FullDisk | MendDisk | WipeDisk

@@ -71,8 +71,8 @@ class Link:
 
     __slots__ = (
         "_floor", "_lanes", "_mean", "_seed", "_span", "cut", "duplicate", "extra", "held", "kinds", "latency", "limit",
-        "loss", "parted", "plain", "queue", "reorder", "sent_until", "source", "target", "tcp", "usual",
-        "window",
+        "loss", "met_at", "parted", "plain", "queue", "reorder", "sent_until", "source", "target", "tcp",
+        "usual", "window",
     )  # fmt: skip
 
     def __init__(self, source: str, target: str, usual: Latency, seed: int | str, tcp: bool = False) -> None:
@@ -81,6 +81,8 @@ class Link:
         self._lanes: dict[str, Lane] = {}
         self.kinds: dict[str, Link] = NO_KINDS
         """By kind of message: a second link, which its packets cross after this one, with the faults of that kind."""
+        self.met_at = -1
+        """When a fault of this link last had a packet to act on."""
         self.empty()
         self.mend()
 
@@ -224,6 +226,7 @@ class Link:
 
     def _carry(self, service: str, at: int, message: Record, at_once: bool = False) -> tuple[int, ...] | str:
         """`at_once` leaves out the latency, because messages of this kind have one of their own."""
+        self.met_at = at
         lane = self._lanes.get(service) or self._lane(service)
         takes = self._time(lane)
         if at_once:

@@ -18,7 +18,7 @@ from nodes.disk import Disk
 from nodes.network import Link, Network
 from nodes.random_streams import RandomStream
 
-KILLED, LOST_POWER = "killed", "lost power"
+KILLED, LOST_POWER, SHUT_DOWN = "killed", "lost power", "shut down"
 """The `down_reason` of a node after these faults. After a crash it is a sentence."""
 
 Factory = Callable[[], Machine]
@@ -98,5 +98,6 @@ class Node:
         """When its last message to itself arrives. Later ones must not overtake it when turns become shorter."""
         self.terminating: list[int] = []
         """The requests that are a `Terminate`."""
+        self.is_shutting_down = False
         self.asked: dict[int, str] = {}
         """By request from outside that is not answered yet: its service."""

@@ -64,23 +64,29 @@ class Traffic(Environment):
         concerned = partial(is_between, fault.source, fault.target, kind=kind)
         link = self.network.link(fault.source, fault.target)
         link.disturb(fault)
+        met: list[Arrival] = []
         match fault.fault if isinstance(fault, OfKind) else fault:
             case Cut():
                 if not isinstance(fault, OfKind):
                     link.empty()
-                self._lose_packets(concerned, "the link was cut")
+                met = self._lose_packets(concerned, "the link was cut")
             case Hold():
-                self.held += self.agenda.take_arrivals(concerned)
+                met = self.agenda.take_arrivals(concerned)
+                self.held += met
             case Release() | HealLink():
                 self._release_packets(concerned)
+        if met:
+            link.kinds.get(kind, link).met_at = self.now
 
     def _heal(self) -> None:
         self.network.heal()
         self._release_packets(lambda packet: True)
 
-    def _lose_packets(self, concerned: Callable[[Arrival], bool], reason: str) -> None:
-        for packet in self._take_held(concerned) + self.agenda.take_arrivals(concerned):
+    def _lose_packets(self, concerned: Callable[[Arrival], bool], reason: str) -> list[Arrival]:
+        lost = self._take_held(concerned) + self.agenda.take_arrivals(concerned)
+        for packet in lost:
             self._lose(packet, reason)
+        return lost
 
     def _release_packets(self, concerned: Callable[[Arrival], bool]) -> None:
         for packet in self._take_held(concerned):

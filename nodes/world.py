@@ -28,6 +28,7 @@ from algorithms.machine import (
 from nodes.agenda import Arrival, Entry, Exit, Item, Question, Ready, Synced, TimerDue, Wake
 from nodes.disk import Disk
 from nodes.faults import (
+    GRACE,
     Calm,
     ClockFault,
     DiskFault,
@@ -42,6 +43,7 @@ from nodes.faults import (
     Restart,
     Resume,
     ServiceFault,
+    ShutDown,
     SlowNode,
     StartService,
     StopService,
@@ -49,7 +51,7 @@ from nodes.faults import (
     Uniform,
     When,
 )
-from nodes.node import KILLED, LOST_POWER, Factory, Node, Timer
+from nodes.node import KILLED, LOST_POWER, SHUT_DOWN, Factory, Node, Timer
 from nodes.observation import Booted, Crashed, Injected, Turn
 from nodes.points import is_reached, is_synced
 from nodes.random_streams import RandomStream
@@ -89,6 +91,8 @@ class World(Traffic):
         """Faults that wait for a point, each with the instant at which it was last reached; -1 if it never was."""
         self.firing: When | None = None
         """The trigger whose faults are being carried out, for observers that ask who caused a fault."""
+        self.is_exiting = False
+        """Whether the fault that is being carried out belongs to a node's `ShutDown`, for the same observers."""
         self._recent: deque[Entry] = deque(maxlen=LAST_ITEMS)
         self._request_counts: dict[str, int] = {}
         """By service: the id of the latest request from outside."""
@@ -226,7 +230,7 @@ class World(Traffic):
             self._question(item)
         elif type(item) is Exit:
             if self.nodes[item.node].life == item.life:
-                self.inject(StopService(item.node, item.service))
+                self._exit(self.nodes[item.node], item.service)
         elif type(item) is Wake:
             self.woken.append(item.key)
         else:
@@ -423,7 +427,10 @@ class World(Traffic):
         match fault:
             case Kill():
                 if node.up:
-                    self.end(node, KILLED)
+                    self.end(node, SHUT_DOWN if self.is_exiting else KILLED)
+            case ShutDown():
+                if node.up and not node.is_shutting_down:
+                    self._shut_down(node)
             case PowerLoss():
                 if node.up:
                     self.end(node, LOST_POWER)
@@ -440,6 +447,22 @@ class World(Traffic):
                     self._resume(node)
             case _:
                 assert_never(fault)
+
+    def _shut_down(self, node: Node) -> None:
+        node.is_shutting_down = True
+        services = _handing_over(node)
+        for service in services:
+            self.ask(node.name, service, Terminate())
+        self.agenda.push(self.now + (GRACE if services else 0), Exit(node.name, "", node.life))
+
+    def _exit(self, node: Node, service: str) -> None:
+        """Stop a service that has agreed to that. A node that shuts down ends with the last of them."""
+        self.is_exiting = node.is_shutting_down
+        if service:
+            self.inject(StopService(node.name, service))
+        if node.is_shutting_down and not (service and _handing_over(node)):
+            self.inject(Kill(node.name))
+        self.is_exiting = False
 
     def boot(self, name: str) -> None:
         """Start a new life of a node that is down."""
@@ -473,3 +496,8 @@ class World(Traffic):
             node.service_time = node.usual_service_time if fault.service_time is None else fault.service_time
         else:
             node.clock.disturb(self.now, fault)
+
+
+def _handing_over(node: Node) -> list[str]:
+    """The running services that understand `Terminate`."""
+    return [service for service, machine in node.machines.items() if getattr(machine, "hands_over", False)]

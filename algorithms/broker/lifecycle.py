@@ -89,7 +89,13 @@ def shut_down(state: State, source: str, request: ShutDownRequest) -> None:
     state.shutdown_callers.append((source, request.client_id, request.correlation_id))
     if state.is_shut_down:
         _answer_callers(state)
-    elif not state.is_shutting_down:
+    else:
+        begin_shutdown(state)
+
+
+def begin_shutdown(state: State) -> None:
+    """Ask the controller, with the heartbeats from now on, to move this broker's leaderships away."""
+    if not state.is_shutting_down:
         state.is_shutting_down = True
         state.explain(rules.SHUTDOWN_BEGINS)
         if state.broker_epoch >= 0:

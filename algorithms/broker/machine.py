@@ -17,7 +17,7 @@ from algorithms.broker.controller import active
 from algorithms.broker.discovery import describe_cluster, describe_log_dirs, find_coordinator, metadata
 from algorithms.broker.errors import Error
 from algorithms.broker.groups import coordinator as groups
-from algorithms.broker.lifecycle import boot, heartbeat, heartbeat_answered, registered, shut_down
+from algorithms.broker.lifecycle import begin_shutdown, boot, heartbeat, heartbeat_answered, registered, shut_down
 from algorithms.broker.messages import (
     AddPartitionsToTxnResponse,
     AdministrationResponse,
@@ -58,7 +58,19 @@ from algorithms.broker.state import State
 from algorithms.broker.transactions import coordinator as transactions
 from algorithms.broker.transactions import markers
 from algorithms.broker.view import BrokerView, view_of
-from algorithms.machine import Answer, Asked, Effect, Event, Failed, Received, Record, Started, TimerFired, WallClock
+from algorithms.machine import (
+    Answer,
+    Asked,
+    Effect,
+    Event,
+    Failed,
+    Received,
+    Record,
+    Started,
+    Terminate,
+    TimerFired,
+    WallClock,
+)
 
 CONTROLLER_RETRY = 50_000
 """How long to wait after NOT_CONTROLLER before the next broker is asked (us)."""
@@ -66,6 +78,8 @@ CONTROLLER_RETRY = 50_000
 
 class BrokerMachine(WallClock):
     """One broker. `nodes` are the cluster's first ones; the first few of them vote on the metadata."""
+
+    hands_over = True
 
     def __init__(self, name: str, nodes: tuple[str, ...], settings: BrokerSettings) -> None:
         self.state = State(name, nodes, settings, complete)
@@ -82,6 +96,9 @@ class BrokerMachine(WallClock):
             on_timer(state, event.name)
         elif type(event) is Started:
             boot(state, event.saved)
+        elif type(event) is Asked and type(event.command) is Terminate:
+            state.terminating.append(event.request_id)
+            begin_shutdown(state)
         elif type(event) is Asked:
             effects.append(Answer(event.request_id, Failed("a broker accepts requests only as messages")))
         else:
@@ -102,6 +119,8 @@ def settle(state: State) -> None:
     if state.touched:
         fetch.answer_parked(state)
     follower.replace_stale_fetches(state)
+    if state.terminating:
+        active.end_when_relieved(state)
 
 
 # ---------------------------------------------------------------- messages

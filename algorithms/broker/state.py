@@ -91,6 +91,8 @@ class State(Explaining):
         self.is_shut_down = False
         self.shutdown_callers: list[tuple[str, str, int]] = []
         """Node, client id and correlation id of each request to shut down, answered once this broker has stopped."""
+        self.terminating: list[int] = []
+        """The requests to end this machine, answered once it has stopped and is not the controller."""
         # Partitions.
         self.replicas: dict[TopicPartition, Replica] = {}
         self.next_numbers: dict[str, int] = {}

@@ -92,6 +92,8 @@ class Server(Application):
 class KeeperMachine(WallClock):
     """One server of `ensemble`."""
 
+    hands_over = True
+
     def __init__(self, name: str, ensemble: tuple[str, ...], settings: KeeperSettings) -> None:
         server = Server()
         self.state = server.state = State(name, ensemble, settings, server)

@@ -346,6 +346,8 @@ def _list_keys(server: Server, source: str, message: Record) -> None:
 class LogMachine(WallClock, ABC):
     """The machine of one server. `on_message` and `on_timer` name the rule for each message and each timer."""
 
+    hands_over = True
+
     state: Server
     on_message: ClassVar[Mapping[type, Callable[[Any, str, Any], None]]]
     on_timer: ClassVar[Mapping[str, Callable[[Any], None]]]

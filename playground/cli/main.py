@@ -180,6 +180,8 @@ def run(
     NAME is a scenario from `playground list`, or a system such as kafka for its first scenario. FILE is a chaos
     script (one command on each line) or a TOML scenario, and - reads one from standard input. Exit code 0 if all
     checks pass, 1 if one fails, 3 if one is undecided. Ctrl-C reports the run up to that moment, with exit code 130.
+
+    The README has a table of the most useful lines of a script, under "A chaos script".
     """
     from playground.cli.event_options import EventOptions
     from playground.cli.handlers.run import Options, run_all

@@ -7,7 +7,7 @@ from typing import Literal
 
 from playground.io.errors import BadInput, did_you_mean
 
-Kind = Literal["unknown", "unsupported", "syntax", "unreadable", "other"]
+Kind = Literal["unknown", "unsupported", "syntax", "unreadable", "comma", "other"]
 """A name that does not exist, something that one service lacks, a misplaced or missing word, or a stray character."""
 
 

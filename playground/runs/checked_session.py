@@ -171,14 +171,17 @@ class CheckedSession:
 
     def experiences(self, *services: str) -> dict[str, Experience]:
         """What the clients of these services, or of all, have got. This asks no checker, so it costs little."""
-        spans = fault_spans(self._before_settling(), self._healed_at)
+        spans = self._spans_of_commands()
         return {name: self._experience(name, spans) for name in services or self.measurements}
 
     def fault_spans(self) -> tuple[FaultSpan, ...]:
         """When each fault was in force up to the final healing, and when a service had removed a node by itself."""
         end = self._healed_at
         removals = (span for name, work in self.recovery.items() for span in removal_spans(name, work.removals, end))
-        return tuple(sorted((*fault_spans(self._before_settling(), end), *removals), key=lambda span: span.since))
+        return tuple(sorted((*self._spans_of_commands(), *removals), key=lambda span: span.since))
+
+    def _spans_of_commands(self) -> tuple[FaultSpan, ...]:
+        return fault_spans(self._before_settling(), self._healed_at, self.session.world.names)
 
     def _experience(self, name: str, spans: Sequence[FaultSpan]) -> Experience:
         """A service that nobody has asked under the faults has no figure for outages."""

@@ -22,19 +22,20 @@ from typing import Any, TypeVar, TypeVarTuple
 
 import trio
 
-from algorithms.machine import Machine, Record
+from algorithms.machine import Machine, Ok, Record
 from algorithms.units import SECOND
+from nodes.faults import GRACE
 from nodes.host import Host, Pace, SteppingClock, open_host
 from nodes.observation import Observer
 from nodes.world import World
 from playground.io.errors import BadInput
-from playground.runs.growth import carry_out
+from playground.runs.growth import carry_out, is_shutting_down
 from playground.runs.questions import TextQuestion, names_now
 from playground.runs.script import Script, failed_steps, until_elected
 from playground.runs.script_file import read_steps, without_comments
 from playground.session.language import STEPS, Ask, Command, bind, parse, parse_step
 from playground.session.language.names import IT, no_such
-from playground.session.language.steps import Now
+from playground.session.language.steps import is_one_command
 from playground.session.language.values import Group, Reach
 from playground.session.session import Session
 from playground.session.spec import Spec
@@ -103,6 +104,9 @@ class Cluster:
         done = carry_out(self.session, command, "do", self._names)
         if done.nodes:
             self._names[IT] = done.nodes
+        if is_shutting_down(self.session, done):
+            await self.host.until(lambda: not is_shutting_down(self.session, done), 2 * GRACE, "the shutdown")
+            return Ok()
         if done.request_id is None:
             await trio.lowlevel.checkpoint()
             return None
@@ -116,7 +120,7 @@ class Cluster:
             step = parse_step(text, names=names_now(self.session, self._names))
         except BadInput:
             return self.session.spec.script_rules or any(text.split()[:1] == [each.verb] for each in STEPS)
-        return not isinstance(step, Now) or len(step.actions) > 1 or step.actions[0].refused
+        return not is_one_command(step)
 
     async def _play(self, text: str) -> None:
         """Return when the steps have ended, and also what they began with `every`. `at` counts from this call."""

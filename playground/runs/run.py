@@ -34,6 +34,7 @@ from playground.runs.results.weaknesses import DesignFinding, design_findings, w
 from playground.runs.scenario import Scenario
 from playground.runs.script import Line, Script, failed_steps
 from playground.runs.settling import wait_until_settled, with_core
+from playground.runs.shortfalls import Shortfall
 from playground.runs.shown import GAP, ReportBlock
 from playground.runs.statistics import LeaderTerm, Statistics, Stats, unserved
 from playground.session.digest import Digest
@@ -91,6 +92,7 @@ class Run(CheckedSession):
         self._recorded: Recording | None = None
         """The recording that takes the place of steps."""
         self._repeated = 0
+        self._shortfalls: tuple[Shortfall, ...] = ()
         self._liveness: CheckResult | None = None
 
     @classmethod
@@ -204,6 +206,8 @@ class Run(CheckedSession):
     def settle(self) -> Iterator[int]:
         """End the run like `finish`, and yield the virtual time at intervals."""
         self._end_steps()
+        if self.scenario.spec.script_rules and self.scenario.chaos is None:  # Random faults would get the blame.
+            self._shortfalls = tuple(self._script.shortfalls.at_last_step())
         self.session.do("calm", "the settle phase")
         liveness = yield from wait_until_settled(self.session, self.scenario.expect.settle, self.look)
         self._liveness = with_core(liveness, self._script.schedule, self.histories)
@@ -267,6 +271,7 @@ class Run(CheckedSession):
             by_design=by_design,
             is_idle=all((operation.invoked_at or 0) >= self._healed_at for operation in self.operations),
             figures=figures if _is_simulated(self.scenario.spec) or overview else {},
+            shortfalls=self._shortfalls,
         )
 
     def _by_design(self, checks: list[CheckResult], figures: dict[str, ServiceFigures]) -> tuple[DesignFinding, ...]:

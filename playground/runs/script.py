@@ -12,25 +12,29 @@ from __future__ import annotations
 
 from collections import Counter, deque
 from collections.abc import Callable, Generator, Iterable, Mapping
+from contextlib import nullcontext
 from heapq import heappop, heappush
 from typing import TYPE_CHECKING, assert_never
 
 import msgspec
 
 from algorithms.machine import Record
+from algorithms.units import SECOND
 from nodes.faults import When
 from nodes.random_streams import RandomStream
 from playground.checks.histories.history import NotDone
 from playground.checks.verdict import Finding
 from playground.io.errors import BadInput
-from playground.runs.growth import carry_out
+from playground.runs.growth import carry_out, is_shutting_down
 from playground.runs.impossible import impossible
 from playground.runs.inquiry import Inquiry
 from playground.runs.predicates import explain, holds
 from playground.runs.scenario_requests import StepRequest, complaint, not_done
+from playground.runs.shortfalls import Shortfalls
 from playground.runs.shown import ReportBlock, Showing
-from playground.session.language import faults_of, parse, write_duration, write_step
-from playground.session.language.conditions import Condition, asks
+from playground.runs.standing_faults import Standing, StandingFaults
+from playground.session.language import concerned, faults_of, parse, write_duration, write_step, write_who
+from playground.session.language.conditions import Call, Condition, ValueComparison, Word, asks
 from playground.session.language.names import IT
 from playground.session.language.requests import request_of
 from playground.session.language.resolve import NoLeader, bind, bind_node, resolve
@@ -43,17 +47,21 @@ from playground.session.language.steps import (
     ExpectFor,
     Let,
     Now,
+    RollingRestart,
     Show,
     Sometimes,
     Step,
+    StepAction,
     StepActions,
     Wait,
     WaitUntil,
     introduced,
 )
-from playground.session.language.values import Ask, Command, Group, Named, OnNodes, OnPoint, Who, names_in
+from playground.session.language.values import Ask, Command, Group, Named, OnNodes, OnPoint, SetLoad, Who, names_in
+from playground.session.load import load_of
 
 if TYPE_CHECKING:
+    from playground.session.plugin.running import Done
     from playground.session.session import Session
 
 GRID = 1_000
@@ -64,6 +72,10 @@ LONGEST_LOOK = 100_000
 
 LONGEST_WAIT = 5_000_000
 """How long a command of a chaos script waits for the leader that it names, or for its answer, microseconds."""
+
+LONGEST_RECOVERY, HEALTH_GRID = 30_000_000, 50_000
+"""How long a rolling restart waits at most for a healthy cluster, and how often it looks, microseconds."""
+HEALTHY = ValueComparison("==", Call("health", ()), Word("ok"))
 
 MOST_NAMED = 1_000
 """How many failed steps a report names. The limit is only for generated scenarios."""
@@ -132,6 +144,13 @@ class Script:
         """By kind: how many of the systems' own faults have begun."""
         self.shown: list[ReportBlock] = []
         """The results of `show` steps."""
+        self._standing = StandingFaults()
+        self.shortfalls = Shortfalls(session, self._standing)
+        """What the steps of a chaos script have left undone."""
+        self.undone_at = self.start
+        """When the last fault with a duration ends (true time)."""
+        self._loop_began_at = self._loop_ends_at = self.start
+        """When the latest `every` was reached, and when its last repetition ends."""
         self._showing, self._inquiry = Showing(session), Inquiry(session)
         self._names: dict[str, Group] = {} if names is None else names
         """The names given by `let`, and `it`. A caller that passes a dict finds the names in it afterwards."""
@@ -183,7 +202,7 @@ class Script:
     def move_to(self, session: Session) -> None:
         """Continue in another session, which has replayed everything that happened in this script's own."""
         session.choose_like(self.session)
-        self.session = self._showing.session = self.schedule.session = session
+        self.session = self._showing.session = self.schedule.session = self.shortfalls.session = session
         self._inquiry = Inquiry(session)
 
     def play(self) -> None:
@@ -215,6 +234,9 @@ class Script:
 
     def _lines(self, lines: tuple[Line, ...]) -> Thread:
         for line in lines:
+            if self.undone_at > self.now and not isinstance(line.step, At):
+                yield self.undone_at
+                self.since = self.now
             try:
                 yield from self._step(line)
             except BadInput as error:
@@ -236,25 +258,27 @@ class Script:
                 if line.kind and self.left_out == left_out:
                     self.own_faults[line.kind] += 1
 
-    def _repeat(self, step: Every) -> Thread:
+    def _repeat(self, step: Every, line: Line) -> Thread:
         """Start a thread for each repetition, so that a long one does not delay the next."""
         begin = self.now
         for at in range(begin + step.period, begin + step.duration + 1, step.period):
             yield at
-            self._begin(self.now, self._tolerant(step.actions, self._names))
+            self._begin(self.now, self._tolerant(step.actions, self._names, line))
 
-    def _watch(self, step: Changes) -> Thread:
+    def _watch(self, step: Changes, line: Line) -> Thread:
         """Look at every instant at which something can have changed. While there is no such node, nothing changes."""
         before = self._denoted(step.who)
-        is_awaited = True
+        is_awaited, has_fired = True, False
         while is_awaited:
             yield self._next_look(self.now + LONGEST_LOOK)
             found = self._denoted(step.who)
             if not self._has_ended and found not in ("", before):
-                before, is_awaited = found, step.always
+                before, is_awaited, has_fired = found, step.always, True
                 self.session.note_name(IT, bind_node(step.who, self._names), found)
-                self._begin(self.now, self._tolerant(step.actions, {**self._names, IT: (Named(found),)}))
+                self._begin(self.now, self._tolerant(step.actions, {**self._names, IT: (Named(found),)}, line))
             is_awaited = is_awaited and not self._has_ended
+        if not has_fired:
+            self.shortfalls.note(line.number, "never", f"{write_who(step.who)} did not change, so this did nothing")
 
     def _hope(self, step: Sometimes, line: Line) -> Thread:
         """Look until the condition holds, or until only such steps are left."""
@@ -284,11 +308,15 @@ class Script:
         except BadInput:
             return ""
 
-    def _tolerant(self, actions: StepActions, names: Mapping[str, Group]) -> Thread:
+    def _tolerant(self, actions: StepActions, names: Mapping[str, Group], origin: Line | None = None) -> Thread:
+        """Carry out the commands until one is impossible. `origin` is their step, unless they are random faults."""
         try:
-            yield from self._actions(actions, dict(names))
-        except BadInput:
+            yield from self._actions(actions, dict(names), origin=origin)
+        except BadInput as error:
             self.left_out += 1
+            if origin is not None:
+                text = f"a command was left out at {self.now / SECOND:.1f} s: {error}"
+                self.shortfalls.note(origin.number, "left out", text)
 
     # ------------------------------------------------------------ steps
 
@@ -298,6 +326,9 @@ class Script:
                 yield from self._actions(actions, self._names, line)
                 yield from self._until_answered(actions[-1].command)
             case At(at, actions):
+                if self.now > self.start + at:
+                    late = f"{(self.now - self.start) / SECOND:.3f} s"
+                    self.shortfalls.note(line.number, "late", f"this ran at {late}, when the steps above it had ended")
                 yield max(self.now, self.start + at)
                 yield from self._actions(actions, self._names, line)
             case After(delay, actions):
@@ -305,6 +336,13 @@ class Script:
                 yield from self._actions(actions, self._names, line)
             case Every() | Changes() | Sometimes():
                 self._begin(self.now, self._alongside(line.step, line))
+            case RollingRestart(nodes):
+                yield from self._roll(line, nodes)
+            case step:
+                yield from self._look(step, line)
+
+    def _look(self, step: Wait | WaitUntil | Expect | ExpectFor | Let | Show, line: Line) -> Thread:
+        match step:
             case Wait(duration):
                 yield self.now + duration
             case WaitUntil(condition, within):
@@ -318,16 +356,35 @@ class Script:
                 self.session.note_name(name, bind_node(who, self._names), node)
                 self._names[name] = (Named(node),)
             case Show():
-                self.shown += self._showing.show(line.step, self.now - self.start, self._bound)
+                self.shown += self._showing.show(step, self.now - self.start, self._bound)
             case _:
-                assert_never(line.step)
+                assert_never(step)
 
     def _alongside(self, step: Every | Changes | Sometimes, line: Line) -> Thread:
         if isinstance(step, Every):
-            return self._repeat(step)
-        return self._watch(step) if isinstance(step, Changes) else self._hope(step, line)
+            self._loop_began_at, self._loop_ends_at = self.now, self.now + step.length
+            return self._repeat(step, line)
+        return self._watch(step, line) if isinstance(step, Changes) else self._hope(step, line)
 
-    def _actions(self, actions: StepActions, names: dict[str, Group], line: Line | None = None) -> Thread:
+    def _roll(self, line: Line, nodes: Group) -> Thread:
+        """As an operator would, touch no further server while the cluster has not recovered from the last."""
+        session, group = self.session, bind(OnNodes("shut down", nodes), self._names)
+        chosen = concerned(resolve(group, session.world, session.spec, RandomStream(session.seed, "rolling restart")))
+        for node in (*chosen, None):
+            latest = self.now + LONGEST_RECOVERY
+            while not self._holds(HEALTHY):
+                if self.now >= latest:
+                    stage = f"before {write_who(node)}" if node else "at the end"
+                    detail = f"not healthy within {write_duration(LONGEST_RECOVERY)} {stage}: {self._explain(HEALTHY)}"
+                    return self._claim(line, False, detail)
+                yield min(latest, self.now + HEALTH_GRID)
+            if node:
+                actions = (StepAction(OnNodes(fault, (node,))) for fault in ("shut down", "restart"))
+                yield from self._actions(tuple(actions), self._names, line)
+
+    def _actions(
+        self, actions: StepActions, names: dict[str, Group], line: Line | None = None, origin: Line | None = None
+    ) -> Thread:
         """Carry out the commands in turn. The requests of a `line` are recorded, so that their outcomes can be
         checked."""
         for action in actions:
@@ -337,28 +394,56 @@ class Script:
                 yield from until_elected(self.session, bind(action.command, names))
                 self.actions_done, self.since = self.actions_done + 1, self.now
             try:
-                done = carry_out(self.session, action.command, self.where, names)
+                done, undo = self._carry_out(action, names, line or origin)
             except BadInput as error:
                 if line is None or not action.refused:
                     raise
                 self._claim(line, True, str(error))
                 continue
-            if isinstance(action.command, OnNodes) and action.command.fault in ("kill", "restart"):
-                self._killed_by_chaos |= dict.fromkeys(done.nodes, line is None and action.command.fault == "kill")
-                if line is None:
-                    self._excuse_open_requests(done.nodes)
-            if line is not None and done.request_id is not None:
-                client = done.client or ""
-                excused = self._killed_by_chaos.get(Named(client), False)
-                self.asked.append(
-                    StepRequest(line.number, done.text, self.now, done.request_id, action.refused, excused, client)
-                )
-            elif line is not None and action.refused:
-                self._claim(line, False, "it was not refused")
-            if line is not None and isinstance(action.command, OnPoint) and not action.command.always:
-                self._awaited.append((line, done.text))
+            self._follow(action, done, line)
             if done.nodes:
                 names[IT] = done.nodes
+            while is_shutting_down(self.session, done):
+                yield self.now + GRID
+            if action.lasts and line is not None and action is actions[-1]:  # A step with a time need not wait for it.
+                self.undone_at = max(self.undone_at, self.now + action.lasts)
+                self._begin(self.now + action.lasts, undo)
+            elif action.lasts:
+                yield self.now + action.lasts
+                yield from undo
+
+    def _carry_out(self, action: StepAction, names: Mapping[str, Group], line: Line | None) -> tuple[Done, Thread]:
+        """Returns what was done, and the thread that would take it back."""
+        session, number = self.session, line.number if line else 0
+        load = load_of(session.world, session.spec) if isinstance(action.command, SetLoad) else None
+        with self.shortfalls.watching(number) if line and session.spec.script_rules else nullcontext():
+            done = carry_out(session, action.command, self.where, names)
+            resolved = parse(done.text) if done.client is None else action.command
+            standing = self._standing.add(resolved, session.world.names, self.now, number, bool(action.lasts))
+        return done, self._take_back(standing, load)
+
+    def _take_back(self, standing: Standing, load: float | None) -> Thread:
+        self.shortfalls.look()
+        for command in [SetLoad(load)] if load else self._standing.take_back(standing):
+            self.session.do(command, self.where)
+        yield from ()
+
+    def _follow(self, action: StepAction, done: Done, line: Line | None) -> None:
+        """Remember what the verdict on the steps needs to know of a command."""
+        if isinstance(action.command, OnNodes) and action.command.fault in ("kill", "restart"):
+            self._killed_by_chaos |= dict.fromkeys(done.nodes, line is None and action.command.fault == "kill")
+            if line is None:
+                self._excuse_open_requests(done.nodes)
+        if line is not None and done.request_id is not None:
+            client = done.client or ""
+            excused = self._killed_by_chaos.get(Named(client), False)
+            self.asked.append(
+                StepRequest(line.number, done.text, self.now, done.request_id, action.refused, excused, client)
+            )
+        elif line is not None and action.refused:
+            self._claim(line, False, "it was not refused")
+        if line is not None and isinstance(action.command, OnPoint) and not action.command.always:
+            self._awaited.append((line, done.text))
 
     def _until_answered(self, command: Command) -> Thread:
         """Under the rules of scripts, a `get` comes after the `put` above it. A change of members is not waited for."""
@@ -460,6 +545,16 @@ class Script:
     def _has_just_acted(self) -> bool:
         return self.session.spec.script_rules and any(each.at == self.now for each in self.session.interventions[-1:])
 
+    def _about_the_loop(self, line: Line, held: bool) -> str:
+        """What to add to an expectation that comes before a loop above it has done anything."""
+        if self._loop_began_at != self.now or self._loop_ends_at <= self.now:
+            return ""
+        wait = write_step(Wait(self._loop_ends_at - self.now))
+        if held:
+            text = "this was checked before the loop above it had begun"
+            self.shortfalls.note(line.number, "early", text, "check it afterwards, put before it", wait)
+        return "" if held else f'; the loop above has not begun, so put "{wait}" before this line'
+
     def _claim(self, line: Line, held: bool, detail: str) -> None:
         condition = line.step.condition if isinstance(line.step, Expect | ExpectFor | WaitUntil) else None
         if held and self.asked and condition is not None and asks(condition, OF_THE_NEWEST):
@@ -469,6 +564,8 @@ class Script:
         elif not held and isinstance(line.step, Expect) and self._has_just_acted():
             patient = write_step(WaitUntil(line.step.condition, LONGEST_WAIT))
             detail += f"; no time has passed since the last command, so try: {patient}"
+        if isinstance(line.step, Expect) and self.session.spec.script_rules:
+            detail += self._about_the_loop(line, held)
         self.claims.append(Claim(line.number, write_step(line.step), self.now - self.start, held, detail))
 
 

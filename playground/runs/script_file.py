@@ -9,31 +9,37 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from algorithms.units import SECOND
 from playground.io.errors import BadInput
-from playground.io.ranges import STEPS, WHOLE
+from playground.io.ranges import NODES, STEPS, WHOLE
 from playground.runs.growth import adds_node
 from playground.runs.impossible import asks_nothing
+from playground.runs.predicates import calls_in
 from playground.runs.script import Line
 from playground.runs.units import misread
 from playground.session.default_cluster import FOR_SCRIPTS, named_cluster
-from playground.session.language import Names, Step, introduced, names_of, parse_step
+from playground.session.language import Names, Step, introduced, names_of, parse_step, write_duration
 from playground.session.language.names import next_name
 from playground.session.language.requests import nodes_of
 from playground.session.language.steps import (
     After,
     At,
     Changes,
+    Every,
     Expect,
     ExpectFor,
     Let,
     Now,
+    RollingRestart,
     Show,
     Sometimes,
     Wait,
     WaitUntil,
     requests,
 )
+from playground.session.language.table import FIGURES
 from playground.session.language.values import Named
 from playground.session.spec import Spec
 from playground.session.variation import varied
@@ -47,6 +53,10 @@ AFTERMATH = 2 * SECOND
 """The wait after a script that ends without one. Otherwise its last fault would be healed in the same instant."""
 
 _HEADER = re.compile(r"\s*(use|seed|set(?=\s+[\w.-]+\s*=))[\s=:]+(.*?)(?:\s#.*)?", re.IGNORECASE)
+
+_BETWEEN_STEPS = re.compile(r"\s*;\s*|,?\s+then\s+(?=(?:wait|expect)\b)|(?:(?<=\ds)|(?<=\dms)),?\s+then\s+")
+_GOVERNS_ITS_LINE = re.compile(r"\b(every|when|whenever)\b", re.IGNORECASE)
+"""These steps apply to all that follows them in their line, so it is not taken apart."""
 
 NumberedText = tuple[int, str]
 
@@ -129,18 +139,18 @@ def read_steps(texts: Iterable[NumberedText], spec: Spec, where: str, names: Nam
     names, mistakes = names or names_of(spec), list[str]()
     for number, text in texts:
         try:
-            step = parse_step(text, where, number, names)
-            if spec.script_rules and asks_nothing(step, names):
-                raise BadInput(f"{where}, line {number}: this asks no question, so its outcome can never change")
+            steps, names = _steps_in(text, spec, where, number, names)
         except BadInput as mistake:
             if not spec.script_rules:
                 raise
             mistakes.append(_with_advice(mistake, text, spec, names))
         else:
-            if spec.script_rules and (misreading := _misreading(step, spec)):
-                mistakes.append(f"{where}, line {number}: {misreading}")
-            names = names_after(step, names, spec)
-            yield Line(number, step)
+            if spec.script_rules and len(spec.nodes) + len(names.added) > NODES.most:
+                mistakes.append(f"{where}, line {number}: a cluster has {NODES.most} nodes at most, and this adds more")
+                break
+            reasons = (_why_hopeless(step, spec) for step in steps if spec.script_rules)
+            mistakes += [f"{where}, line {number}: {reason}" for reason in reasons if reason][:1]
+            yield from (Line(number, step) for step in steps)
         if len(mistakes) == MOST_MISTAKES:
             break
     if mistakes:
@@ -150,8 +160,30 @@ def read_steps(texts: Iterable[NumberedText], spec: Spec, where: str, names: Nam
         raise first
 
 
-def _misreading(step: Step, spec: Spec) -> str:
-    """Why the step's condition does not mean what it seems to; empty if it does."""
+def _steps_in(text: str, spec: Spec, where: str, number: int, names: Names) -> tuple[list[Step], Names]:
+    """The step in a line, or its several, and the names after them. Raises BadInput."""
+    try:
+        step = parse_step(text, where, number, names)
+    except BadInput:
+        parts = _BETWEEN_STEPS.split(text.partition(" #")[0].strip().removesuffix(";"))
+        if '"' in text or _GOVERNS_ITS_LINE.search(text) or not parts[1:] or not all(map(_is_step, parts)):
+            raise
+        steps = []
+        for part in parts:
+            (step,), names = _steps_in(part, spec, where, number, names)
+            steps.append(step)
+        return steps, names
+    if spec.script_rules and asks_nothing(step, names):
+        raise BadInput(f"{where}, line {number}: this asks no question, so its outcome can never change")
+    return [step], names_after(step, names, spec)
+
+
+def _why_hopeless(step: Step, spec: Spec) -> str:
+    """Why the step can never happen, or does not mean what it seems to; empty if it is sound."""
+    if isinstance(step, Every) and step.duration < step.period:
+        period, duration = write_duration(step.period), write_duration(step.duration)
+        reason = f"this never runs, since the loop ends after {duration} and its first turn is after {period}"
+        return f'{reason}; how long each fault lasts comes behind it, as in "every 2s for 10s kill n1 for 1s"'
     if isinstance(step, Expect | ExpectFor | WaitUntil | Sometimes):
         return next(misread(step.condition, spec), "")
     return next(misread(step.what, spec), "") if isinstance(step, Show) else ""
@@ -165,18 +197,29 @@ def _with_advice(mistake: BadInput, text: str, spec: Spec, names: Names) -> str:
 
 def names_after(step: Step, names: Names, spec: Spec) -> Names:
     """The names with those that the step gives. An `add node` without one takes the next that is free."""
-    names = names.and_nodes(introduced(step))
+    if isinstance(step, Let):
+        return names.and_nodes(introduced(step))
+    added = [name for name in introduced(step) if name not in names.nodes]
     for ask in requests(step):
         if adds_node(ask) and nodes_of(ask.request) == (Named(""),):
-            names = names.and_nodes([next_name(spec.nodes[-1], names.nodes)])
-    return names
+            added.append(next_name(spec.nodes[-1], (*names.nodes, *added)))
+    return replace(names.and_nodes(added), added=(*names.added, *added)) if added else names
 
 
 def with_waits(lines: tuple[Line, ...]) -> tuple[Line, ...]:
     """The steps with `WARM_UP` and `AFTERMATH`, where they have no wait of their own."""
-    if lines and isinstance(lines[0].step, Now | Let | Expect | ExpectFor | Show):
+    if lines and isinstance(lines[0].step, Now | RollingRestart | Let | Expect | ExpectFor | Show):
         lines = (Line(0, Wait(WARM_UP)), *lines)
     timed = [line.step for line in lines if not isinstance(line.step, Let | Expect | Show)]
-    if timed and isinstance(timed[-1], Now | At | After | Changes):
+    if timed and isinstance(timed[-1], Now | At | After | Changes | RollingRestart):
         lines = (*lines, Line(0, Wait(AFTERMATH)))
+    elif timed and isinstance(loop := timed[-1], Every):
+        place = max(place for place, line in enumerate(lines) if line.step is loop) + 1
+        if lines[place:] and all(_asks_for_figures(line.step) for line in lines[place:]):
+            lines = (*lines[:place], Line(0, Wait(loop.length)), *lines[place:])  # The run lasts that long anyway.
     return lines
+
+
+def _asks_for_figures(step: Step) -> bool:
+    asked = step.condition if isinstance(step, Expect) else step.what if isinstance(step, Show) else None
+    return asked is not None and all(call.function in (*FIGURES, "latency") for call in calls_in(asked))

@@ -360,7 +360,18 @@ def changed(spec: Spec, settings: Sequence[str], where: str = "--set") -> Spec:
     tables = {"cluster": cluster_table(spec), "workload": workload_table(spec)}
     for each in settings:
         _set(tables, each, spec.services[0].name, where)
+    _drop_unlisted(tables, spec, settings)
     return spec_of(tables, where)
+
+
+def _drop_unlisted(tables: dict[str, Any], spec: Spec, settings: Sequence[str]) -> None:
+    """A service that `services` no longer lists takes its tables with it, unless a setting names it by mistake."""
+    listed = tables["cluster"]["services"]
+    named = {part for each in settings for part in each.partition("=")[0].strip().split(".")}
+    for service in spec.services if isinstance(listed, list) else ():
+        if service.name not in listed and service.name not in named:
+            del tables["cluster"][service.name]
+            tables["workload"].pop(service.name, None)
 
 
 def spec_of(tables: dict[str, Any], where: str) -> Spec:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from algorithms.machine import counted
-from nodes.node import KILLED
+from nodes.node import KILLED, SHUT_DOWN
 from playground.runs.topology import Cut, Side, SideLabel, side_label, voting
 from playground.session.load import load_of
 from playground.status.servers import hindrance
@@ -135,8 +135,8 @@ def _caption(canvas: Canvas, picture: Picture, name: str, room: int) -> tuple[st
     options, color = [""], colors.dim
     led = [each for each in picture.view.tiles if _leads(picture, name, each)]
     if not machine.up:
-        is_killed = run.session.world.node(name).down_reason == KILLED
-        options, color = ["killed" if is_killed else "down", "down"], colors.vermilion
+        reason = run.session.world.node(name).down_reason
+        options, color = [reason if reason in (KILLED, SHUT_DOWN) else "down", "down"], colors.vermilion
     elif machine.paused:
         options, color = ["paused"], colors.vermilion
     elif cuts := _cut_from(picture, name):

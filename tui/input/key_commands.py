@@ -12,7 +12,7 @@ from msgspec import Struct
 
 from nodes.world import World
 from playground.io.browser import hint
-from playground.status.servers import hindrance
+from playground.runs.shortfalls import trouble_of
 
 
 class CannotNow(Exception):
@@ -59,8 +59,8 @@ def left_after_healing(world: World, keys: Mapping[str, str]) -> str:
             return f"{node.name} is down: select it and press {keys['kill']} to restart it."
         if node.paused:
             return f"{node.name} is paused: select it and press {keys['freeze']} to resume it."
-        if trouble := hindrance(node):
-            return f"{node.name} still has a fault ({trouble}): press {keys['calm']} to end all faults."
+        if trouble := trouble_of(node):
+            return f"{node.name} {trouble}: press {keys['calm']} to end all faults."
     return ""
 
 

@@ -40,7 +40,7 @@ from algorithms.broker.messages import (
 from algorithms.broker.metadata import MetadataRecords
 from algorithms.broker.quorum import admit, hand_over
 from algorithms.broker.state import Controller, State
-from algorithms.machine import Ok
+from algorithms.machine import Answer, Ok
 from algorithms.replicated.messages import Carried
 
 REMEMBERED = 1_000
@@ -154,6 +154,13 @@ def _hand_over(state: State) -> None:
         successor = max(able, key=lambda name: leading.progress[name].match_index)
         state.explain(rules.HAND_OVER, successor=successor)
         state.effects += hand_over(state.quorum, successor, state.now)
+
+
+def end_when_relieved(state: State) -> None:
+    """Agree to end the process once the broker has stopped, and the controller's role is with another voter."""
+    if state.is_shut_down and state.raft.leading is None:
+        state.effects += [Answer(request_id, Ok()) for request_id in state.terminating]
+        state.terminating = []
 
 
 # ---------------------------------------------------------------- deciding

@@ -15,6 +15,7 @@ from playground.runs.captions.naming import Naming
 from playground.session.language import Command, concerned, values, write_step
 from playground.session.language.names import IT
 from playground.session.language.steps import (
+    Acting,
     After,
     At,
     Changes,
@@ -22,6 +23,7 @@ from playground.session.language.steps import (
     ExpectFor,
     Let,
     Now,
+    RollingRestart,
     Step,
     StepActions,
     Wait,
@@ -75,7 +77,8 @@ def captions(
             clause = clause.partition(", ")[2]  # The delay counts from a wait, which the list of steps leaves out.
         actions = getattr(step, "actions", ())
         if clause:
-            found.append(Caption(place, _finished(clause, actions[0].command if actions else None), bool(actions)))
+            words = _finished(clause, actions[0].command if actions else None)
+            found.append(Caption(place, words, isinstance(step, Acting)))
         text = write_step(step) if actions else ""
         used = [each for name, each in names.items() if re.search(rf"(?<![\w-]){re.escape(name)}(?![\w-])", text)]
         is_alone = not used[1:] and not any(concerned(each.command)[1:] for each in actions)
@@ -160,6 +163,8 @@ def _clause(step: Step, naming: Naming) -> str:
         case Changes(who, actions, always):
             naming.it = "the new one"
             return f"{TRIGGER}{'whenever' if always else 'when'} {naming.who(who)} changes, {_actions(actions, naming)}"
+        case RollingRestart(nodes):
+            return f"restart {naming.group(nodes)}, one after the other"
         case Wait(duration) | ExpectFor(_, duration):
             return f"wait {lasting(duration)}"
         case WaitUntil(condition):
@@ -173,7 +178,8 @@ def _actions(actions: StepActions, naming: Naming) -> str:
     for action in actions:
         delay = f" {lasting(action.delay)} later" if action.delay else ""
         trigger = TRIGGER if isinstance(action.command, values.OnPoint) else ""
-        clauses.append(f"{trigger}{command_clause(action.command, naming)}{delay}")
+        lasts = f" for {lasting(action.lasts)}" if action.lasts else ""
+        clauses.append(f"{trigger}{command_clause(action.command, naming)}{lasts}{delay}")
         if isinstance(action.command, OnNodes):
             naming.it = ""
     return ", then ".join(clauses)

@@ -15,11 +15,14 @@ from playground.io.problems import Problem, problem_of
 from playground.runs.console.aiming import read
 from playground.runs.console.intents import INTENTS, KEY, Intent
 from playground.runs.console.manual import nowhere, synonym_of, usage
+from playground.runs.console.meaning import about_load, from_the_table, keeps_meaning
 from playground.runs.console.situation import Situation, capital, sentence
 from playground.session.language import Ask, concerned, parse, write, write_who
+from playground.session.language.faults import undoing
 from playground.session.language.names import typo_of
 from playground.session.language.sockets import is_socket_line
 from playground.session.language.table import STEPS, language
+from playground.session.language.values import OnNodes
 from playground.status.words import listed
 
 LONGEST = 200
@@ -40,8 +43,11 @@ ROLES = {"master": "leader", "boss": "leader", "slave": "follower"}
 def advise(situation: Situation, typed: str, mistake: BadInput) -> str:
     """`mistake` is what the line has raised."""
     told, verb = problem_of(mistake), typed.partition(" ")[0]
-    if len(typed) > LONGEST or verb == "help":
+    if len(typed) > LONGEST or verb == "help" or told.kind == "comma":
         return sentence(str(told))
+    usual_load, load = about_load(typed, situation.session.spec)
+    if usual_load:
+        return sentence(usual_load) + (f" Did you mean `{load}`?" if situation.accepts(load) else "")
     if verb == "load":
         return _by_intent(situation, typed, told) or sentence(str(told))
     if verb == "follow" and (rest := typed[len(verb) :].strip()) and not intent_of(situation, typed):
@@ -52,7 +58,12 @@ def advise(situation: Situation, typed: str, mistake: BadInput) -> str:
         return sentence(str(told))
     if said := _one_at_a_time(situation, typed):
         return said
-    return _after_mending(situation, typed, problem)
+    said, nodes = _after_mending(situation, typed, problem), situation.machines
+    offered = re.findall("`([^`]*)`", said.replace(HELP, ""))
+    if offered and any(keeps_meaning(typed, line, nodes) for line in offered):
+        return said
+    meant = next(filter(situation.accepts, from_the_table(tidied(situation, typed), nodes)), "")
+    return _meant(situation, meant) if meant else said
 
 
 def _after_mending(situation: Situation, typed: str, problem: Problem) -> str:
@@ -134,12 +145,8 @@ def _one_at_a_time(situation: Situation, line: str) -> str:
     time = r"(\d+(?:\.\d+)?) ?(ms|s|min)(?:ec(?:ond)?s?)?"
     if len(parts) > 1 and not line.startswith("multi"):
         why = 'The console takes one command at a time; "then" is for the steps of a scenario.'
-    elif found := re.fullmatch(rf"(kill|pause|isolate|partition|cut|mute|deafen)( .*) for {time}", line):
-        fault, undo = tidied(situation, found[1] + found[2]), {"kill": "restart", "pause": "resume"}.get(found[1])
-        if undo and situation.accepts(fault):  # By the end, `leader` would be another machine.
-            fault = write(situation.resolved(fault))
-        end = fault.replace(found[1], undo, 1) if undo else "heal"
-        why, parts = "A fault lasts until you end it.", [fault, f"go +{found[3]}{found[4]}", end]
+    elif (found := re.fullmatch(rf"(.+) for {time}", line)) and (ends := _with_its_end(situation, found[1])):
+        why, parts = "A fault lasts until you end it.", [ends[0], f"go +{found[2]}{found[3]}", ends[1]]
     elif found := re.fullmatch(rf"(?:(at|after|in) {time},? )?(.+?)(?: (at|after|in) {time})?", line):
         word, number, unit = found.group(1, 2, 3) if found[1] else found.group(5, 6, 7)
         if not word or not situation.accepts(found[4]):
@@ -152,6 +159,17 @@ def _one_at_a_time(situation: Situation, line: str) -> str:
         return why
     # What comes later may need the first command, so it cannot be tried now.
     return f"{why}\nType `{first}` first{''.join(f', then {each}' for each in later)}."
+
+
+def _with_its_end(situation: Situation, line: str) -> tuple[str, str] | None:
+    """A fault and the command that ends it. Nodes are named, since `leader` would be another one by then."""
+    line = tidied(situation, line)
+    if _problem(situation, line):
+        return None
+    fault = situation.resolved(line)
+    if (end := undoing(fault)) is None:
+        return None
+    return (write(fault), write(end)) if isinstance(fault, OnNodes) else (line, "heal")
 
 
 def _without_commas(line: str) -> str:

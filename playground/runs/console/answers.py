@@ -6,22 +6,25 @@ adds how to get the other one.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 
+from algorithms.machine import counted
 from nodes.faults import Fault
 from nodes.observation import Crashed, Injected, Observation
 from playground.runs.captions.commands import command_clause
 from playground.runs.captions.naming import Naming
 from playground.runs.console.aiming import in_view, read
 from playground.runs.console.situation import Situation, capital, sentence
+from playground.runs.growth import after_removal, removes_node
+from playground.runs.shortfalls import Shortfall, Shortfalls, kept_by
 from playground.runs.story.actions import action_lines, ends_partition, worth_telling
 from playground.session.events.sentences import in_all
 from playground.session.language import Ask, Command, concerned, faults_of, parse, write
 from playground.session.language.requests import done as no_value
-from playground.session.language.requests import nodes_of, request_of, verb_of
+from playground.session.language.requests import nodes_of, request_of, verb_of, whole_shutdown
 from playground.session.language.values import (
     Choice,
-    HealAll,
     InRole,
     Named,
     OnLinks,
@@ -38,6 +41,8 @@ from playground.session.timelines import title_of
 from playground.status.words import listed, they
 
 UNCHANGED = "Nothing changed"
+ANSWERED = ("no effect", "replaced partition")
+"""The kinds of shortfall that the first sentence of an answer tells."""
 ALL = 12
 """The most names in one list."""
 OF_STORES = ("put", "get", "cas", "append", "delete", "get PATH", "set", "delete PATH")
@@ -46,7 +51,10 @@ OF_STORES = ("put", "get", "cas", "append", "delete", "get PATH", "set", "delete
 
 def carry_out(situation: Situation, line: str, do: Callable[[str], Done]) -> str:
     """`do` gives a line to the cluster. Raises its BadInput."""
-    session, aimed = situation.session, in_view(situation.session, line, situation.service)
+    session, given = situation.session, read(situation.session, line)
+    if given and session.spec.services[1:] and (whole := whole_shutdown(given)):
+        line = write(whole)
+    aimed, shortfalls = in_view(session, line, situation.service), Shortfalls.after(session)
     before = {name: situation.condition(name) for name in session.world.names}
     void: dict[Fault, str] = {}
     results: list[str] = []
@@ -62,14 +70,24 @@ def carry_out(situation: Situation, line: str, do: Callable[[str], Done]) -> str
 
     session.world.add_observer(watch)
     try:
-        done = parse(do(aimed).text)
+        with shortfalls.watching(0):
+            result = do(aimed)
+            done = parse(result.text)
+            shortfalls.standing.add(done, session.world.names, session.world.now)
     finally:
         session.world.remove_observer(watch)
     typed = read(session, aimed) or done
+    if isinstance(done, Ask) and removes_node(given) and session.spec.services[1:]:
+        return "\n".join((_request(situation, done), *_removal(situation, result, do)))
     if isinstance(done, Ask):
         return "\n".join((_request(situation, done), *_about_request(situation, typed, done, before)))
     text = " ".join((_fault(situation, typed, done, before, void), *results))
-    return "\n".join((text, *_about_fault(situation, typed, done)))
+    remarks = (_remark(situation, each) for each in shortfalls.so_far() if each.kind not in ANSWERED)
+    return "\n".join((text, *_about_fault(situation, typed, done), *remarks))
+
+
+def _remark(situation: Situation, shortfall: Shortfall) -> str:
+    return sentence(shortfall.text) + (shortfall.remedy and offer(situation, shortfall.purpose, shortfall.remedy))
 
 
 def answered(session: Session, text: str, is_good: bool) -> str:
@@ -136,8 +154,8 @@ def _about_fault(situation: Situation, typed: Command, done: Command) -> Iterato
     if is_cut_off and is_a_pair and not (world.network.blocked(*names) or world.network.blocked(*names[::-1])):
         way = offer(situation, "cut it", f"cut {' '.join(names)}")
         yield f"The link between {listed(names)} is not cut.{way}"
-    down = [name for name in names or situation.machines if not world.node(name).up]
-    if down and (fault == "heal" or isinstance(done, HealAll)):
+    down = [name for name in names if not world.node(name).up]
+    if down and fault == "heal":
         way = offer(situation, f"start {'them' if down[1:] else 'it'}", f"restart {' '.join(down)}")
         yield f"Healing mends only links: {they(down, 'is', 'are', ALL)} still down.{way}"
 
@@ -150,6 +168,15 @@ def _request(situation: Situation, done: Ask) -> str:
     clause = command_clause(done, Naming([service]))
     is_able = not done.client or situation.condition(done.client) == "running"
     return f"{'Sent to' if is_able else 'Meant for'} {situation.title(service)}: {clause}."
+
+
+def _removal(situation: Situation, removed: Done, do: Callable[[str], Done]) -> Iterator[str]:
+    """Take the node from the other services too, and say what it still is to them."""
+    session, (node,) = situation.session, names_in(removed.nodes)
+    asked = [parse(do(line).text) for line in after_removal(session, removed)]
+    for service, count in Counter(each.service for each in asked if isinstance(each, Ask)).items():
+        yield f"Sent to {situation.title(service or '')}: {counted(count, 'request')} to move data away from {node}."
+    yield from (_remark(situation, each) for each in kept_by(session, node))
 
 
 def _about_request(situation: Situation, typed: Command, done: Ask, before: dict[str, str]) -> Iterator[str]:
@@ -183,5 +210,5 @@ def _only_there(
         key = situation.keys.get("grow")
         way = f" The key {key} adds a node to every system that can give it a share." if key else ""
         return f"{new}This asks only {title}. No data of {listed(others, ALL)} moves to {node} by this request.{way}"
-    way = offer(situation, "stop the whole node", f"kill {node}") if verb in ("remove node", "shut down") else ""
+    way = offer(situation, "ask all of them", f"{verb} {node}") if verb in ("remove node", "shut down") else ""
     return f"This asks only {title}; {listed(others, ALL)} {'get' if others[1:] else 'gets'} no such request.{way}"

@@ -15,10 +15,11 @@ from playground.io.errors import BadInput
 from playground.io.problems import Problem, problem_of
 from playground.runs.console.advice import LONGEST, as_hinted, intent_of, parts_of, tidied
 from playground.runs.console.intents import KEY
+from playground.runs.console.meaning import about_load, from_the_table, keeps_meaning, topic
 from playground.runs.console.situation import Situation
 from playground.runs.impossible import asks_nothing
 from playground.session.language import Names, parse_step
-from playground.session.language.table import STEPS, language
+from playground.session.language.table import language
 from playground.session.session import Session
 from playground.session.spec import Spec
 
@@ -28,9 +29,9 @@ EXAMPLES = (
         ("expect leader(raft)", "expect health(ring) == ok", "expect outage(raft) < 1s"),
     ),
     (r"wait \D|until|await", ("wait until leader(raft) within 5s", "wait until health() == ok within 10s")),
-    (r"repeat|loop|for\b", ("every 2s for 10s kill random then restart it after 1s",)),
+    (r"repeat|loop|for\b", ("every 2s for 10s kill random for 1s", "rolling restart")),
 )
-"""By how a line begins. Other lines get the examples of their verb, or else `FIRST_LINES`."""
+"""By how a line begins. Other lines get the examples of their topic, or else `FIRST_LINES`."""
 FIRST_LINES = ("kill leader", "wait 2s", "partition n1 n2 | n3 n4 n5")
 MOST_EXAMPLES = 3
 CONDITION = re.compile(r"(expect|assert|check|wait) ")
@@ -73,14 +74,21 @@ def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
         return f"{problem}; a comment begins with #"
     if setting := re.fullmatch(r"(?:set )?(nodes|\w+\.[\w.]+)[\s=:]+(\S+)", line):
         return f'{problem}; a setting stands above the steps, as in "set {setting[1]}={setting[2]}"'
+    usual_load, load = about_load(line, spec)
+    if usual_load:
+        return f"{refusal.place}{usual_load}" + (f"; did you mean: {load}" if works(load) else "")
+    if refusal.kind == "comma":
+        return str(mistake)
     situation = Situation(Session(spec, 1), names.services[0], (*spec.nodes, *spec.clients), names.services)
-    if meant := next(filter(works, _meanings(situation, line, refusal)), None):
+    meanings = (each for each in _meanings(situation, line, refusal, names) if keeps_meaning(line, each, names.nodes))
+    if meant := next(filter(works, meanings), None):
         return f"{problem}; did you mean: {meant}"
-    examples = [*filter(works, (*_related(line, names), *_examples(line.lower())))] or [*filter(works, FIRST_LINES)]
-    return f"{problem}; lines that work: " + ", ".join(f'"{each}"' for each in examples[:MOST_EXAMPLES])
+    examples = dict.fromkeys(filter(works, (*_related(line, names), *_examples(line.lower()))))
+    lines = [*examples] or [*filter(works, FIRST_LINES)]
+    return f"{problem}; lines that work: " + ", ".join(f'"{each}"' for each in lines[:MOST_EXAMPLES])
 
 
-def _meanings(situation: Situation, line: str, problem: Problem) -> Iterator[str]:
+def _meanings(situation: Situation, line: str, problem: Problem, names: Names) -> Iterator[str]:
     hinted, line = as_hinted(line, problem), tidied(situation, line)
     if CONDITION.match(line):
         yield reduce(lambda text, pattern: re.sub(pattern, BARE_WORDS[pattern], text), BARE_WORDS, line)
@@ -93,6 +101,7 @@ def _meanings(situation: Situation, line: str, problem: Problem) -> Iterator[str
         for parts in parts_of(situation, line):
             with suppress(KeyError):
                 yield offer.format_map(parts).replace(f"{KEY}grow", "add node").replace("go +", "wait ")
+    yield from from_the_table(line, names.nodes)
 
 
 def _related(line: str, names: Names) -> list[str]:
@@ -109,5 +118,4 @@ def _related(line: str, names: Names) -> list[str]:
 
 
 def _examples(line: str) -> tuple[str, ...]:
-    of_verb = tuple(each.example for each in (*language().commands, *STEPS) if each.verb == line.partition(" ")[0])
-    return next((examples for start, examples in EXAMPLES if re.match(start, line)), of_verb)
+    return next((examples for start, examples in EXAMPLES if re.match(start, line)), ()) or tuple(topic(line))

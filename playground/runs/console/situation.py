@@ -145,5 +145,8 @@ def capital(text: str) -> str:
     return text[0].upper() + text[1:] if text.partition(" ")[0] in _OPENERS else text
 
 
-_OPENERS = ("the", "there", "this", "that", "a", "an", "no", "only", "one", "write", "something", "message", "replicas")
+_OPENERS = (
+    "the", "there", "this", "that", "a", "an", "no", "only", "one", "write", "something", "message", "replicas",
+    "healing",
+)  # fmt: skip
 """A message may also begin with the name of a command, a machine or a service, which must keep its spelling."""

@@ -57,6 +57,8 @@ def _further(result: RunResult) -> dict[str, Any]:
     found: dict[str, Any] = {}
     if result.overview or any(figures.requests for figures in result.figures.values()):
         found["figures"] = plain(result.figures)
+    if result.shortfalls:
+        found["shortfalls"] = plain(result.shortfalls)
     if overview := result.overview:
         found |= {"figures_until": overview.until, "fault_spans": plain(overview.faults), "idle": overview.idle}
     found |= {

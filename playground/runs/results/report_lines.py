@@ -28,7 +28,7 @@ MOST_KINDS = 6
 """How many kinds of faults are counted by name."""
 LONGEST_FAULTS = 130
 """Characters up to which faults are listed one by one. More of them are counted by kind."""
-MOST_SHARDS = 12
+MOST_SHARDS, MOST_SHORTFALLS = 12, 5
 NOT_MEASURED = "nobody asked before the final healing, so no outage was measured"
 LONG_WAIT = SECOND
 """A report names a wait of this length even if other clients were served meanwhile."""
@@ -113,6 +113,13 @@ def why_lines(result: RunResult) -> Iterator[str]:
         returns = sum(span.until < until for span in own)
         counts = f"{counted(len(own), 'removal')}, {counted(returns, 'return')}"
         yield f"{setting.partition('.')[0]}: removes {nodes} as dead ({setting}): {counts}."
+
+
+def shortfall_lines(result: RunResult, verbose: bool) -> list[str]:
+    """A sentence for each step that has done less than it seems to."""
+    shown = result.shortfalls if verbose else result.shortfalls[:MOST_SHORTFALLS]
+    more = len(result.shortfalls) - len(shown)
+    return [visible(str(each)) for each in shown] + [f"-v shows {counted(more, 'more such remark')}."] * bool(more)
 
 
 def check_lines(check: CheckResult, verbose: bool = False) -> list[str]:

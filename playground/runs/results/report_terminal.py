@@ -25,6 +25,7 @@ from playground.runs.results.report_lines import (
     idle_lines,
     next_command,
     seconds,
+    shortfall_lines,
     size_line,
     summary_lines,
     unserved_line,
@@ -123,8 +124,8 @@ def _print_overview(result: RunResult, console: Console, verbose: bool) -> bool:
     for line in idle_lines(overview):
         _print_line(Text(line, "yellow"), console)
     why = [line for sentence in why_lines(result) for line in _wrapped(sentence, width)]
-    by_design = _in_few_lines(by_design, width)
-    room = HEIGHT - FIXED_LINES - len(names_of_strips(overview)) - len(why) - len(by_design)
+    remarks = _in_few_lines([*by_design, *shortfall_lines(result, verbose)], width)
+    room = HEIGHT - FIXED_LINES - len(names_of_strips(overview)) - len(why) - len(remarks)
     fewest_lanes = len(Strips(overview, width, FEWEST_LANES).lanes)
     table = _figure_lines(result, overview, width, None if verbose else room - fewest_lanes)
     spare = room - len(table)
@@ -137,7 +138,7 @@ def _print_overview(result: RunResult, console: Console, verbose: bool) -> bool:
         _print_line(Text(line, "" if number else "bold"), console)
     for line in why:
         _print_line(line, console)
-    for line in by_design:
+    for line in remarks:
         _print_line(Text(line, "yellow"), console)
     return strips.names_faults
 

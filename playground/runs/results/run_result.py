@@ -18,6 +18,7 @@ from playground.io.escaping import as_argument
 from playground.runs.real_clients import ClientReport
 from playground.runs.results.overview import Overview
 from playground.runs.results.weaknesses import DesignFinding
+from playground.runs.shortfalls import Shortfall
 from playground.runs.shown import ReportBlock
 from playground.runs.statistics import LeaderTerm, Stats
 from playground.session.plugin.system import Section
@@ -86,6 +87,8 @@ class RunResult(Record, frozen=True):
     """Whether no client has sent a request before the settle phase."""
     figures: dict[str, ServiceFigures] = field(default_factory=dict)
     """What the clients of each service got. Programs and real clients have none: a history lacks their requests."""
+    shortfalls: tuple[Shortfall, ...] = ()
+    """What the steps of a chaos script have left undone."""
 
     @property
     def excused(self) -> list[str]:

@@ -48,6 +48,7 @@ def _node_has(node: Node, fault: Fault) -> bool:
     is_damaged = disk.lying or disk.fails_next or disk.full or disk.unreadable or disk.flipped
     return fault in (
         not node.up and faults.Kill(name),
+        (not node.up or node.is_shutting_down) and faults.ShutDown(name),
         (not node.up or node.paused) and faults.Pause(name),
         not node.paused and faults.Resume(name),
         faults.SlowNode(name, None if node.service_time == node.usual_service_time else node.service_time),

@@ -140,7 +140,10 @@ class Monitor:
         self.told += 1
 
     def _notice(self, seen: Observation) -> None:
-        if type(seen) is Injected and isinstance(seen.fault, LinkFault) and not self._world.firing:
+        if type(seen) is Injected and self._world.is_exiting:
+            if type(seen.fault) is Kill:
+                self.tell(Line(seen.at, "", f"{seen.fault.node} has shut down.", (seen.fault.node,), actor="node"))
+        elif type(seen) is Injected and isinstance(seen.fault, LinkFault) and not self._world.firing:
             self._links.setdefault(seen.fault, is_void(seen.fault, self._world))
         elif type(seen) is Injected and (isinstance(seen.fault, LinkFault) or not is_void(seen.fault, self._world)):
             if ends_partition(seen.fault, self._world):

@@ -7,7 +7,7 @@ from typing import NamedTuple
 from playground.runs.captions.commands import caption
 from playground.runs.script import Script
 from playground.session.language import Command, bind
-from playground.session.language.steps import After, At, Every, ExpectFor, Now, Wait, WaitUntil
+from playground.session.language.steps import After, At, Every, ExpectFor, Now, RollingRestart, Wait, WaitUntil
 
 
 class NextStep(NamedTuple):
@@ -21,6 +21,7 @@ def coming_step(script: Script) -> NextStep | None:
     """The script's next command, or else its end; None once it has ended. Steps that only look are passed over."""
     at, done, is_certain = script.since, script.actions_done, True
     for line in script.left:
+        at = at if isinstance(line.step, At) else max(at, script.undone_at)
         match step := line.step:
             case Wait(duration) | ExpectFor(_, duration):
                 at += duration
@@ -28,6 +29,8 @@ def coming_step(script: Script) -> NextStep | None:
                 is_certain = False
             case Every():
                 return NextStep("Start a loop", at if is_certain else None)
+            case RollingRestart():
+                return NextStep("Restart the next server", None)
             case Now() | At() | After():
                 if not done and isinstance(step, At | After):
                     at = max(at, script.start + step.at) if isinstance(step, At) else at + step.delay

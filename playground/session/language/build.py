@@ -17,11 +17,12 @@ from nodes import faults
 from playground.io.amounts import write_duration, write_share, write_size
 from playground.io.ranges import PERIOD, Range
 from playground.session.language import conditions, steps, values
-from playground.session.language.faults import BY_RULE
+from playground.session.language.faults import BY_RULE, undoing
 from playground.session.language.faults.description import Description
 from playground.session.language.keywords import RESERVED
 from playground.session.language.names import IT, Names, no_such
 from playground.session.language.parser_tables import owners
+from playground.session.language.requests import whole_shutdown
 from playground.session.language.steps import HOLDINGS
 from playground.session.language.table import asked_of_services, language, question_for
 from playground.session.language.words import GrammarError, Words
@@ -272,8 +273,20 @@ class Builder(Words):
     def refused(self, command: values.Command) -> steps.StepAction:
         return steps.StepAction(command, refused=True)
 
+    @v_args(inline=True, meta=True)
+    def lasting(self, meta: Meta, command: values.Command, duration: int) -> steps.StepAction:
+        if isinstance(command, values.Ask) and isinstance(said := command.request, values.PluginRequest):
+            words = (*said.arguments, "for", self.time_in_words(duration))  # They are the system's own.
+            return steps.StepAction(replace(command, request=replace(said, arguments=words)))
+        command = whole_shutdown(command) or command
+        if not isinstance(command, values.SetLoad) and undoing(command) is None:
+            raise GrammarError(meta, 'only a fault that something can end takes "for", as in "kill n1 for 2s"')
+        if not duration:
+            raise GrammarError(meta, 'a fault must last for some time, as in "kill n1 for 2s"')
+        return steps.StepAction(command, lasts=duration)
+
     def later(self, action: steps.StepAction, delay: int | None) -> steps.StepAction:
-        return steps.StepAction(action.command, delay or 0, action.refused)
+        return replace(action, delay=delay or 0)
 
     def now(self, actions: steps.StepActions) -> steps.Step:
         return steps.Now(actions)
@@ -296,6 +309,9 @@ class Builder(Words):
         if not isinstance(who, values.PlaceSelector) and not (isinstance(who, values.InRole) and who.role == "leader"):
             raise GrammarError(meta, "only what denotes one node at a time can change, such as leader(SERVICE)")
         return steps.Changes(who, actions, always)
+
+    def rolling_restart(self, nodes: values.Group | None) -> steps.Step:
+        return steps.RollingRestart(nodes or (values.Some(values.Choice.ALL),))
 
     def wait(self, duration: int) -> steps.Step:
         return steps.Wait(duration)

@@ -61,6 +61,8 @@ LONGEST_GUESS = 200
 DEEPEST = 50
 """The maximum nesting of parentheses and of prefixes such as `not`."""
 
+_WITH_COMMA = re.compile(r"(?<![\w.,])\d{1,3},\d{3}(?:us|ms|s|min|h|%|[kMG]?B)")
+
 MANY = 5
 """From this number of alternatives on, an error message does not list them."""
 
@@ -116,6 +118,8 @@ def _parse(text: str, start: str, where: str, line: int, names: Names | None):  
         column, problem = _explain(error, text, start, names)
     except GrammarError as error:
         column, problem = error.column, problem_of(error.sentence)
+    if (amount := _WITH_COMMA.search(text)) and amount.start() < column <= amount.end():
+        raise BadInput(replace(_comma(amount), place=f"{where}, line {line}, column {amount.start() + 1}: ").message)
     if guess := _respelt(text, start, names, "guess"):
         meant, first_clause = brief(" ".join(guess.split()), LONGEST_GUESS), re.split("; |, as in ", problem.fact)[0]
         problem = replace(problem, fact=first_clause, hint=f"; did you mean: {meant}", meant_line=meant)
@@ -253,6 +257,12 @@ def _explain(error: UnexpectedInput, text: str, start: str, names: Names | None)
             return error.column, _unreadable(text[error.column - 1 :])
         case _:
             return max(error.column, 1), Problem("this is not a sentence of the language")
+
+
+def _comma(amount: re.Match[str]) -> Problem:
+    """In some countries the comma groups thousands, and in others it is the decimal point, so nothing is guessed."""
+    either = " or ".join(amount[0].replace(",", sign) for sign in ("", "."))
+    return Problem(f'the amount "{amount[0]}" has a comma; write it without one, as in {either}', kind="comma")
 
 
 def _unreadable(rest: str) -> Problem:

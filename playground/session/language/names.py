@@ -44,6 +44,8 @@ class Names(Record, frozen=True):
     messages: tuple[str, ...] = ()
     """The types of messages that there are; empty if a system does not say."""
     checks: tuple[str, ...] = ()
+    added: tuple[str, ...] = ()
+    """The nodes that earlier steps create."""
 
     def and_nodes(self, names: Iterable[str]) -> Names:
         return replace(self, nodes=(*self.nodes, *names))

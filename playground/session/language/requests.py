@@ -15,7 +15,7 @@ import msgspec
 
 from algorithms import kv
 from algorithms.machine import Record
-from playground.session.language.values import Group, Named, PluginRequest
+from playground.session.language.values import Ask, Command, Group, Named, OnNodes, PluginRequest
 from playground.session.plugin.catalogue import all_forms, cached_per_language, command_packages
 
 
@@ -108,6 +108,13 @@ def nodes_of(request: Record) -> Group:
     if isinstance(named, str):
         return (Named(named),)
     return named if isinstance(named, tuple) else (named,)
+
+
+def whole_shutdown(command: Command) -> OnNodes | None:
+    """A `shut down` that names no service or client, as the fault of the whole node; None for any other command."""
+    if isinstance(command, Ask) and not (command.service or command.client) and verb_of(command.request) == "shut down":
+        return OnNodes("shut down", nodes_of(command.request))
+    return None
 
 
 def with_nodes(request: Record, nodes: Group) -> Record:

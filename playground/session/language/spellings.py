@@ -68,7 +68,6 @@ UNITS = {
     "MB": r"m(?-i:B)",
     "GB": r"g(?-i:B)",
 }
-_OF_TIME = "|".join(UNITS[unit] for unit in ("us", "ms", "s", "min", "h"))
 
 VERBS = {
     "wait": "sleep|delay|pause|run|advance|wait for|sleep for|run for",
@@ -85,6 +84,7 @@ VERBS = {
     "resume": "unpause|unfreeze|thaw",
     "power-loss": "power[ _]?loss|power[ _-]?off",
     "shut down": "shutdown|shut-down",
+    "rolling restart": "rolling[-_]restart|rolling reboot|rolling upgrade",
     "slow-node": "slow[ _]?node",
     "partition": "split",
     "isolate": "disconnect",
@@ -239,6 +239,8 @@ _WORDS = (
     Spelling(r"\b([A-Za-z]+)(\d{1,2})(?:\.\.|-)\1(\d{1,2})\b", _range_of_nodes, _OF_NODES),
     Spelling(r"\b(leader|follower|controller)(?:\(\)| of (\w+))", _role),
     Spelling(r"\bon\s+client\s", "on "),
+    Spelling(r"(?=\s+(for|then)\s|\s*$)", " --whole", r"\bshut down\s"),
+    Spelling(rf"\bthen\s+wait\s+({_TIME})\s+then\s+(.+?)(?=\s+then\s|\s*$)", r"then \2 after \1"),
     Spelling(r"\btransfer(\s+leader(ship)?)?\s+to\s", "transfer "),
     Spelling(r"^\s*let\s+(\w+)\s*:=", r"let \1 ="),
     Spelling(r"\s//\s.*", "", _OF_NODES),
@@ -274,7 +276,7 @@ _AMONG_NODES = (
     Spelling(rf"{_SUBJECT}(?:'s)? (leader|follower|controller){_ENDS}", r"\2(\1)", _OF_COMMANDS),
     Spelling(rf"(?:(?<=\ball )|(?<=\brandom ))(?:nodes?|servers?){_ENDS}", ""),
     Spelling(rf"{_BEGINS}except{_ENDS}", "but"),
-    Spelling(r"\b[A-Z]\w*", lambda found: found[0].lower()),
+    Spelling(r"\b[A-Z]\w*(?:-[A-Z]\w*)*", lambda found: found[0].lower()),
 )
 """The grammar takes these words for nodes, so they are mistakes only where it is known that no node has that name."""
 
@@ -287,14 +289,6 @@ CERTAIN = (
     *(each._replace(is_the_mistake=True) for each in _AMONG_NODES),
 )
 """The line can mean nothing else, so it is accepted. Of several that fit, the earlier one counts."""
-
-_UNDONE_BY = {"kill": "restart it", "power-loss": "restart it", "pause": "resume it"}
-
-
-def _for_a_while(found: re.Match[str]) -> str:
-    unit = next(unit for unit, words in UNITS.items() if re.fullmatch(words, found[4]))
-    return f"{found[1]}{found[2]} then {_UNDONE_BY.get(found[1], 'heal')} after {found[3]}{unit}"
-
 
 GUESSES = (
     Spelling(rf"{_BEGINS}(0?\.\d{{1,9}}|0|1(\.0)?){_ENDS}", _percentage),
@@ -314,10 +308,6 @@ GUESSES = (
     Spelling(r"$", " within 5s", r"^\s*wait until\s.*\("),
     Spelling(rf"\bfor(?=\s+{_TIME})", "within", r"^\s*wait until\s"),
     Spelling(rf"^\s*every\s+{_TIME}", r"\g<0> for 60s"),
-    Spelling(
-        rf"\b(kill|power-loss|pause|isolate|partition|cut|mute|deafen)(\s.*?)\s+for\s+({_NUMBER})\s*({_OF_TIME})\s*$",
-        _for_a_while,
-    ),
     # Only suggested, because `get` takes a path without quotes for the keeper's.
     Spelling(rf"{_BEGINS}/\S*", _whole_as_text, r"\b(put|cas|append)\s", is_the_mistake=True),
     Spelling(rf"{_VERB_BEGINS}stop{_ENDS}", "kill"),

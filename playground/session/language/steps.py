@@ -1,6 +1,6 @@
 """Steps of scenarios as values. Times are microseconds since the scenario began.
 
-Steps run in sequence. Only `Every` continues alongside the steps that follow it.
+Steps run in sequence. `Every`, `Changes` and `Sometimes` continue alongside the steps that follow them.
 """
 
 from __future__ import annotations
@@ -10,16 +10,17 @@ from msgspec import field
 from algorithms.machine import Record
 from playground.session.language.conditions import Condition, Term
 from playground.session.language.requests import Request, nodes_of, request_of
-from playground.session.language.values import Ask, Command, InRole, Named, PlaceSelector, Who
+from playground.session.language.values import Ask, Command, Group, InRole, Named, PlaceSelector, Who
 
 
 class StepAction(Record, frozen=True, tag="Deed"):
     """`command`, run `delay` after the previous one. With `refused`, the scenario fails unless the request is refused;
-    without it, a refusal is a failure."""
+    without it, a refusal is a failure. A fault that `lasts` is undone after that time."""
 
     command: Command
     delay: int = 0
     refused: bool = False
+    lasts: int = 0
 
 
 StepActions = tuple[StepAction, ...]
@@ -54,6 +55,11 @@ class Every(Record, frozen=True):
     duration: int
     actions: StepActions = field(name="deeds")
 
+    @property
+    def length(self) -> int:
+        """The time until the last repetition has ended."""
+        return self.duration // self.period * self.period + sum(each.delay + each.lasts for each in self.actions)
+
 
 class Changes(Record, frozen=True):
     """Run the commands when `who` denotes another node than before, alongside the steps that follow.
@@ -64,6 +70,12 @@ class Changes(Record, frozen=True):
     who: InRole | PlaceSelector
     actions: StepActions = field(name="deeds")
     always: bool = False
+
+
+class RollingRestart(Record, frozen=True):
+    """Shut down and restart each of the `nodes` in turn, whenever the cluster is healthy."""
+
+    nodes: Group
 
 
 class Wait(Record, frozen=True):
@@ -114,7 +126,14 @@ class Show(Record, frozen=True):
     label: str = ""
 
 
-Step = Now | At | After | Every | Changes | Wait | WaitUntil | Expect | ExpectFor | Sometimes | Let | Show
+Acting = Now | At | After | Every | Changes | RollingRestart
+Looking = Wait | WaitUntil | Expect | ExpectFor | Sometimes | Let | Show
+Step = Acting | Looking
+
+
+def is_one_command(step: Step) -> bool:
+    """Whether the step is no more than a command, so that it needs no script to run."""
+    return isinstance(step, Now) and step.actions == (StepAction(step.actions[0].command),)
 
 
 def commands_in(step: Step) -> tuple[Command, ...]:

@@ -258,6 +258,24 @@ STEPS: tuple[Form, ...] = (
         "every 5s for 60s kill random then restart it after 2s",
     ),
     Form(
+        "every",
+        "every TIME for TIME FAULT for TIME",
+        "let a link or a node flap: the fault comes and goes",
+        "every 1s for 10s cut n1 -- n2 for 500ms",
+    ),
+    Form(
+        "for",
+        "FAULT for TIME",
+        "end the fault after this time; the next step waits for that, unless it begins with `at`",
+        "kill leader(raft) for 2s",
+    ),
+    Form(
+        "rolling",
+        "rolling restart [NODES]",
+        "shut down and restart each server in turn, and wait until the cluster is healthy between them",
+        "rolling restart",
+    ),
+    Form(
         "when",
         "when leader(SERVICE) changes COMMAND [then COMMAND [after TIME]] ...",
         "run the commands when another node leads, while the following steps continue; `it` is the new leader",

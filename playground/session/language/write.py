@@ -130,6 +130,10 @@ def _inside(part: conditions.Condition, weaker: object) -> str:
 
 def write_step(step: steps.Step) -> str:
     """The step as one line of a scenario."""
+    return _acting(step) if isinstance(step, steps.Acting) else _looking(step)
+
+
+def _acting(step: steps.Acting) -> str:
     match step:
         case steps.Now(actions):
             return _actions(actions)
@@ -141,6 +145,14 @@ def write_step(step: steps.Step) -> str:
             return f"every {write_duration(period)} for {write_duration(duration)} {_actions(actions)}"
         case steps.Changes(who, actions, always):
             return f"when{'ever' if always else ''} {write_who(who)} changes {_actions(actions)}"
+        case steps.RollingRestart(nodes):
+            return f"rolling restart {write_group(nodes)}"
+        case _:
+            assert_never(step)
+
+
+def _looking(step: steps.Looking) -> str:
+    match step:
         case steps.Wait(duration):
             return f"wait {write_duration(duration)}"
         case steps.WaitUntil(condition, within):
@@ -158,10 +170,10 @@ def write_step(step: steps.Step) -> str:
 
 
 def _actions(actions: steps.StepActions) -> str:
-    return " then ".join(
-        f"{write(action.command)}{' refused' if action.refused else ''}{_delay(action.delay)}" for action in actions
-    )
+    return " then ".join(map(_action, actions))
 
 
-def _delay(delay: int) -> str:
-    return f" after {write_duration(delay)}" if delay else ""
+def _action(action: steps.StepAction) -> str:
+    lasts = f" for {write_duration(action.lasts)}" if action.lasts else ""
+    delay = f" after {write_duration(action.delay)}" if action.delay else ""
+    return f"{write(action.command)}{' refused' if action.refused else ''}{lasts}{delay}"

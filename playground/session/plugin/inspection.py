@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Protocol
 
 from algorithms import kv
@@ -63,6 +63,17 @@ class Welcome(Record, frozen=True):
     """The lines of the command language that make the service use it."""
     creates_node: bool = False
     """Whether the commands create the machine, so that they must come before those of other services."""
+
+
+class Farewell(Record, frozen=True):
+    """How a service lets go of a machine that is removed."""
+
+    commands: tuple[str, ...] = ()
+    """The lines of the command language that make the service do without it."""
+    remains: str = ""
+    """What the machine still is to the service after them, as a clause."""
+    remedy: str = ""
+    """The command that would end that, if a person decides so."""
 
 
 class Consumer(Record, frozen=True):
@@ -160,6 +171,10 @@ class Inspection:
 
     def welcome(self, world: World, service: str, node: str) -> Welcome | None:
         """How the service takes in a machine that is about to be added."""
+        return None
+
+    def farewell(self, world: World, service: str, node: str, removed: Collection[str]) -> Farewell | None:
+        """How the service does without a machine that another one has removed, along with all that are `removed`."""
         return None
 
     def consumers(self, world: World, service: ServiceSpec) -> tuple[Consumer, ...]:

@@ -42,7 +42,7 @@ from playground.systems.broker.faults.live import LiveBrokerFaults, operator_of
 from playground.systems.broker.faults.sequences import SEQUENCE_KINDS, FaultsWithSequences
 from playground.systems.broker.language.consumers import consumers
 from playground.systems.broker.language.verbs import write_partition
-from playground.systems.broker.language.welcome import welcome
+from playground.systems.broker.language.welcome import farewell, welcome
 from playground.systems.broker.lookup import brokers, carried, controllers, groups, has_diverging_follower, newest_image
 from playground.systems.broker.report import BrokerLedger, recovery_in, section_of
 from playground.systems.broker.settings import CLIENT_RANGES, RANGES, REAL_TIMINGS, VARIABLES, check, implied
@@ -118,6 +118,7 @@ class BrokerInspection(Inspection):
     state, narrator = BrokerState, BrokerNarrator
     select = staticmethod(place)
     welcome = staticmethod(welcome)
+    farewell = staticmethod(farewell)
     consumers = staticmethod(consumers)
     ledger = staticmethod(BrokerLedger)
     backlog = staticmethod(GroupBacklog)

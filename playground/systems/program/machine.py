@@ -70,6 +70,8 @@ class Durable(Record, frozen=True):
 class ProgramMachine(WallClock):
     """The machine of one life of a node. Its times are microseconds since the boot."""
 
+    hands_over = True
+
     def __init__(self, launch: Launch, leader: str = "") -> None:
         self.activity = Activity(leader)
         self.failure = ""

@@ -5,7 +5,7 @@ Nothing here depends on the consensus algorithm.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -20,6 +20,7 @@ from playground.io.errors import BadInput
 from playground.io.ranges import SOME, TIME_OR_NONE, Ranges
 from playground.session.language.names import no_such
 from playground.session.language.values import Ask, Named, Reach, names_in
+from playground.session.plugin.inspection import Farewell
 from playground.session.plugin.machines import VOTERS, Variable
 from playground.session.plugin.system import (
     AtServer,
@@ -142,11 +143,24 @@ class LogInspection(Inspection):
     def welcome(self, world: World, service: str, node: str) -> Welcome:
         return welcome(self._title, world, service, node)
 
+    def farewell(self, world: World, service: str, node: str, removed: Collection[str]) -> Farewell | None:
+        """No vote is taken unasked, just as none is given."""
+        if node not in (voters := _voters(world, service)):
+            return None
+        others = " ".join(name for name in voters if name not in removed)
+        remains = f"{node} is removed, but still votes in {self._title}"
+        return Farewell((), remains, others and f"{service}: members {others}")
+
+
+def _voters(world: World, service: str) -> tuple[str, ...]:
+    """Those of the newest log; none if no server runs."""
+    newest = max(log_views(world, service).values(), key=lambda view: (view.term, view.last_index), default=None)
+    return newest.voters if newest is not None else ()
+
 
 def welcome(title: str, world: World, service: str, node: str) -> Welcome:
     """A machine is not made a voter unasked: one more voter can raise the majority without tolerating another fault."""
-    newest = max(log_views(world, service).values(), key=lambda view: (view.term, view.last_index), default=None)
-    members = " ".join((*newest.voters, node)) if newest is not None else "NODES"
+    members = " ".join((*voters, node)) if (voters := _voters(world, service)) else "NODES"
     return Welcome(f'To {title}, {node} is an outsider without a vote until you type "{service}: members {members}".')
 
 

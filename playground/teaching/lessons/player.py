@@ -20,7 +20,7 @@ from nodes.random_streams import RandomStream
 from playground.io.errors import BadInput
 from playground.runs.script import Line
 from playground.session.language import Command, bind, names_of, parse, parse_step, resolve, write
-from playground.session.language.steps import Now
+from playground.session.language.steps import is_one_command
 from playground.session.plugin.running import Done
 from playground.session.session import Session
 from playground.teaching.lessons.attempt import Attempt, Move, Verb
@@ -401,4 +401,4 @@ def is_step(text: str) -> bool:
         step = parse_step(text)
     except BadInput:
         return text.split()[:1] in (["wait"], ["let"])
-    return not isinstance(step, Now) or len(step.actions) > 1 or step.actions[0].refused
+    return not is_one_command(step)

@@ -11,6 +11,8 @@ from __future__ import annotations
 
 from typing import Any, assert_never
 
+from msgspec.structs import replace
+
 from nodes import faults
 from nodes.faults import Fault
 from playground.session.language.faults.description import Description, Wording
@@ -21,6 +23,7 @@ from playground.session.language.faults.processes import PROCESSES
 from playground.session.language.values import (
     Ask,
     Calm,
+    Choice,
     Command,
     Group,
     HealAll,
@@ -30,6 +33,7 @@ from playground.session.language.values import (
     OnPoint,
     Partition,
     SetLoad,
+    Some,
     name_of,
 )
 
@@ -81,6 +85,21 @@ def faults_of(command: Command) -> tuple[Fault, ...]:
             return ()
         case _:
             assert_never(command)
+
+
+def undoing(command: Command) -> Command | None:
+    """The command that ends this fault; None if it is none that lasts. Resolve it first, or selectors choose anew."""
+    match command:
+        case Partition():
+            return HealAll()
+        case OnNodes("isolate" | "mute" | "deafen" as fault, nodes):
+            everyone = (Some(Choice.EVERYONE),)
+            sources, targets = (everyone, nodes) if fault == "deafen" else (nodes, everyone)
+            return OnLinks("heal", sources, targets, both=fault == "isolate")
+        case OnNodes() | OnLinks() if undo := description_of(command).undo:
+            name, arguments = undo(*command.arguments)
+            return replace(command, fault=name, arguments=arguments)
+    return None
 
 
 def _made(command: OnNodes | OnLinks | OnMessage, *arguments: object) -> Any:

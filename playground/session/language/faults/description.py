@@ -31,6 +31,18 @@ class Wording(NamedTuple):
     """The field that `{time}` puts into words, without its sign. It holds microseconds or a `Latency`."""
 
 
+class Undo(NamedTuple):
+    """The name and the arguments of the command that ends a fault, on the same nodes or links."""
+
+    name: str
+    arguments: tuple[Any, ...] = ()
+
+
+def by(name: str, *arguments: Any) -> Callable[..., Undo]:
+    """For a fault that the same command ends, whatever its own arguments were."""
+    return lambda *_: Undo(name, arguments)
+
+
 def is_up(node: Node) -> bool:
     """Most faults have a point only for such a node."""
     return node.up
@@ -76,6 +88,8 @@ class Description(NamedTuple):
     """Whether the fault has a point for this node now; `random` chooses only among such nodes."""
     badge: Callable[[Link], str] | None = None
     """For a fault that makes a link `disordered`: a few characters for the screen while it is active, else nothing."""
+    undo: Callable[..., Undo] | None = None
+    """Says from the arguments what ends the fault, for `for TIME`. None if nothing does."""
 
     @property
     def form(self) -> Form:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from nodes import faults
 from playground.io.amounts import write_duration
 from playground.session.events.happening import Sort
-from playground.session.language.faults.description import Description, Wording, is_down
+from playground.session.language.faults.description import Description, Wording, by, is_down
 
 
 def _slow(fault: faults.SlowDisk) -> Wording:
@@ -37,6 +37,7 @@ DISKS = (
         wording=_slow,
         samples=(faults.SlowDisk("n5", 20_000), faults.SlowDisk("n5", None)),
         write=lambda nodes, latency: f"disk {nodes} slow {write_duration(latency)}",
+        undo=by("disk ok"),
     ),
     Description(
         "disk fail",
@@ -64,6 +65,7 @@ DISKS = (
         fault=faults.LyingDisk,
         wording=_lying,
         samples=(faults.LyingDisk("n5"), faults.LyingDisk("n5", False)),
+        undo=by("disk honest"),
     ),
     Description(
         "disk honest",
@@ -92,6 +94,7 @@ DISKS = (
         write=lambda nodes, *place: " ".join((f"disk {nodes} corrupt", *place)),
         read=lambda place: (place,) if place else (),
         suits=lambda node: True,
+        undo=by("disk ok"),
     ),
     Description(
         "disk unreadable",
@@ -108,6 +111,7 @@ DISKS = (
             "Made {node}'s disk unreadable.",
         ),
         samples=(faults.UnreadableDisk("n5"),),
+        undo=by("disk ok"),
     ),
     Description(
         "disk full",
@@ -124,6 +128,7 @@ DISKS = (
             "Filled {node}'s disk.",
         ),
         samples=(faults.FullDisk("n5"),),
+        undo=by("disk ok"),
     ),
     Description(
         "disk wipe",

@@ -5,7 +5,7 @@ from __future__ import annotations
 from nodes import faults
 from playground.io.amounts import duration, write_duration, write_latency, write_share, write_size
 from playground.session.events.happening import Sort
-from playground.session.language.faults.description import Description, Wording
+from playground.session.language.faults.description import Description, Undo, Wording, by
 
 _LINK = ("n1", "n2")
 _NORMALLY = "deliver {messages} normally again"
@@ -99,6 +99,7 @@ NETWORK = (
         fault=faults.Cut,
         wording=Wording(Sort.TROUBLE, "cut", "The network blocks all messages {links}.", "Cut {links}."),
         samples=(faults.Cut(*_LINK),),
+        undo=by("heal"),
     ),
     Description("cut", "cut NODE NODE", "drop all packets between two nodes, both ways", "cut n1 n4"),
     Description(
@@ -144,6 +145,7 @@ NETWORK = (
         ),
         samples=(faults.Hold(*_LINK),),
         badge=lambda link: "holds" if link.held else "",
+        undo=by("release"),
     ),
     Description(
         "release",
@@ -161,7 +163,7 @@ NETWORK = (
     Description(
         "slow",
         "slow LINKS TIME|off [of MESSAGE]",
-        "add TIME to the latency",
+        "add TIME to the usual latency, in place of an earlier `slow` on these links",
         "slow n1 -> n2 200ms",
         grammar='"slow" links duration_or_off',
         caption=lambda extra: "delay {messages} by {time}" if extra else _NORMALLY,
@@ -171,6 +173,7 @@ NETWORK = (
         write=lambda links, extra: f"slow {links} {write_duration(extra) if extra else 'off'}",
         read=lambda extra: (extra or 0,),
         badge=lambda link: f"+{duration(link.extra)}" if link.extra else "",
+        undo=by("slow", 0),
     ),
     Description(
         "delay",
@@ -183,6 +186,7 @@ NETWORK = (
         wording=_delay,
         samples=(faults.Delay(*_LINK, faults.Constant(20_000)), faults.Delay(*_LINK, None)),
         write=lambda links, latency: f"delay {links} {write_latency(latency) if latency else 'off'}",
+        undo=by("delay", None),
     ),
     Description(
         "lose",
@@ -201,6 +205,7 @@ NETWORK = (
         samples=(faults.Lose(*_LINK, 0.3),),
         write=lambda links, share: f"lose {links} {write_share(share)}",
         badge=lambda link: f"{write_share(link.loss)} lost" if link.loss else "",
+        undo=by("lose", 0.0),
     ),
     Description(
         "duplicate",
@@ -219,6 +224,7 @@ NETWORK = (
         samples=(faults.Duplicate(*_LINK, 0.3),),
         write=lambda links, share: f"duplicate {links} {write_share(share)}",
         badge=lambda link: f"×2 {write_share(link.duplicate)}" if link.duplicate else "",
+        undo=by("duplicate", 0.0),
     ),
     Description(
         "reorder",
@@ -238,6 +244,7 @@ NETWORK = (
         samples=(faults.Reorder(*_LINK, 0.3, 20_000),),
         write=lambda links, share, window: f"reorder {links} {write_share(share)} within {write_duration(window)}",
         badge=lambda link: f"mix {write_share(link.reorder)}" if link.reorder else "",
+        undo=lambda _, window: Undo("reorder", (0.0, window)),
     ),
     Description(
         "limit",
@@ -252,5 +259,6 @@ NETWORK = (
         write=_write_limit,
         read=lambda bandwidth: bandwidth,
         badge=lambda link: f"{link.limit:,}B/s" if link.limit else "",
+        undo=lambda _, queue: Undo("limit", (0, queue)),
     ),
 )

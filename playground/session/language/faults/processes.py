@@ -5,7 +5,7 @@ from __future__ import annotations
 from nodes import faults
 from playground.io.amounts import write_duration
 from playground.session.events.happening import Sort
-from playground.session.language.faults.description import Description, Wording, is_down
+from playground.session.language.faults.description import Description, Undo, Wording, by, is_down
 
 
 def _slow_node(fault: faults.SlowNode) -> Wording:
@@ -56,6 +56,26 @@ PROCESSES = (
         fault=faults.Kill,
         wording=Wording(Sort.DOWN, "killed", "@ [is|are] killed.", "Killed {node}."),
         samples=(faults.Kill("n5"),),
+        undo=by("restart"),
+    ),
+    Description(
+        "shut down",
+        "shut down NODES --whole",
+        "let each service hand over what it leads, then end the process; scripts and the dashboard need no flag",
+        "shut down n2 --whole",
+        grammar='"shut" "down" nodes WHOLE',
+        caption="shut {nodes} down in an orderly way",
+        fault=faults.ShutDown,
+        wording=Wording(
+            Sort.DOWN,
+            "shuts down",
+            "@ begin[s] to shut down. Each service hands over what it leads, and then the process is killed.",
+            "Asked {node} to shut down: each service first hands over what it leads.",
+        ),
+        samples=(faults.ShutDown("n5"),),
+        write=lambda nodes: f"shut down {nodes} --whole",
+        read=lambda flag: (),
+        undo=by("restart"),
     ),
     Description(
         "restart",
@@ -84,6 +104,7 @@ PROCESSES = (
             "Cut the power of {node}: what was not synced may be lost.",
         ),
         samples=(faults.PowerLoss("n5"),),
+        undo=by("restart"),
     ),
     Description(
         "pause",
@@ -96,6 +117,7 @@ PROCESSES = (
         wording=Wording(Sort.TROUBLE, "process paused", "@ [is|are] paused.", "Paused {node}."),
         samples=(faults.Pause("n5"),),
         suits=lambda node: node.up and not node.paused,
+        undo=by("resume"),
     ),
     Description(
         "resume",
@@ -122,6 +144,7 @@ PROCESSES = (
         ),
         samples=(faults.StopService("n5", "store"),),
         write=lambda nodes, service: f"stop {service} on {nodes}",
+        undo=lambda service: Undo("start", (service,)),
     ),
     Description(
         "start",
@@ -148,6 +171,7 @@ PROCESSES = (
         wording=_slow_node,
         samples=(faults.SlowNode("n5", 20_000), faults.SlowNode("n5", None)),
         write=lambda nodes, time: f"slow-node {nodes} {'off' if time is None else write_duration(time)}",
+        undo=by("slow-node", None),
     ),
     Description(
         "skew",
@@ -161,6 +185,7 @@ PROCESSES = (
         samples=(faults.Skew("n5", 20_000), faults.Skew("n5", -20_000, True)),
         write=_write_skew,
         read=lambda offset, monotonic: (offset, True) if monotonic else (offset,),
+        undo=lambda _, *monotonic: Undo("skew", (0, *monotonic)),
     ),
     Description(
         "drift",
@@ -173,5 +198,6 @@ PROCESSES = (
         wording=_drift,
         samples=(faults.Drift("n5", 200), faults.Drift("n5", 0)),
         write=lambda nodes, ppm: f"drift {nodes} {ppm:+}ppm",
+        undo=by("drift", 0),
     ),
 )

@@ -1,4 +1,4 @@
-"""Gives a new broker its share of the partitions.
+"""Gives a new broker its share of the partitions, and takes them from one that is removed.
 
 Kafka moves nothing by itself: an operator makes a plan (kafka-reassign-partitions.sh). This one moves as few replicas
 as an even share needs, each from the broker that has the most.
@@ -7,7 +7,7 @@ as an even share needs, each from the broker that has the most.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Collection, Mapping, Sequence
 
 from msgspec.structs import replace
 
@@ -15,11 +15,12 @@ from algorithms.broker.commands import ReassignWhenReady
 from algorithms.broker.image import Image
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.topics import INTERNAL, TopicPartition
+from algorithms.machine import counted
 from nodes.agenda import Question
 from nodes.world import World
 from playground.session.language.values import Ask, Named
 from playground.session.language.write import write
-from playground.session.plugin.inspection import Welcome
+from playground.session.plugin.inspection import Farewell, Welcome
 from playground.systems.broker import lookup
 from playground.systems.broker.language.verbs import Reassign
 
@@ -60,7 +61,7 @@ def fair_share(
 
 
 def _as_asked(world: World, service: str, image: Image) -> list[PartitionRecord]:
-    """The users' partitions, with the moves that wait for an earlier newcomer. A second plan would undo those."""
+    """The partitions, with the moves that have been asked for and have not begun. A second plan would undo those."""
     queued = (*(item for _, _, item in world.agenda.heap), *(it for node in world.nodes.values() for it in node.inbox))
     asked = [item.command for item in queued if type(item) is Question and item.service == service]
     asked += [command for each in lookup.clients(world, service).values() for command in each.administration.commands]
@@ -68,21 +69,48 @@ def _as_asked(world: World, service: str, image: Image) -> list[PartitionRecord]
     return [
         replace(each, replicas=targets[key], adding=targets[key]) if key in targets else each
         for key, each in image.partitions.items()
-        if key.topic not in INTERNAL
     ]
 
 
 def welcome(world: World, service: str, node: str) -> Welcome:
     """The reassignments. Each is throttled to take about a second."""
     image = lookup.newest_image(world, service)
-    partitions = _as_asked(world, service, image) if image is not None else []
+    asked = _as_asked(world, service, image) if image is not None else []
+    partitions = [each for each in asked if each.partition.topic not in INTERNAL]
     plan = fair_share(partitions, image.active_brokers(), node) if image is not None else {}
     if not plan:
         return Welcome(f"{node} registers as a broker. No partition can move to it now, but new topics will use it.")
+    asks = f"the playground asks to move {len(plan)} to {node}"
+    sentence = f"Kafka does not move partitions to a new broker by itself, so {asks}."
+    return Welcome(sentence, _commands(world, service, plan))
+
+
+def farewell(world: World, service: str, node: str, removed: Collection[str]) -> Farewell | None:
+    """The reassignments that leave the node without replicas. Each goes to the broker that has the fewest."""
+    if (image := lookup.newest_image(world, service)) is None:
+        return None
+    targets = {
+        each.partition: tuple(name for name in each.replicas if name not in each.removing)
+        for each in _as_asked(world, service, image)
+    }
+    held = {partition: replicas for partition, replicas in targets.items() if node in replicas}
+    load = Counter(name for replicas in targets.values() for name in replicas)
+    staying = [name for name in image.active_brokers() if name not in removed and world.node(name).up]
+    plan: dict[TopicPartition, tuple[str, ...]] = {}
+    for partition, replicas in held.items():
+        if heir := min((name for name in staying if name not in replicas), key=load.__getitem__, default=""):
+            plan[partition] = tuple(heir if name == node else name for name in replicas)
+            load[heir] += 1
+    if stuck := len(held) - len(plan):
+        remains = f"{node} is removed, but keeps {counted(stuck, 'partition')}, which no other broker is free to take"
+        return Farewell(_commands(world, service, plan), remains)
+    return Farewell(_commands(world, service, plan))
+
+
+def _commands(world: World, service: str, plan: Mapping[TopicPartition, tuple[str, ...]]) -> tuple[str, ...]:
     commands = []
     for partition, replicas in plan.items():
         leader = lookup.leading_replica(world, service, partition)
         throttle = max(SLOWEST, round(leader.log.size if leader is not None else 0, -3))
         commands.append(write(Ask(Reassign(partition, tuple(map(Named, replicas)), throttle, WAIT), None, service)))
-    asks = f"the playground asks to move {len(plan)} to {node}"
-    return Welcome(f"Kafka does not move partitions to a new broker by itself, so {asks}.", tuple(commands))
+    return tuple(commands)

@@ -1,0 +1,126 @@
+"""Keeps advice to what a refused line means, and finds the lines that say it in the table of commands.
+
+A line's meaning is in its amounts, its nodes and the language's own words. Advice that drops one of them does something
+else, such as losing every packet in place of 30%.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator
+
+from playground.io.amounts import read_duration, write_duration
+from playground.session.language import Form
+from playground.session.language.faults import DESCRIPTIONS
+from playground.session.language.spellings import UNITS, VERBS
+from playground.session.language.table import STEPS, language
+from playground.session.load import busy_clients
+from playground.session.spec import Spec
+
+_NUMBER = r"(?<![\w.,])\d+(?:\.\d+)?"
+_TIME = rf"{_NUMBER}(?:us|ms|s|min|h)\b"
+_SHARE = rf"{_NUMBER}%"
+_AMOUNT = re.compile(rf"({_NUMBER})\s*(?i:{'|'.join(UNITS.values())})(?!\w)")
+_FILLERS = {
+    "an", "and", "all", "any", "are", "as", "at", "be", "but", "by", "for", "from", "in", "is", "it", "its", "of", "on",
+    "or", "the", "then", "this", "to", "with",
+}  # fmt: skip
+_GENERAL = {"node", "time", "these", "let"}
+"""So many commands have these words that they point to none."""
+_REPAIRS = ("heal", "calm", "restart", "resume")
+"""These may leave out the word for the fault that they end, as `heal` does for `end the partition`."""
+_PLACEHOLDERS = {"SHARE": _SHARE, "BANDWIDTH": r"[bB]/s\b"}
+OF_THE_VERB = 3
+"""How much more a command's own word counts than one in its help."""
+
+
+def _words(text: str) -> set[str]:
+    return {word.removesuffix("s") for word in re.findall(r"\b[a-z]{2,}\b", text.lower()) if word not in _FILLERS}
+
+
+def keeps_meaning(typed: str, advice: str, nodes: Collection[str]) -> bool:
+    """Whether the advice has the amounts and the nodes of the typed line, and its words for faults and selectors."""
+    numbers, given = re.findall(_NUMBER, advice), re.findall(r"\w+", advice)
+    verb, _, rest = typed.partition(" ")
+    breaks = any(each.undo and each.name == verb != "stop" for each in DESCRIPTIONS)
+    is_repair = advice.startswith(_REPAIRS) and not breaks
+    selectors = (each.verb for each in language().selectors if "-" in each.verb)
+    telling = _words(" ".join((*selectors, *(each.name for each in DESCRIPTIONS)))) - _GENERAL - {"leader", "down"}
+    return (
+        all(number in numbers for number in _AMOUNT.findall(typed))
+        and all(name in given for name in re.findall(r"\w+", rest) if name in nodes)
+        and (is_repair or _words(rest) & telling <= _words(advice))
+    )
+
+
+def _score(form: Form, words: set[str]) -> int:
+    """A step that shows a command in its example lends it the words of its help."""
+    own = " ".join((*re.findall(r"\b[a-z-]+\b", re.sub(r"\[.*?\]", "", form.form)), VERBS.get(form.verb, "")))
+    lent = (each.help for each in STEPS if f" {form.verb} " in each.example and "FAULT" in each.form)
+    words = words - _GENERAL
+    return OF_THE_VERB * len(words & _words(own)) + len(words & _words(" ".join((form.help, *lent))))
+
+
+def topic(typed: str) -> list[str]:
+    """The examples of the commands and steps that share words with the line, the closest first."""
+    words = _words(typed)
+    amounts = [name for name, pattern in _PLACEHOLDERS.items() if re.search(pattern, typed)]
+    forms = [form for form in (*language().commands, *STEPS) if all(name in form.form for name in amounts)]
+    scores = {form: _score(form, words) + len(amounts) for form in forms}
+    verb = typed.partition(" ")[0]
+    closest = sorted(filter(scores.__getitem__, scores), key=lambda form: (form.verb != verb, -scores[form]))
+    selectors = (each for each in language().selectors if "-" in each.verb and _words(each.verb) <= words)
+    return [*(f"{verb} {each.example}" for each in selectors), *(form.example for form in closest)]
+
+
+def from_the_table(typed: str, nodes: Collection[str]) -> Iterator[str]:
+    """Lines that may say what `typed` does. Each must still be tried."""
+    for selector in (each for each in language().selectors if "-" in each.verb):
+        spaced = selector.verb.replace("-", "[ _-]")
+        if (line := re.sub(rf"\b{spaced}\b(?!\()", selector.example, typed)) != typed:
+            yield line
+    period, lasts = (re.search(rf"\b{word} ({_TIME})", typed) for word in ("every", "for"))
+    rest = re.sub(rf"\b(every|for) {_TIME}", "", typed)
+    if (fault := _closest_fault(rest, nodes)) and period and lasts:
+        half = write_duration(read_duration(period[1]) // 2)  # Without an end, only its first turn would matter.
+        yield f"{period[0]} {lasts[0]} {fault} for {half}"
+    elif fault and not period:
+        yield f"{fault} {lasts[0]}" if lasts else fault
+
+
+def _closest_fault(typed: str, nodes: Collection[str]) -> str:
+    """The fault that takes just the amounts of the line and fits its words best; empty if several fit as well."""
+    words = _words(typed)
+    filled = ((_filled(each.usage, typed, nodes), _score(each.form, words)) for each in DESCRIPTIONS if each.grammar)
+    scores = {line: score for line, score in filled if line and score and keeps_meaning(typed, line, nodes)}
+    best = [line for line, score in scores.items() if score == max(scores.values())]
+    return best[0] if len(best) == 1 else ""
+
+
+def _filled(usage: str, typed: str, nodes: Collection[str]) -> str:
+    """A command's first form with the parts of the typed line; empty if that lacks one."""
+    selectors = {each.verb for each in language().selectors} - _FILLERS
+    found = re.finditer(r"([\w-]+)(\([^()]*\))?", typed)
+    named = [each[0] for each in found if each[1] in nodes or each[1] in selectors]
+    is_one_way = re.search(r"->|\bfrom\b.*\bto\b", typed)
+    source, target = (*named, "*", "*")[:2]
+    parts = {
+        "NODES": named and [" ".join(named)],
+        "LINKS": [f"{source} {'->' if is_one_way else '--'} {target}"],
+        "TIME": re.findall(_TIME, typed),
+        "SHARE": re.findall(_SHARE, typed),
+    }
+    words = re.sub(r" ?\[.*?\]| ?\|.*", "", usage).split()
+    if not all(parts.get(word) for word in words if word.isupper()):
+        return ""
+    return " ".join(parts[word][0] if word.isupper() else word for word in words)
+
+
+def about_load(typed: str, spec: Spec) -> tuple[str, str]:
+    """For a load that is given as a rate: what the usual rate is, and the line for the wanted one. Otherwise empty."""
+    wanted = re.fullmatch(rf"(?:set )?load\D*({_NUMBER}) ?(?:\w* ?/ ?s\w*|rps|qps|.*\b(?:per|a) second)", typed.lower())
+    rates = [work.rate for _, service in busy_clients(spec) if (work := spec.work(service))]
+    if not (wanted and sum(rates)):
+        return "", ""
+    usual = f"load is a factor, and at 1 the clients send {sum(rates):g} requests a second in all"
+    return usual, f"load {float(wanted[1]) / sum(rates):.3g}"

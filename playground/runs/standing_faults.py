@@ -1,0 +1,133 @@
+"""Which commands' faults are in force, and how one of them is ended without the others."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from itertools import permutations
+
+from msgspec.structs import replace
+
+from nodes import faults
+from nodes.faults import Fault
+from playground.session.events.faults import fault_line
+from playground.session.events.happening import Sort
+from playground.session.language import Command, faults_of
+from playground.session.language.faults import undoing
+from playground.session.language.values import Named, OnLinks, OnNodes
+
+_REBOOTS = (faults.Kill, faults.PowerLoss, faults.Restart)
+_HEALS = (faults.Heal, faults.HealLink)
+_ON_LINKS = (faults.Cut, faults.Delay, faults.Slow, faults.Lose, faults.Duplicate, faults.Reorder, faults.Limit)
+_ON_DISKS = (faults.SlowDisk, faults.LyingDisk, faults.UnreadableDisk, faults.FullDisk)
+ENDED_BY: dict[type, tuple[type, ...]] = {
+    **dict.fromkeys((faults.Kill, faults.PowerLoss, faults.ShutDown), (faults.Restart,)),
+    **dict.fromkeys((faults.Partition, *_ON_LINKS), _HEALS),
+    **dict.fromkeys(_ON_DISKS, (faults.MendDisk,)),
+    **dict.fromkeys((faults.SlowNode, faults.Drift), ()),
+    faults.Hold: (faults.Release, *_HEALS),
+    faults.Pause: (faults.Resume, *_REBOOTS),
+    faults.StopService: (faults.StartService, *_REBOOTS),
+}
+"""The faults that last, and what ends them in the same place, besides `calm` and a newer fault of their own kind."""
+
+Place = tuple[str, ...]
+"""A node or a link, followed by a service or a type of message if only that is concerned. Empty for everywhere."""
+Part = tuple[type, Place]
+"""A kind of fault in one place."""
+
+
+def _part_of(fault: Fault) -> Part:
+    if isinstance(fault, faults.OfKind):
+        return type(fault.fault), (fault.source, fault.target, fault.kind)
+    fields = ("node", "service", "source", "target")
+    return type(fault), tuple(getattr(fault, field) for field in fields if hasattr(fault, field))
+
+
+def lasting_parts(fault: Fault, nodes: Sequence[str]) -> Iterator[Part]:
+    """What the fault leaves broken among these nodes. Links are taken one by one, since they can be healed that way."""
+    kind, place = _part_of(fault)
+    if isinstance(fault, faults.Partition):
+        links = permutations(dict.fromkeys(node for group in fault.groups for node in group), 2)
+        yield from ((kind, link) for link in links if not any({*link} <= {*group} for group in fault.groups))
+    elif isinstance(fault, faults.Mute | faults.Deafen):
+        outgoing = ((fault.node, other) for other in nodes if other != fault.node)
+        yield from ((faults.Cut, link if kind is faults.Mute else link[::-1]) for link in outgoing)
+    elif kind in ENDED_BY and fault_line(fault)[0] is not Sort.HEALED and getattr(fault, "probability", 1) > 0:
+        yield kind, place
+
+
+def ended_parts(done: Iterable[Fault], parts: Iterable[Part]) -> list[Part]:
+    """Those of the `parts` that these faults end or replace."""
+    enders = set(map(_part_of, done))
+
+    def is_ended(kind: type, place: Place) -> bool:
+        areas = [place[:length] for length in range(len(place) + 1)]
+        return any((other, area) in enders for other in (faults.Calm, kind, *ENDED_BY[kind]) for area in areas)
+
+    return [part for part in parts if is_ended(*part)]
+
+
+@dataclass(eq=False)
+class Standing:
+    """A resolved command that was given `at` this instant (us) in this `line`, and its `parts` that are in force."""
+
+    command: Command
+    at: int
+    line: int
+    parts: dict[Part, None]
+    size: int
+    """How many parts it had at first."""
+
+    def narrowed(self, command: Command, parts: Iterable[Part]) -> list[Command]:
+        """Its own `command`, or the one that undoes it, for only these parts if others have been ended."""
+        if len(self.parts) == self.size:
+            return [command]
+        places = [place for _, place in parts]
+        if isinstance(command, OnNodes) and not isinstance(undoing(command), OnLinks):
+            return [replace(command, nodes=tuple(Named(place[0]) for place in places))]
+        if not isinstance(command, OnLinks):  # A partition, or its healing, is one of cuts.
+            command = OnLinks("cut" if command == self.command else "heal", (), ())
+        links = ((Named(source), Named(target)) for source, target, *_ in places)
+        return [replace(command, sources=(source,), targets=(target,), both=False) for source, target in links]
+
+
+class StandingFaults:
+    """The commands whose faults are in force, oldest first."""
+
+    def __init__(self) -> None:
+        self._all: list[Standing] = []
+
+    def __iter__(self) -> Iterator[Standing]:
+        return iter(self._all)
+
+    def add(self, command: Command, nodes: Sequence[str], at: int, line: int = 0, is_timed: bool = False) -> Standing:
+        """Take a resolved command that has just been carried out on a cluster with these nodes.
+
+        One that `is_timed` only covers older faults of its own kind, so that they return when it is taken back.
+        """
+        done = faults_of(command)
+        parts = dict.fromkeys(part for fault in done for part in lasting_parts(fault, nodes))
+        covering = {kind for kind, _ in parts} if is_timed else set()
+        for older in self._all if done else ():
+            for part in ended_parts(done, [part for part in older.parts if part[0] not in covering]):
+                del older.parts[part]
+        new = Standing(command, at, line, parts, len(parts))
+        self._all = [each for each in (*self._all, new) if each.parts]
+        return new
+
+    def take_back(self, standing: Standing) -> list[Command]:
+        """The commands that end this fault, followed by those that restore the others that they end too."""
+        undo = undoing(standing.command)
+        if undo is None or (standing.size and not standing.parts):
+            return []
+        self._all = [each for each in self._all if each is not standing]
+        if isinstance(undo, OnLinks) and isinstance(standing.command, OnNodes):  # The links that `*` has stood for.
+            sources, targets = (dict.fromkeys(Named(place[end]) for _, place in standing.parts) for end in (0, 1))
+            undo = replace(undo, sources=tuple(sources), targets=tuple(targets))
+        commands = standing.narrowed(undo, standing.parts)
+        done = [fault for command in commands for fault in faults_of(command)]
+        for other in self._all:
+            if parts := ended_parts(done, other.parts):
+                commands += other.narrowed(other.command, parts)
+        return commands
