@@ -91,8 +91,9 @@ class Diagnosis:
             return Symptom(they(slow, "is slow", "are slow"), is_hindered=True)
         if slow := [node.name for node in nodes if hindrance(node)]:
             return Symptom(they(slow, "has a slow disk", "have slow disks"), is_hindered=True)
-        missing = servers.missing(servers.names)
-        return Symptom(servers.absence(missing) if missing else servers.broken_link(servers.names))
+        if missing := servers.missing(servers.names):  # The others could serve, so that alone is not the cause.
+            return Symptom(f"{servers.absence(missing)}, and clients have yet to turn to another server")
+        return Symptom(servers.broken_link(servers.names))
 
 
 class Symptoms:

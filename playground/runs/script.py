@@ -30,7 +30,7 @@ from playground.runs.impossible import impossible
 from playground.runs.inquiry import Inquiry
 from playground.runs.predicates import explain, holds
 from playground.runs.scenario_requests import StepRequest, complaint, not_done
-from playground.runs.shortfalls import Shortfalls
+from playground.runs.shortfalls import Shortfalls, trouble_of
 from playground.runs.shown import ReportBlock, Showing
 from playground.runs.standing_faults import Standing, StandingFaults
 from playground.session.language import concerned, faults_of, parse, write_duration, write_step, write_who
@@ -374,13 +374,20 @@ class Script:
             latest = self.now + LONGEST_RECOVERY
             while not self._holds(HEALTHY):
                 if self.now >= latest:
-                    stage = f"before {write_who(node)}" if node else "at the end"
-                    detail = f"not healthy within {write_duration(LONGEST_RECOVERY)} {stage}: {self._explain(HEALTHY)}"
-                    return self._claim(line, False, detail)
+                    return self._claim(line, False, self._why_not_rolled(node))
                 yield min(latest, self.now + HEALTH_GRID)
             if node:
                 actions = (StepAction(OnNodes(fault, (node,))) for fault in ("shut down", "restart"))
                 yield from self._actions(tuple(actions), self._names, line)
+
+    def _why_not_rolled(self, node: Who | None) -> str:
+        nodes = self.session.world.nodes.values()
+        troubles = (f"{each.name} {trouble}" for each in nodes if (trouble := trouble_of(each)))
+        why, within = next(troubles, self._explain(HEALTHY)), f"not healthy within {write_duration(LONGEST_RECOVERY)}"
+        if node is None:
+            return f"{within} at the end: {why}"
+        name = write_who(node)
+        return f'{within} before {name}: {why}; to go on regardless, write "shut down {name} for 1s" for each server'
 
     def _actions(
         self, actions: StepActions, names: dict[str, Group], line: Line | None = None, origin: Line | None = None

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
+from itertools import takewhile
 
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief
@@ -22,6 +23,7 @@ def varied(spec: Spec, settings: Sequence[str], where: str = "--set") -> Spec:
 
     So `nodes=3` also takes the vote from the nodes that are gone. Raises BadInput.
     """
+    settings = [_in_our_spelling(spec, setting) for setting in settings]
     _refuse_other_systems(spec, settings, where)
     try:
         return changed(spec, [*_implied(spec, settings), *settings], where)
@@ -29,6 +31,17 @@ def varied(spec: Spec, settings: Sequence[str], where: str = "--set") -> Spec:
         for setting in settings:
             _refuse_if_misplaced(spec, setting, where)
         raise
+
+
+def _in_our_spelling(spec: Spec, setting: str) -> str:
+    """The setting with underscores, if its name has the dots or hyphens of a real system: `min.insync.replicas`."""
+    key, equals, value = setting.partition("=")
+    records = [record for service in spec.services for record in (service.settings, service.client)]
+    parts, tables = key.strip().split("."), {"cluster", "client", *(service.name for service in spec.services)}
+    path = list(takewhile(tables.__contains__, parts))
+    name = "_".join(parts[len(path) :]).replace("-", "_")
+    is_known = any(name in record.__struct_fields__ for record in records)
+    return f"{'.'.join((*path, name))}{equals}{value}" if is_known else setting
 
 
 def _refuse_if_misplaced(spec: Spec, setting: str, where: str) -> None:

@@ -19,7 +19,7 @@ from playground.runs.console.meaning import about_load, from_the_table, keeps_me
 from playground.runs.console.situation import Situation
 from playground.runs.impossible import asks_nothing
 from playground.session.language import Names, parse_step
-from playground.session.language.table import language
+from playground.session.language.table import language, question_for
 from playground.session.session import Session
 from playground.session.spec import Spec
 
@@ -48,7 +48,6 @@ BARE_WORDS = {
     r"\brecovery\((\w+)\)": r"recovery(\1, elections)",
     r"\b(outage|availability|unread-for|peak-lag)(?![\w(])": r"\1()",
     r"\b(lost|stale)[_-](writes|reads)(?![\w(])": r"\1-\2()",
-    r"\b(p\d+)\((\w+)\)": r"latency(\2, \1)",
     r"\b(elections|rebalances|hints)\((\w+)\)": r"recovery(\2, \1)",
     r"\bleaders\((\w+)\)": r"count(leader(\1))",
     r"^wait (?:for|until) (?!.*\bwithin\b)(.*)": r"wait until \1 within 10s",
@@ -92,6 +91,7 @@ def _meanings(situation: Situation, line: str, problem: Problem, names: Names) -
     hinted, line = as_hinted(line, problem), tidied(situation, line)
     if CONDITION.match(line):
         yield reduce(lambda text, pattern: re.sub(pattern, BARE_WORDS[pattern], text), BARE_WORDS, line)
+        yield re.sub(r"\b([\w-]+)\(\)", lambda call: _with_subject(situation.session.spec, call[1]), line)
     for service in situation.services:  # As in `put raft x 1`, for which the parser's hint would write the key "raft".
         if (request := re.sub(rf"(?: on| in| to| from)? {re.escape(service)}(?= |$)", "", line, count=1)) != line:
             yield f"{service}: {request}"
@@ -102,6 +102,18 @@ def _meanings(situation: Situation, line: str, problem: Problem, names: Names) -
             with suppress(KeyError):
                 yield offer.format_map(parts).replace(f"{KEY}grow", "add node").replace("go +", "wait ")
     yield from from_the_table(line, names.nodes)
+
+
+def _with_subject(spec: Spec, name: str) -> str:
+    """The question about the cluster's first consumer group or topic, if it needs one."""
+    consumers = [each.settings for service in spec.services for each in service.special]
+    subjects = {
+        "GROUP": [group for each in consumers if (group := getattr(each, "group_id", ""))],
+        "TOPIC": [topic for each in consumers for topic in getattr(each, "subscribe", ())],
+    }
+    question = question_for(name, ())
+    needed = re.match(r"[\w-]+\((\w+)", question.form) if question else None
+    return f"{name}({next(iter(subjects.get(needed[1], ())), '') if needed else ''})"
 
 
 def _related(line: str, names: Names) -> list[str]:

@@ -11,6 +11,7 @@ from playground.session.events.faults import fault_line
 from playground.session.events.happening import Sort
 from playground.session.language import Ask, faults_of, parse
 from playground.session.language.requests import request_of
+from playground.session.language.values import OnLinks
 from playground.session.recording import Intervention
 
 
@@ -52,12 +53,16 @@ def fault_spans(commands: Sequence[Intervention], end: int, nodes: Sequence[str]
         if not is_repair:
             ends[number] = command.at
     ends |= dict.fromkeys(in_force.values(), end)
-    return tuple(FaultSpan(_label(commands[number]), commands[number].at, ends[number]) for number in sorted(ends))
+    spans = ((commands[number], ends[number]) for number in sorted(ends))
+    return tuple(FaultSpan(_label(command, nodes), command.at, until) for command, until in spans)
 
 
-def _label(command: Intervention) -> str:
-    """The command without the client that has carried it, and without the flag that a script need not write."""
-    return command.text.rsplit(" on ", 1)[0] if command.is_request else command.text.removesuffix(" --whole")
+def _label(command: Intervention, nodes: Sequence[str]) -> str:
+    """The command as a script would have it: without its client or `--whole`, and with `*` for all nodes."""
+    if command.is_request:
+        return command.text.rsplit(" on ", 1)[0]
+    text = command.text.removesuffix(" --whole")
+    return text.replace(" ".join(nodes), "*") if nodes and isinstance(parse(command.text), OnLinks) else text
 
 
 def resized_service(command: Intervention) -> str:

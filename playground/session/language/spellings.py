@@ -84,6 +84,7 @@ VERBS = {
     "resume": "unpause|unfreeze|thaw",
     "power-loss": "power[ _]?loss|power[ _-]?off",
     "shut down": "shutdown|shut-down",
+    "skew": "clock[ -]skew|skew clock|clock",
     "rolling restart": "rolling[-_]restart|rolling reboot|rolling upgrade",
     "slow-node": "slow[ _]?node",
     "partition": "split",
@@ -222,6 +223,7 @@ _IN_ENGLISH = (
     Spelling(rf"\bno stale reads\b{_IN_SERVICE}", r"stale-reads(\1) == 0"),
     Spelling(rf"\bno outage\b(?!\(){_IN_SERVICE}", r"outage(\1) == 0"),
     Spelling(r"\b(lost|stale)[ _](writes|reads)(?=\()", r"\1-\2"),
+    Spelling(r"\b(p\d+(?:\.\d+)?)\((\w+)\)", r"latency(\2, \1)"),
     Spelling(r"\b(lost|stale) (writes|reads)\b", r"\1-\2()"),
     Spelling(rf"{_SUBJECT}(?:'s)? (outage|availability|term){_ENDS}", r"\2(\1)"),
 )
@@ -239,6 +241,7 @@ _WORDS = (
     Spelling(r"\b([A-Za-z]+)(\d{1,2})(?:\.\.|-)\1(\d{1,2})\b", _range_of_nodes, _OF_NODES),
     Spelling(r"\b(leader|follower|controller)(?:\(\)| of (\w+))", _role),
     Spelling(r"\bon\s+client\s", "on "),
+    Spelling(rf"{_VERB_BEGINS}(wipe|corrupt)(?:\s+disk(?:\s+o[nf])?)?\s+(\S+)", r"disk \2 \1"),
     Spelling(r"(?=\s+(for|then)\s|\s*$)", " --whole", r"\bshut down\s"),
     Spelling(rf"\bthen\s+wait\s+({_TIME})\s+then\s+(.+?)(?=\s+then\s|\s*$)", r"then \2 after \1"),
     Spelling(r"\btransfer(\s+leader(ship)?)?\s+to\s", "transfer "),

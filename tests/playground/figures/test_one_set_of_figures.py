@@ -107,8 +107,9 @@ def test_a_service_that_has_served_all_requests_after_an_outage_says_how_many_we
     assert f"100% of {raft.requests}, {raft.slow} late" in flowing(result)
 
 
-def test_a_long_label_of_a_fault_keeps_its_amount():
-    assert "... 60ms" in flowing(script("wait 1s\nslow * -- * 60ms\nwait 500ms\n")[1])
+@pytest.mark.parametrize(("links", "label"), [("* -> n1", "slow * -> n1 60ms"), ("all -- all", "... 60ms")])
+def test_the_label_of_a_fault_keeps_its_amount(links, label):
+    assert label in flowing(script(f"wait 1s\nslow {links} 60ms\nwait 500ms\n")[1])
 
 
 def test_harm_by_design_is_named_and_counted():

@@ -111,12 +111,20 @@ def test_a_script_is_refused_at_its_fifty_first_node():
         ("kill n1 n2 then wait 2s", ["kill n1 n2", "wait 2s"]),
         ("kill n1; kill n2", ["kill n1 then kill n2"]),
         ("every 2s for 4s kill n1 then wait 1s then restart it", ["every 2s for 4s kill n1 then restart it after 1s"]),
+        ("expect p99(raft) < 1s", ["expect latency(raft, p99) < 1s"]),
+        ("kill n2 then wipe it", ["kill n2 then disk it wipe"]),
         ("RAFT: put x 1", ["raft: put x 1"]),
         ("expect LOST-WRITES() == 0", ["expect lost-writes() == 0"]),
     ],
 )
 def test_a_line_with_one_meaning_runs(line, steps):
     assert [write_step(each.step) for each in read_script(line, "t").lines if each.number] == steps
+
+
+def test_a_setting_may_have_the_spelling_of_the_real_system():
+    (_, _, broker) = read_script("set broker.min.insync.replicas=3\nkill n1", "t").spec.services
+    assert broker.settings.min_insync_replicas == 3
+    assert refusal("set enable.idempotence=false\nkill n1").endswith("broker.client.enable_idempotence=false")
 
 
 def test_a_loop_is_not_taken_apart():
@@ -134,6 +142,8 @@ def test_a_loop_is_not_taken_apart():
         ("slow disk on n2 100ms", "disk n2 slow 100ms"),
         ("flap n1 n2 every 500ms for 5s", "every 500ms for 5s cut n1 -- n2 for 250ms"),
         ("load 160/s", "load 2"),
+        ("wait until lag() < 5 within 9s", "wait until lag(billing) < 5 within 9s"),
+        ("expect doubled() == 0", "expect doubled(orders) == 0"),
     ],
 )
 def test_advice_does_the_same(line, advice):
