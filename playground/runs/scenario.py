@@ -58,7 +58,7 @@ class Expectations(Record, frozen=True):
 
     A scenario may demonstrate a weakness: the checks in `fails` must then fail for the reason `because`, and those in
     `may_fail` may fail as well. After the last step all faults are healed, and the cluster must make progress within
-    `settle`.
+    `settle`; a service that is still moving data then gets more time.
     """
 
     settle: int = SETTLE
@@ -221,7 +221,8 @@ def _read_file(source: str, path: str) -> Scenario:
     if not is_script(source, path):
         return read_scenario(source, visible(Path(path).stem), visible(path))
     script, name = read_script(source, visible(path)), visible(Path(path).name)
-    bare = Scenario.of_spec(script.spec, name, name, time_to_settle(script.spec, SETTLE))
+    settle = time_to_settle(script.spec, SETTLE) if script.settle is None else script.settle
+    bare = Scenario.of_spec(script.spec, name, name, settle)
     return replace(bare, where=visible(path), seed=script.seed, lines=script.lines)
 
 

@@ -12,6 +12,7 @@ from typing import NamedTuple
 from algorithms.units import SECOND
 from playground.io.errors import BadInput
 from playground.io.ranges import STEPS, WHOLE
+from playground.io.tables import Table
 from playground.runs.growth import adds_node
 from playground.runs.impossible import asks_nothing
 from playground.runs.script import Line
@@ -55,6 +56,8 @@ class ChaosScript(NamedTuple):
     spec: Spec
     seed: int
     lines: tuple[Line, ...]
+    settle: int | None = None
+    """From `set expect.settle=TIME` (us)."""
 
 
 def is_script(source: str, path: str) -> bool:
@@ -85,13 +88,14 @@ def read_script(source: str, where: str) -> ChaosScript:
     steps = [(number, text) for number, text in texts if not _HEADER.fullmatch(text)]
     if not steps:
         raise BadInput(f'{where} has no commands; write one on each line, such as "kill leader" and then "wait 2s"')
-    spec, seed = _read_header(texts, steps[0][0], where)
-    return ChaosScript(spec, seed, with_waits(tuple(read_steps(steps, spec, where))))
+    spec, seed, settle = _read_header(texts, steps[0][0], where)
+    return ChaosScript(spec, seed, with_waits(tuple(read_steps(steps, spec, where))), settle)
 
 
-def _read_header(texts: list[NumberedText], first_step: int, where: str) -> tuple[Spec, int]:
+def _read_header(texts: list[NumberedText], first_step: int, where: str) -> tuple[Spec, int, int | None]:
     spec, seed = named_cluster(FOR_SCRIPTS, where), 1
     settings: dict[int, str] = {}
+    settle = None
     for number, text in texts:
         if not (found := _HEADER.fullmatch(text)):
             continue
@@ -101,6 +105,9 @@ def _read_header(texts: list[NumberedText], first_step: int, where: str) -> tupl
             raise BadInput(f'{place}: "{word}" applies to the whole run, so move it above line {first_step}{other}')
         if word == "use":
             spec = named_cluster(value.strip('"'), place)
+        elif word == "set" and value.partition("=")[0].strip() == "expect.settle":
+            time = value.partition("=")[2].strip().strip('"')
+            settle = Table({"settle": time}, place, path=("expect",)).duration("settle")
         elif word == "set":
             settings[number] = value
         elif re.fullmatch(r"-?[0-9]{1,20}", value) and int(value) in WHOLE:
@@ -108,11 +115,11 @@ def _read_header(texts: list[NumberedText], first_step: int, where: str) -> tupl
         else:
             raise BadInput(f'{place}: a seed is a whole number of up to 64 bits, as in "seed 7"')
     if not settings:
-        return spec, seed
+        return spec, seed, settle
     # Settings depend on each other, as a ring's n and w do, so they are checked together.
     first, last = min(settings), max(settings)
     lines = f"line {first}" if first == last else f"lines {first} to {last}"
-    return varied(spec, list(settings.values()), f"{where}, {lines}"), seed
+    return varied(spec, list(settings.values()), f"{where}, {lines}"), seed, settle
 
 
 def without_comments(texts: Iterable[str], first: int = 1) -> Iterator[NumberedText]:
