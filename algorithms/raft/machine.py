@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from typing import ClassVar
 
-from algorithms.machine import Answer, Failed, Record, Saved, Terminate, handlers
+from algorithms.machine import Answer, Failed, Record, Saved, Send, Terminate, handlers
 from algorithms.raft import membership
 from algorithms.raft.commitment import append_entries_response, install_snapshot_response, log_saved
 from algorithms.raft.election import (
@@ -114,6 +114,10 @@ class RaftServer(State):
     """The state, with Raft's part of the rules for clients (`algorithms/replicated/requests.py`)."""
 
     __slots__ = ()
+
+    def send_at_once(self, target: str, message: Record) -> None:
+        """Send a leader's message without waiting for the disk, unless `sync_delays_heartbeats` is set."""
+        self.effects.append(Send(target, message, not self.settings.sync_delays_heartbeats))
 
     def propose(self, payload: ClientCommand | Carried) -> int:
         """Append it to the log."""

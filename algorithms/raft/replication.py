@@ -3,6 +3,9 @@
 A leader never waits for its own disk before it sends (`at_once`): its term and vote were durable before it could win,
 and entries that it has not written itself yet it does not count (dissertation 10.2.1). A follower acknowledges only
 what is on its disk. What a leader makes of the answers is in `commitment.py`.
+
+With `sync_delays_heartbeats`, a leader works like etcd's, where one loop sends a batch of entries and then syncs it.
+The batch still travels while the disk writes, but every later message waits for that sync.
 """
 
 from __future__ import annotations
@@ -38,10 +41,14 @@ def append_entry(state: State, leading: Leading, payload: ClientCommand | Config
     index = log.last_index
     if type(payload) is Configuration:
         leading.adopt(payload, index)
-    state.effects.append(Append("log", index, (entry,)))
-    state.effects.append(Send(state.name, LogSaved(state.current_term, index)))
+    writing = Append("log", index, (entry,)), Send(state.name, LogSaved(state.current_term, index))
+    sends_first = state.settings.sync_delays_heartbeats  # Otherwise the entry would wait for its own sync.
+    if not sends_first:
+        state.effects += writing
     for name, progress in leading.peers:
         replicate(state, leading, name, progress)
+    if sends_first:
+        state.effects += writing
     return index
 
 
@@ -65,7 +72,7 @@ def begin_round(state: State, leading: Leading) -> None:
         if heartbeat is None or wanted != next_index:
             next_index = wanted
             heartbeat = _append_entries(state, leading, next_index, ())
-        state.effects.append(Send(name, heartbeat, True))
+        state.send_at_once(name, heartbeat)
 
 
 def replicate(state: State, leading: Leading, name: str, progress: Progress) -> None:
@@ -81,7 +88,7 @@ def replicate(state: State, leading: Leading, name: str, progress: Progress) -> 
         if batch is None:
             return
         message, size = batch
-        state.effects.append(Send(name, message, True))
+        state.send_at_once(name, message)
         progress.sent(message.prev_log_index + len(message.entries), size, state.now)
 
 

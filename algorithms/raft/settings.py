@@ -41,6 +41,9 @@ class RaftSettings(Record, frozen=True):
     heartbeat_channel: bool = False
     """Send heartbeats over a separate channel, so that an entry that fills a link for longer than an election
     timeout does not unseat the leader."""
+    sync_delays_heartbeats: bool = False
+    """A leader sends nothing while its disk syncs earlier entries, as in etcd. A sync that takes longer than an
+    election timeout then costs it the leadership."""
     max_batch: int = 64
     """Entries in one AppendEntries."""
     max_in_flight: int = 8
