@@ -28,4 +28,4 @@ class AlwaysTrue:
         """Nothing to do: every turn is observed."""
 
     def results(self, world: World, expired: Callable[[], bool]) -> tuple[CheckResult, ...]:
-        return invariant_results(self._invariants.violations)
+        return invariant_results(self._invariants.final_violations)

@@ -23,6 +23,7 @@ from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.io.wording import value_words
 from playground.systems.raft.checks.durability import holders, lacking, votes_for
+from playground.systems.raft.checks.removals import is_being_removed
 from playground.systems.raft.checks.results import Rule, Violation
 
 MOST_VIOLATIONS = 100
@@ -100,6 +101,8 @@ class RaftInvariants:
         self._newest_leader = (0, "", 0)
         """The newest term that has had a leader, the leader, and since when."""
         self._snapshots: dict[int, Snapshot] = {}
+        self._wiped_early: dict[str, Violation] = {}
+        """By server that lost entries while its removal was under way: the violation, unless that removal succeeds."""
         for name in world.names:
             self._begin(name)
 
@@ -118,6 +121,8 @@ class RaftInvariants:
     def observe(self, observation: Observation) -> None:
         if type(observation) is not Turn or observation.service != self.service:
             return
+        if self._wiped_early:
+            self._follow_removals()
         if type(observation.event) is Started:
             self._begin(observation.node)
             self._came_back(observation.node)
@@ -161,9 +166,11 @@ class RaftInvariants:
         watched.remember()
 
     def _tell(self, rule: Rule, nodes: list[str], sentence: str, cause: str = "") -> None:
+        self._record(Violation(self.world.now, self.world.turns, rule, tuple(nodes), sentence, cause))
+
+    def _record(self, violation: Violation) -> None:
         if len(self.violations) < MOST_VIOLATIONS:
-            world = self.world
-            self.violations.append(Violation(world.now, world.turns, rule, tuple(nodes), sentence, cause))
+            self.violations.append(violation)
 
     # ------------------------------------------------------------ leaders
 
@@ -270,7 +277,8 @@ class RaftInvariants:
         for index in range(max(first, log.first_index), min(watched.last_index, binding) + 1):
             entry = self._committed.get(index)
             if entry is not None and watched.term_at(index) == entry.term != log.term_at(index):
-                self._lost(watched.name, state, index, entry, f"{state.leader or 'a leader'} told it to truncate")
+                cause = f"{state.leader or 'a leader'} told it to truncate"
+                self._record(self._loss(watched.name, state, index, entry, cause))
                 return
 
     def _came_back(self, name: str) -> None:
@@ -283,13 +291,37 @@ class RaftInvariants:
         if watched is None or entry is None or index < watched.state.log.first_index:
             return
         if watched.state.log.term_at(index) != entry.term:
-            self._lost(name, watched.state, index, entry, "its disk has lost what it had synced")
+            violation = self._loss(name, watched.state, index, entry, "its disk has lost what it had synced")
+            if is_being_removed(self.world, self.service, name):
+                self._wiped_early[name] = violation
+            else:
+                self._record(violation)
 
-    def _lost(self, name: str, state: State, index: int, entry: Entry, cause: str) -> None:
+    def _follow_removals(self) -> None:
+        """Report the losses of the servers whose removal has been given up."""
+        for name in [name for name in self._wiped_early if not is_being_removed(self.world, self.service, name)]:
+            self._record(self._wiped_early.pop(name))
+
+    def _release_removed(self, configuration: Configuration) -> None:
+        """Expect nothing more of the disks of servers that a committed configuration leaves out.
+
+        A majority of its voters has all entries before it, so no committed entry depends on those disks.
+        """
+        for name in {**self._durable, **self._wiped_early}:
+            if name not in members(configuration):
+                self._durable.pop(name, None)
+                self._wiped_early.pop(name, None)
+
+    @property
+    def final_violations(self) -> list[Violation]:
+        """The violations if the run ends now: a removal that has not been committed excuses nothing."""
+        return [*self.violations, *self._wiped_early.values()]
+
+    def _loss(self, name: str, state: State, index: int, entry: Entry, cause: str) -> Violation:
         term = state.log.term_at(index)
         now = f"has one of term {term} there" if term else f"ends at {state.log.last_index}"
         sentence = f"{name} held the committed entry {index} of term {entry.term}, but its log now {now}."
-        self._tell(Rule.COMMITTED_IS_KEPT, [name], sentence, cause)
+        return Violation(self.world.now, self.world.turns, Rule.COMMITTED_IS_KEPT, (name,), sentence, cause)
 
     def _commit(self, watched: ServerState, state: State) -> None:
         """All checks of a commit index that has advanced."""
@@ -310,9 +342,11 @@ class RaftInvariants:
         # `committed` cannot tell what is new: it lacks entries that were compacted in the turn of their commit.
         if last > self._frontier:
             self._frontier = last
-            self._configuration = log.configuration_at(new)
+            before, self._configuration = self._configuration, log.configuration_at(new)
             self._committed_in[state.current_term] = (new, log.term_at(new))
             self._check_durability(watched, state)
+            if self._configuration is not before:
+                self._release_removed(self._configuration)
             term, leader, _ = self._newest_leader  # A deposed leader may commit after its successor was elected.
             if term > state.current_term and (newer := self._watched[leader].state).role == "leader":
                 self._has_all_committed(leader, newer)
