@@ -52,9 +52,10 @@ class AddNode(Record, frozen=True):
 
 
 class RemoveNode(Record, frozen=True):
-    """Remove `node` from the ring, whether it is up or not."""
+    """Remove `node` from the ring, whether it is up or not. With `force`, at once and without copying its keys."""
 
     node: str
+    force: bool = False
 
 
 class SetWeight(Record, frozen=True):

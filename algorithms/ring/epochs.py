@@ -2,7 +2,7 @@
 
 A change takes two epochs. The first one names the new members as `coming`: ranges start to move, and writes go to both
 sets of owners. When every node that gains ranges has them on disk, the second epoch makes `coming` the `members`. So no
-node owns a range before it holds it.
+node owns a range before it holds it. Only a forced removal skips the move (`expulsion`).
 
 Dynamo (4.8.1) leaves changes to an administrator and spreads them by gossip, so two sides of a partition may hold
 different tables of one epoch. Here the members of each epoch agree on the next one (`agreement`), as in Cassandra since
@@ -16,7 +16,7 @@ from functools import lru_cache, reduce
 import msgspec
 
 from algorithms.placement.ring import Member
-from algorithms.ring import agreement, anti_entropy, coordinator, leaving, range_transfer, rules
+from algorithms.ring import agreement, anti_entropy, coordinator, expulsion, leaving, range_transfer, rules
 from algorithms.ring.commands import AddNode, RemoveNode, SetWeight
 from algorithms.ring.messages import Accepted, ChangeRequest, RangesHeld, RingIs, RingResponse
 from algorithms.ring.proposal import PendingChange
@@ -64,6 +64,8 @@ def _is_so(ring: Ring, change: Change) -> bool:
     match change:
         case AddNode():
             return found is not None
+        case RemoveNode(node, force=True) if node in ring.names:
+            return False
         case RemoveNode(node):  # An evicted node would join again, unless it is also removed on request.
             return found is None and all(member.name != node for member in ring.evicted)
         case SetWeight(_, weight):
@@ -74,6 +76,8 @@ def _refusal(state: State, change: Change) -> str:
     """Why the change cannot be made, "" if it can."""
     names = [member.name for member in state.ring.goal]
     match change:
+        case RemoveNode(node, force=True) if state.ring.names == (node,):
+            return f"{node} is the only node that owns ranges and cannot be removed by force"
         case RemoveNode(node) if node not in names:
             return ""
         case RemoveNode(node) if len(names) == 1:
@@ -110,6 +114,10 @@ def _with_change(state: State, change: Change) -> Ring:
             goal = (*others, Member(node, weight, zone_of(node, state.settings)))
     goal = tuple(sorted(goal, key=lambda member: member.name))
     changed = Ring(ring.epoch + 1, ring.members, () if goal == ring.members else goal, state.name, ring.departed)
+    expelled = tuple(name for name in ring.expelled if name != change.node)
+    changed = msgspec.structs.replace(changed, expelled=expelled)
+    if isinstance(change, RemoveNode) and change.force:
+        changed = expulsion.without(changed, change.node)
     done = [each.request for each in state.transition.pending if _is_so(changed, each.request.change)]
     changes = reduce(add, map(_dot_of, done), ring.changes)
     evicted = tuple(member for member in ring.evicted if member.name != change.node)
@@ -128,7 +136,7 @@ def _settled(state: State) -> Ring:
     ring = state.ring
     stay = [member.name for member in ring.coming]
     departed = tuple(sorted(name for name in dict.fromkeys((*ring.departed, *ring.names)) if name not in stay))
-    return Ring(ring.epoch + 1, ring.coming, (), state.name, departed, ring.changes, ring.evicted)
+    return Ring(ring.epoch + 1, ring.coming, (), state.name, departed, ring.changes, ring.evicted, ring.expelled)
 
 
 def _next_ring(state: State) -> Ring | None:
@@ -203,9 +211,14 @@ def ring_is(state: State, source: str, message: RingIs) -> None:
 def adopt(state: State, ring: Ring) -> None:
     """Enter a new epoch: save the table, and start again what the old epoch left unfinished."""
     before = state.ring
+    expelled = expulsion.newly_expelled(before, ring)
+    if state.name in expelled:
+        expulsion.discard_data(state)
     state.set_ring(ring)
     range_transfer.keep_unheard(state)
     state.save("ring", ring)
+    if expelled:
+        state.explain(rules.EXPELLED, epoch=ring.epoch, members=expelled)
     _explain_epoch(state, before, ring)
     state.proposal = None
     state.cancel_timer("proposal")

@@ -108,6 +108,13 @@ EVICT = Rule(
 )
 """A node that stays dead is removed without a request, and joins again when it is back."""
 REJOIN = EVICT.worded("@ propose[s] to join the ring again, after being removed as dead.")
+EXPELLED = Rule(
+    "ring.assassinate",
+    "Cassandra, nodetool assassinate",
+    "@ learn[s] that ring epoch {epoch} is without {members}, removed by force. No keys were copied first.",
+)
+"""A node that is removed by force loses its ranges at once, and its data is given up."""
+DATA_DISCARDED = EXPELLED.worded("@ discard[s] [its|their] hints and {count:,} key(s), after being removed by force.")
 TRANSFER = Rule("ring.4.9.transfer", "Dynamo 4.9", "@ take[s] over {count:,} range(s) of keys.")
 """A node takes over the ranges that it gains."""
 RESUME_TRANSFER = TRANSFER.worded(

@@ -36,6 +36,8 @@ class Ring(Record, frozen=True):
     if its change has been reverted since."""
     evicted: tuple[Member, ...] = ()
     """The nodes that were removed because they were dead, and not on request. They join again by themselves."""
+    expelled: tuple[str, ...] = ()
+    """The nodes that were removed by force, and have not been added since. Their data no longer counts."""
 
     @property
     def names(self) -> tuple[str, ...]:

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator, Mapping, Sequence
+from collections.abc import Callable, Generator, Hashable, Mapping, Sequence
 
+from algorithms.units import SECOND
 from playground.checks.histories.history import Operation
 from playground.checks.verdict import CheckResult, Finding
 from playground.runs.chaos.drawing import CORE_TIMEOUTS
@@ -14,31 +15,61 @@ from playground.session.session import Session
 
 GRID = 5_000
 """Virtual time between two checks whether the cluster has settled, microseconds."""
+BACKLOG_GRID = 250_000
+"""Virtual time between two measurements of the data that has yet to move, microseconds."""
+LONGEST_EXTENSION = 300 * SECOND
+"""The most time that a service gains by moving data."""
 RECOVERS = "the cluster makes progress again once all faults have ended"
+
+
+class Deadline:
+    """The time by which one service must have settled. It is put off while the service moves data.
+
+    Only a new low of a backlog is progress. Bytes that travel are not, since a transfer may start over for ever.
+    """
+
+    def __init__(self, at: int, longest_pause: int) -> None:
+        self.at = at
+        self._latest, self._longest_pause = at + LONGEST_EXTENSION, longest_pause
+        self._lowest: dict[Hashable, int] = {}
+
+    def observe(self, backlog: Mapping[Hashable, int], now: int) -> None:
+        """Take a measurement of `Checking.backlog`."""
+        for transfer, size in backlog.items():
+            if size < self._lowest.setdefault(transfer, size):
+                self._lowest[transfer] = size
+                self.at = min(max(self.at, now + self._longest_pause), self._latest)
 
 
 def wait_until_settled(session: Session, allowed: int, look: Callable[[], None]) -> Generator[int, None, CheckResult]:
     """Run a healed cluster until every service has settled. Every `GRID` it calls `look` and yields the virtual time.
 
     The services have `allowed` microseconds, and in addition the time that the slowest needs to repair its data.
+    After that, one that moves data may go on until it pauses for half of `allowed`, or for `LONGEST_EXTENSION` at most.
     """
     world, systems = session.world, {each.name: session.system(each.name) for each in session.spec.services}
     repair = max(system.checking.repair_time(world, name) for name, system in systems.items())
-    began, limit = world.now, world.now + allowed + repair
+    began = measure_at = world.now
+    deadlines = {name: Deadline(began + allowed + repair, allowed // 2) for name in systems}
     waiting = {name: system.checking.settling(session, name) for name, system in systems.items()}
     settled: dict[str, str] = {}
-    while world.now < limit:
-        for name in [each for each in waiting if each not in settled]:
+    while not (overdue := [name for name, deadline in deadlines.items() if world.now >= deadline.at]):
+        for name in tuple(deadlines):
             if detail := waiting[name].look():
                 took = write_duration(world.now - began) if world.now > began else "right"
                 settled[name] = f"{detail} {took} after everything healed"
-        if len(settled) == len(waiting):
+                del deadlines[name]
+        if not deadlines:
             return CheckResult(LIVENESS, "pass", _joined(settled, len(systems)))
-        session.run_until(min(world.now + GRID, limit))
+        if world.now >= measure_at:
+            measure_at = world.now + BACKLOG_GRID
+            for name, deadline in deadlines.items():
+                deadline.observe(systems[name].checking.backlog(world, name), world.now)
+        session.run_until(min(world.now + GRID, *(deadline.at for deadline in deadlines.values())))
         look()
         yield world.now
-    late = {name: waiting[name].why_not() for name in waiting if name not in settled}
-    sentence = f"{write_duration(limit - began)} after everything healed {_joined(late, len(systems))}"
+    late = {name: waiting[name].why_not() for name in overdue}
+    sentence = f"{write_duration(world.now - began)} after everything healed {_joined(late, len(systems))}"
     excuses = [systems[name].checking.excuse(world, name) for name in late]
     if excuses and all(excuses):
         return CheckResult(LIVENESS, "unknown", f"{excuses[0]}; {sentence}", rule=LIVENESS)

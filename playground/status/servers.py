@@ -175,6 +175,18 @@ class Servers:
         whence = f" from {listed(rest, 3)}" if rest and trouble in (CUT_OFF, PARTLY_CUT_OFF) else ""
         return f"{they(names, 'is', 'are', 3)} {trouble}{whence}"
 
+    def awaited(self, names: Sequence[str]) -> str:
+        """`n3, which is down`, or `n3 and n5, which are cut off`: the missing servers that something waits for."""
+        return f"{listed(names)}, which {'is' if len(names) == 1 else 'are'} {self._common_trouble(names, 'missing')}"
+
+    def way_back(self, names: Sequence[str]) -> str:
+        """The commands that bring these missing servers back: `restart n2 n3`, or `resume n2 and heal`."""
+        paused = [name for name in names if self.trouble(name) == "paused"]
+        cut_off = [name for name in names if self.trouble(name) == CUT_OFF]
+        down = [name for name in names if name not in (*paused, *cut_off)]
+        commands = [" ".join((verb, *nodes)) for verb, nodes in (("restart", down), ("resume", paused)) if nodes]
+        return listed([*commands, "heal"] if cut_off else commands)
+
     def short_absence(self, names: Sequence[str]) -> str:
         """For a headline: `n3 down`, `2 nodes cut off`, or `network is split` if no side can speak for the others."""
         if self._outnumbered(names):

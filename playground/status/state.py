@@ -212,6 +212,10 @@ class ServiceState:
         """Whether a change has left work to do, even if so little that the health is not affected."""
         return False
 
+    def blocked_moves(self) -> tuple[str, ...]:
+        """A clause for each change of members or replicas that cannot end now: whom it waits for, and the way out."""
+        return ()
+
     @property
     def memory(self) -> Any:
         """What later states find as `timeline.memory`, for what the servers forget while they are down."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 from nodes.observation import Observation, Observer
@@ -181,6 +181,10 @@ class Checking:
     def repair_time(self, world: World, service: str) -> int:
         """How much longer than the scenario's `settle` the recovery may take (us), if that depends on the damage."""
         return 0
+
+    def backlog(self, world: World, service: str) -> Mapping[Hashable, int]:
+        """How much data has yet to move, by transfer. The final healing waits while one of them reaches new lows."""
+        return {}
 
     def excuse(self, world: World, service: str) -> str:
         """A clause if it is not the service's fault that it has not recovered. Liveness is then unknown."""

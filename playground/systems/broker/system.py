@@ -49,7 +49,7 @@ from playground.systems.broker.settings import CLIENT_RANGES, RANGES, REAL_TIMIN
 from playground.systems.broker.showing import SHOWING
 from playground.systems.broker.state.backlog import GroupBacklog
 from playground.systems.broker.state.service import BrokerState
-from playground.systems.broker.state.settling import BrokerSettling, repair_time
+from playground.systems.broker.state.settling import BrokerSettling, repair_time, replica_lags
 from playground.systems.broker.story.events import BrokerLog
 from playground.systems.broker.story.narrator import BrokerNarrator
 from playground.systems.broker.validation import PLACES, VERBS, place, refusal, request, resolve
@@ -151,6 +151,7 @@ class BrokerChecking(Checking):
     weaknesses = staticmethod(weaknesses)
     settling = staticmethod(BrokerSettling)
     repair_time = staticmethod(repair_time)
+    backlog = staticmethod(replica_lags)
 
     def checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from algorithms.raft.log import has_majority
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.state import State
 from playground.status.elections import ASKING, ElectionState, Voter
@@ -56,6 +57,24 @@ class RaftState(ElectionState):
             learners=configuration.learners,
             stored=state.log.last_index,
             choice=state.voted_for,
+        )
+
+    def blocked_moves(self) -> tuple[str, ...]:
+        """A joint configuration ends only when a majority of the old voters and one of the new have it (Raft 6)."""
+        found = (log_state(self.world, self.service, name) for name in self.members)
+        logs = (state.log for state in found if isinstance(state, State))
+        newest = max(logs, key=lambda log: (log.last_term, log.last_index), default=None)
+        if newest is None or not newest.configuration.old_voters:
+            return ()
+        joint = newest.configuration
+        voters = sorted({*joint.voters, *joint.old_voters})
+        missing = self.servers.missing(voters)
+        present = [name for name in voters if name not in missing]
+        if has_majority(joint, dict.fromkeys(present, True)):
+            return ()
+        force = f", or: {self.service}: members {' '.join(present)} --force" if present else ""
+        return (
+            f"the change of members waits for {self.servers.awaited(missing)}; {self.servers.way_back(missing)}{force}",
         )
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping
 from functools import cached_property, lru_cache
 from itertools import chain, permutations, product
 from typing import TYPE_CHECKING, Any
@@ -16,7 +16,6 @@ from algorithms.ring.commands import FILES, Found, Read
 from algorithms.ring.epochs import Change as ChangeCommand
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.membership import DEAD, SUSPECTED
-from algorithms.ring.ranges import gains
 from algorithms.ring.state import State
 from algorithms.ring.table import Ring, placement
 from algorithms.ring.versions import Versions
@@ -27,9 +26,10 @@ from playground.status.servers import SPLIT
 from playground.status.state import WHOLE, Member, Past, ServiceState
 from playground.status.values import SENTENCE, Health, Offer, Status
 from playground.status.words import lasting, listed, they
+from playground.systems.ring.blocked_move import blocked_move, unfinished_gainers
 from playground.systems.ring.checks.reads import PROBE_KEY
 from playground.systems.ring.eviction import Countdown, HeldBack, eviction_of
-from playground.systems.ring.lookup import Store, alive, deleted_keys, servers, store_of, table
+from playground.systems.ring.lookup import Store, alive, deleted_keys, newest, servers, store_of, table
 from playground.systems.ring.movement import Change, copies_of, movement
 from playground.systems.ring.shards import down_ranges, range_names, range_of
 
@@ -38,6 +38,7 @@ if TYPE_CHECKING:
 
 MOST_COPIES = 10_000
 """In a larger store, it takes too long to count each key's copies at each look."""
+HELD_UP = "rebalance is held up"
 
 
 class RingState(ServiceState):
@@ -351,17 +352,16 @@ class RingState(ServiceState):
         (arrived, total), servers, ring = self.copies, self.servers, self.ring
         count = f"{arrived:,} of {copies_of(total)} {'has' if 1 in (arrived, total) else 'have'} arrived"
         full, idle = servers.full(ring.everyone), [name for name in self.missing if not servers.runs(name)]
+        if blocked := blocked_move(ring, self.states, idle, self.settings):
+            return Status(Health.DEGRADED, HELD_UP, blocked.sentence(servers))
         if full or idle:
-            held = {name for each in self.states.values() if each.ring == ring for name in each.transition.held}
-            awaited = {*gains(ring.members, ring.coming, self.settings)} - held
+            awaits_full_disk = any(name in full for name in unfinished_gainers(ring, self.states, self.settings))
             voters = {*ring.names} - {*full, *idle}
-            is_blocked = 2 * len(voters) <= len(ring.names) or self._lacks_sources(idle)
-            is_stuck = self.settings.membership == "agreed" and is_blocked
-            why = servers.full_disks(full) if awaited & {*full} or not idle else servers.absence(idle)
-            # The count would include the old copies of a node that does not run.
-            sentence = f"{count}; {why}." if arrived < total and not awaited & {*idle} else f"{why}."
-            if is_stuck or awaited & {*full, *idle}:
-                return Status(Health.DEGRADED, "rebalance is held up", sentence)
+            lacks_majority = self.settings.membership == "agreed" and 2 * len(voters) <= len(ring.names)
+            why = servers.full_disks(full) if awaits_full_disk or not idle else servers.absence(idle)
+            sentence = f"{count}; {why}." if arrived < total else f"{why}."
+            if lacks_majority or awaits_full_disk:
+                return Status(Health.DEGRADED, HELD_UP, sentence)
         elif arrived == total:
             done = f"All {total:,} copies have arrived; the" if total > 1 else "The"
             sentence = f"{done} change is not in force yet."
@@ -370,15 +370,11 @@ class RingState(ServiceState):
         progress = arrived / total if arrived < total else None
         return Status(Health.DEGRADED, "rebalancing", sentence, "rebalance", progress=progress)
 
-    def _lacks_sources(self, idle: list[str]) -> bool:
-        """Whether some range can come neither from the owner that gives it up, nor from N - W + 1 others."""
-        for moving in (each.moving for each in self.states.values() if each.ring == self.ring and each.moving):
-            for unit, is_held, taken in zip(moving.units, moving.held, moving.taken_from, strict=True):
-                sources = [name for name in unit.owners if name in taken or name not in idle]
-                needed = max(1, len(unit.owners) - max(self.settings.w - 1, bool(unit.loser)))
-                if not is_held and unit.loser not in sources and len(sources) < needed:
-                    return True
-        return False
+    def blocked_moves(self) -> tuple[str, ...]:
+        largest_side = self.sides[0] if self.sides else []
+        missing = [name for name in self.ring.everyone if name not in largest_side]
+        blocked = blocked_move(self.ring, self.states, missing, self.settings)
+        return (blocked.clause(self.servers),) if blocked else ()
 
 
 @lru_cache(maxsize=4)
@@ -443,6 +439,25 @@ def differences(states: dict[str, State]) -> Iterator[str]:
         count += sum(home.tombstones.has_forgotten(key, first[key]) for home in homes)
         if count < len(reference.homes(key)):
             yield f"{key} has {count} of {len(reference.homes(key))} replicas"
+
+
+def backlog(world: World, service: str) -> dict[Hashable, int]:
+    """The copies that are missing or misplaced, and the hints. Each epoch has its own counts, as it has its own homes.
+
+    A copy that is merely out of date does not count: under load, some always are.
+    """
+    reference = newest(world, service)
+    if reference is None:
+        return {}
+    states, epoch = servers(world, service), reference.ring.epoch
+    missing = misplaced = 0
+    for key in {key: None for state in states.values() for key in state.storage.keys}:
+        homes = {*reference.homes(key)}
+        holders = {name for name, state in states.items() if key in state.storage.keys}
+        missing += len(homes - holders)
+        misplaced += len(holders - homes)
+    hints = sum(count for state in states.values() for _, count in state.hints.counts())
+    return {(epoch, "missing"): missing, (epoch, "misplaced"): misplaced, (epoch, "hints"): hints}
 
 
 RETRY = 250_000

@@ -10,6 +10,7 @@ from msgspec import Struct
 from algorithms.machine import Record, Save, TimerFired, counted
 from algorithms.ring import rules
 from algorithms.ring.commands import Delete, Read, Write
+from algorithms.ring.expulsion import newly_expelled
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.messages import (
     Accept,
@@ -204,8 +205,12 @@ class RingNarrator(Narrator):
             return
         by = (turn.node,) if turn is not None else ()
         side = f"On {ring.proposer}'s side: " if state.is_split and self.settings.membership == "gossip" else ""
+        if expelled := newly_expelled(before, ring):
+            text = f"{side}{they(expelled, 'is', 'are')} removed by force, and no keys are copied first."
+            self.say(text, (*by, *expelled), Health.DEGRADED, is_outcome=not ring.coming)
+            self.timeline.memory = None
         if ring.coming:
-            self._is_replanned = bool(before.coming) and before.members == ring.members
+            self._is_replanned = bool(before.coming) and (before.members == ring.members or bool(expelled))
             change = self.timeline.memory = state.change()  # The picture must show the same figures.
             moves = f", so {change.movement.words()} of keys must move" if change.movement.copies > 1 else ""
             self.say(f"{side}{_change(ring, self.settings.placement == 'modulo')}{moves}.", by, Health.DEGRADED)

@@ -46,7 +46,7 @@ from playground.systems.ring.lookup import servers, store_of, value
 from playground.systems.ring.report import holdings, recovery_in, removed_in, section_of
 from playground.systems.ring.settings import CLIENT_RANGES, RANGES, VARIABLES, check
 from playground.systems.ring.showing import SHOWING
-from playground.systems.ring.state import RingSettling, RingState
+from playground.systems.ring.state import RingSettling, RingState, backlog
 from playground.systems.ring.story import RingLog, RingNarrator
 from playground.systems.ring.validation import VERBS, files, place, refusal, request, resolve
 from playground.systems.ring.workload import RingWorkload, RingWorkloads, as_request
@@ -156,6 +156,7 @@ class RingChecking(Checking):
     watcher = staticmethod(RingWatcher)
     weaknesses = staticmethod(weaknesses)
     settling = staticmethod(RingSettling)
+    backlog = staticmethod(backlog)
 
     def checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder

@@ -59,6 +59,8 @@ def resolve(ask: Ask, service: ServiceSpec, world: World) -> Ask:
     match ask.request:
         case AddNode(node) if node in _names(ring.goal):
             raise BadInput(f"{node} is already a member of {service.name}")
+        case RemoveNode(who, force=True) if name_of(who) in ring.names and name_of(who) not in _names(ring.goal):
+            pass  # Its ordinary removal has begun, and may be blocked.
         case RemoveNode(who) if name_of(who) not in _names(ring.evicted):
             _leaves(name_of(who), ring)
         case SetWeight(who):
@@ -142,8 +144,8 @@ def request(ask: Ask, session: Running) -> Record:
             return commands.Delete(key, quorum)
         case AddNode(node, weight):
             return commands.AddNode(node, weight)
-        case RemoveNode(who):
-            return commands.RemoveNode(name_of(who))
+        case RemoveNode(who, force):
+            return commands.RemoveNode(name_of(who), force)
         case SetWeight(who, weight):
             return commands.SetWeight(name_of(who), weight)
         case PutFile(_, name, sha256):

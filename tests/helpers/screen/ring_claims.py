@@ -71,6 +71,16 @@ def cannot_end(f):
     return f.ring.coming and (lacks_majority or lacks_source or any(name not in able for _, name in f.moves()))
 
 
+def waits_for(f, change, names):
+    changing = {*f.ring.names} ^ {member.name for member in f.ring.coming}
+    return cannot_end(f) and {*names_in(change or "")} <= changing and not any(map(f.runs, names))
+
+
+def can_be_forced(f, way_back, name):
+    has_majority = 2 * sum(map(f.runs, f.ring.names)) > len(f.ring.names) or f.settings.membership == "gossip"
+    return has_majority and not any(map(f.runs, (name, *names_in(way_back or ""))))
+
+
 def are_short(f, count, copies):
     held = Counter(key for name in f.up for key in f.state(name).storage.keys)
     short = sum(each < (copies or f.settings.n) for each in held.values())
@@ -193,6 +203,10 @@ RING = {
     ),
     "Part of the key space has no replica that runs": some_keys_are_offline,
     "rebalance is held up": cannot_end,
+    "The (move|change of weights|(removal|join|replacement) of <*>) waits for <ns>": waits_for,
+    "((restart|resume) <*>, or: )?remove node <n> --force": can_be_forced,
+    "(restart|resume) <*>": lambda f, text: not any(map(f.runs, names_in(text))),
+    "<ns> {is} removed by force, and no keys are copied first": lambda f, names: {*names}.isdisjoint(f.ring.everyone),
     "<*>, so <#>( of <#>)? cop(y|ies) of keys must move": joins,
     "<#> of <#> cop(y|ies) {has} arrived": lambda f, count, total: (count, total) == (f.arrived(), len(f.moves())),
     "All <#> copies have arrived": lambda f, count: count == f.arrived() == len(f.moves()),

@@ -56,9 +56,9 @@ def test_the_status_names_what_hinders_writes(kind, settings, fault, start):
 @pytest.mark.parametrize(
     ("change", "fault", "why"),
     [
-        ("add node n6", "disk n6 full", "n6 has a full disk"),
-        ("add node n6", "kill n2 n3 n4", "n2, n3 and n4 are down"),
-        ("remove node n3", "kill n2", "n2 is down"),
+        ("add node n6", "disk n6 full", " arrived; n6 has a full disk."),
+        ("add node n6", "kill n2 n3 n4", ": The join of n6 waits for n2, n3 and n4; restart n2 n3 n4"),
+        ("remove node n3", "kill n2", ": The removal of n3 waits for n2; restart n2, or: remove node n2 --force"),
     ],
 )
 def test_a_rebalance_that_cannot_end_says_why(change, fault, why):
@@ -66,7 +66,7 @@ def test_a_rebalance_that_cannot_end_says_why(change, fault, why):
     hunt.do(change, then=20 * MS)
     hunt.do(fault, then=1_800 * MS)
     assert status_of(hunt).startswith("rebalance is held up: ")
-    assert status_of(hunt).endswith(f"held up: {why}." if "is down" in why else f" arrived; {why}.")
+    assert status_of(hunt).endswith(why)
 
 
 def test_a_node_that_has_left_the_ring_still_runs():

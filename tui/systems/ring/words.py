@@ -51,8 +51,8 @@ def command_words(command: RingCommand) -> str:
             return f"delete {key}"
         case AddNode(node, weight):
             return f"add node {node}" + (f" --weight {weight:g}" if weight != 1 else "")
-        case RemoveNode(node):
-            return f"remove node {node}"
+        case RemoveNode(node, force):
+            return f"remove node {node}" + (" --force" if force else "")
         case SetWeight(node, weight):
             return f"weight {node} {weight:g}"
         case PutFile(name):

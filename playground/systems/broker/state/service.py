@@ -127,6 +127,19 @@ class BrokerState(ServiceState):
         """The brokers that are gone, and that the metadata still count on."""
         return [name for name in self.gone if self.image.is_active(name)]
 
+    def blocked_moves(self) -> tuple[str, ...]:
+        """A reassignment ends when all the replicas that it adds are in sync (KIP-455)."""
+        waiting: dict[tuple[str, ...], list[str]] = {}
+        for record in self.partitions:
+            lagging = (name for name in record.adding if name not in record.in_sync_replicas)
+            if awaited := tuple(name for name in lagging if name in self.gone):
+                waiting.setdefault(awaited, []).append(write_partition(record.partition))
+        return tuple(
+            f"the reassignment of {listed(partitions)} waits for {self.servers.awaited(awaited)}; "
+            f"{self.servers.way_back(awaited)}, or: reassign {partitions[0]} cancel"
+            for awaited, partitions in waiting.items()
+        )
+
     @property
     def shard_leaders(self) -> dict[TopicPartition, str]:
         gone = self.gone if self.leader else self.servers.missing(list(self.image.brokers))

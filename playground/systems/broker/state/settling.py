@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Hashable
 from typing import TYPE_CHECKING
 
 from algorithms.broker.groups.group import STABLE, Group
@@ -78,6 +79,18 @@ def _backlog(world: World, service: str, name: str) -> int:
             start = committed.offset if committed is not None else replica.log.start_offset
             unread[partition] = max(unread.get(partition, 0), replica.log.end_offset - start)
     return sum(count for partition, count in unread.items() if partition.topic not in INTERNAL)
+
+
+def replica_lags(world: World, service: str) -> dict[Hashable, int]:
+    """By partition and broker: how many records a replica outside the ISR is behind its leader."""
+    states, image = lookup.brokers(world, service), lookup.newest_image(world, service)
+    lags: dict[Hashable, int] = {}
+    for partition, record in image.partitions.items() if image is not None else ():
+        logs = {name: state.replicas[partition].log for name, state in states.items() if partition in state.replicas}
+        for name in record.replicas if record.leader in logs else ():
+            if name in logs and name not in record.in_sync_replicas:
+                lags[partition, name] = logs[record.leader].end_offset - logs[name].end_offset
+    return lags
 
 
 def unrest(world: World, service: str) -> str:

@@ -135,5 +135,5 @@ def _others(evidence: Evidence, written: Written) -> list[str]:
     return [
         f"{node}{how}"
         for node, how, held in evidence.holdings.elsewhere(written.key, homes)
-        if any(each.dot == written.dot for each in held.siblings)
+        if node not in evidence.tables.expelled and any(each.dot == written.dot for each in held.siblings)
     ]

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 
 from algorithms.machine import Erase, Received, Record, Save, Send, Started, TimerFired
+from algorithms.ring.expulsion import newly_expelled
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.messages import (
     Compare,
@@ -216,6 +217,8 @@ class RingChecker:
         self.failures.table(ring)
         if tables.saw(node, ring, self.evidence.world.now):
             self.moved.table_changed(old, ring)
+            for name in newly_expelled(old, ring) if old is not None else ():
+                self.durable.expelled(name)
             if self.evidence.calm_since is not None:
                 self.convergence.all_is_well()
 

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from algorithms.machine import Received, Record, TimerFired
+from algorithms.machine import Received, Record, Save, TimerFired
 from algorithms.ring.hints import Hint
 from algorithms.ring.messages import Store
 from algorithms.ring.state import State
+from algorithms.ring.table import Ring
 from algorithms.ring.versions import NOTHING, VectorClock, Version, Versions
 from nodes.observation import Turn
 from playground.systems.ring.checks.dots import is_union, knows, together, within
@@ -73,7 +74,7 @@ class Copies(Part):
         self._erased[turn.node, cell] = [held.clock, *(each for each in earlier if not within(each, held.clock))]
         if turn.event == TimerFired("tombstones"):
             return held
-        if self.amnesia.happened:
+        if self.amnesia.happened or _is_expelled(turn):
             return None
         if not isinstance(before, Hint):
             self._hands_over(state, cell.removeprefix(KEY), held)
@@ -98,6 +99,12 @@ class Copies(Part):
         stay = [member.name for member in state.ring.goal if member.name != hint.target]
         heirs = sum(self.has_had(name, cell, hint.versions) for name in stay)
         return state.name not in stay and heirs >= max(1, min(state.settings.w, sum(map(state.is_alive, stay))))
+
+
+def _is_expelled(turn: Turn) -> bool:
+    """Whether the node adopts a table in which it is removed by force. It gives up all its data then."""
+    saved = (effect.value for effect in turn.effects if type(effect) is Save)
+    return any(type(value) is Ring and turn.node in value.expelled for value in saved)
 
 
 def _is_weaker(hint: Hint, than: Hint) -> bool:

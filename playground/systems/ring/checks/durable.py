@@ -32,6 +32,8 @@ class DurableCopies:
         self._gone: dict[tuple[str, Dot], Finding] = {}
         self._missed: set[tuple[str, Dot]] = set()
         """The writes that the screen counts as lost. A coordinator or a late message can bring one back."""
+        self._given_up: dict[tuple[str, Dot], Written] = {}
+        """Those of them that only a node had which was removed by force."""
 
     def acknowledged(self, written: Written) -> None:
         """A client has received the acknowledgement."""
@@ -42,6 +44,8 @@ class DurableCopies:
         if self._missed and held and (back := self._missed & {(key, each.dot) for each in held.siblings}):
             self._missed -= back
             self.evidence.harm.regain(len(back))
+            for name in back & self._given_up.keys():
+                self._given_up.pop(name).dropped = ""
 
     def changed(self, node: str, cell: str, key: str, before: Versions, now: Versions | None) -> None:
         """`node` replaces `before` in this cell by `now` (None: erases it)."""
@@ -58,6 +62,20 @@ class DurableCopies:
             for written in self.evidence.ledger.frontier.get(key, ()):
                 self._look(written, f"since {what}")
 
+    def expelled(self, node: str) -> None:
+        """The node is removed by force. A write that only it had stays lost, even if the key is written again."""
+        evidence = self.evidence
+        keys, what = evidence.holdings.keys_on(node), f"{node} was removed by force at {moment(evidence.world.now)}"
+        self.damaged(keys, what)
+        for key in keys:
+            cells = evidence.holdings.cells_of(key)
+            left = [held.clock for holder, _, held in cells if holder not in evidence.tables.expelled]
+            for written in evidence.ledger.frontier.get(key, ()):
+                is_missed = (key, written.dot) in self._missed and not (written.replaced or written.dropped)
+                if is_missed and not any(knows(clock, written.dot) for clock in left):
+                    written.dropped = f"no other node had it when {what}"
+                    self._given_up[key, written.dot] = written
+
     def _look(self, written: Written, when: str, node: str = "", cell: str = "") -> None:
         """Check that the write is durable in a cell other than this one. (A node writes in order, so earlier writes to
         other cells are durable when this one is.)"""
@@ -65,8 +83,9 @@ class DurableCopies:
         if (written.key, written.dot) in self._gone or self.evidence.forgettable(written.key, (written.version,)):
             return
         service, nodes = self.evidence.service, self.evidence.world.nodes
+        expelled = self.evidence.tables.expelled
         for holder, name, held in self.evidence.holdings.cells_of(written.key):
-            if (holder, name) == (node, cell) or not knows(held.clock, written.dot):
+            if (holder, name) == (node, cell) or holder in expelled or not knows(held.clock, written.dot):
                 continue
             disk = nodes[holder].disk
             if holder == node or _durable_on(disk, service, name, written.dot) or _is_moving(disk, service, written):

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from algorithms.ring.commands import AddNode, SetWeight
+from algorithms.placement.ring import Member
+from algorithms.ring.commands import AddNode, RemoveNode, SetWeight
 from algorithms.ring.leaving import PATIENCE
 from algorithms.ring.messages import (
     Accept,
@@ -57,7 +58,10 @@ class Epochs(Part):
         if state.proposal is None or (proposed and proposed[-1] is state.proposal.ring):
             return
         proposed.append(state.proposal.ring)
-        if state.proposal.ring.members != state.ring.members and state.now < self._held_up[turn.node]:
+        if (
+            state.proposal.ring.members != _remaining(state.ring, state.proposal.ring)
+            and state.now < self._held_up[turn.node]
+        ):
             self.broken(turn.node, "proposes to finish a change while a leaving node still has hints", DURABILITY)
 
     def proposes(self, turn: Turn, state: State, promise: Promise) -> None:
@@ -121,7 +125,7 @@ class Epochs(Part):
     def _follows(self, state: State, before: Ring) -> None:
         ring, name = state.ring, state.name
         reported = self._reported.pop(before.epoch, set())
-        if ring.members != before.members:
+        if ring.members != _remaining(before, ring):
             late = [each for each in gains(before.members, ring.members, state.settings) if each not in reported]
             if late or ring.members != before.coming:
                 who = late[0] if late else "every new owner"
@@ -130,7 +134,8 @@ class Epochs(Part):
             self.broken(name, f"forgets the former member {lost[0]} in epoch {ring.epoch}", MOVES)
         if {*ring.evicted} - {*before.evicted} and len(ring.goal) < state.settings.n:
             self.broken(name, f"evicts a node in epoch {ring.epoch}, and leaves fewer nodes than replicas", DURABILITY)
-        is_requested = ring.goal != before.goal and ring.evicted == before.evicted
+        is_forced = bool({*ring.expelled} - {*before.expelled})
+        is_requested = is_forced or (ring.goal != before.goal and ring.evicted == before.evicted)
         if not within(before.changes, ring.changes) or (is_requested and ring.changes == before.changes):
             self.broken(name, f"enters epoch {ring.epoch} with a table that omits a completed request", PAXOS)
 
@@ -152,6 +157,11 @@ class Epochs(Part):
             self.broken(turn.node, what, DURABILITY)
 
 
+def _remaining(before: Ring, after: Ring) -> tuple[Member, ...]:
+    """The members of `before` that `after` has not removed by force. Any other difference needs a move."""
+    return tuple(member for member in before.members if member.name not in after.expelled)
+
+
 def _stays(ring: Ring, name: str) -> bool:
     return any(member.name == name for member in ring.goal)
 
@@ -161,4 +171,6 @@ def _has(ring: Ring, request: ChangeRequest) -> bool:
     weights = [member.weight for member in ring.goal if member.name == change.node]
     if isinstance(change, SetWeight):
         return weights == [change.weight]
+    if isinstance(change, RemoveNode) and change.force:
+        return change.node not in ring.everyone
     return bool(weights) == isinstance(change, AddNode)

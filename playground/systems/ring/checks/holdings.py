@@ -70,6 +70,11 @@ class Holdings:
                 concerned[about] = None
         return list(concerned)
 
+    def keys_on(self, node: str) -> list[str]:
+        """The keys of which the node has a copy or a hint."""
+        keys = {**self.copies, **self.hints}
+        return [key for key in keys if any(holder == node for holder, _, _ in self.cells_of(key))]
+
     def elsewhere(self, key: str, homes: Iterable[str]) -> Iterator[tuple[str, str, Versions]]:
         """All copies outside the home nodes, and all hints: the node, the form, and the versions."""
         at_home = tuple(homes)

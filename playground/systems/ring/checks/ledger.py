@@ -47,7 +47,7 @@ class Written:
         self.replaced = False
         """Whether an acknowledged write has replaced it."""
         self.dropped = ""
-        """How it was dropped in favour of a concurrent version, in words; empty if it was not."""
+        """How it was dropped for a concurrent version or by a forced removal, in words; empty if it was not."""
         self.forgotten = ""
         """For a delete whose tombstone was collected: by which home node, and when."""
         self.first_copy = ""

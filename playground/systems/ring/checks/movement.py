@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from algorithms.machine import counted
 from algorithms.placement.ring import HashRing
+from algorithms.ring.expulsion import newly_expelled
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.messages import Compare, KeysFetched
 from algorithms.ring.table import Ring, placement
@@ -72,6 +73,8 @@ class LeastMoved:
 
     def table_changed(self, old: Ring | None, new: Ring) -> None:
         """A table newer than any seen so far has appeared."""
+        if old is not None and newly_expelled(old, new):
+            self._change = None  # The owners have changed without a move, so the count begins anew.
         change = self._change
         if new.coming:
             if change is None and old is not None:

@@ -50,6 +50,11 @@ class Tables:
         return True
 
     @property
+    def expelled(self) -> tuple[str, ...]:
+        """The nodes that were removed by force. What is on their disks is no copy any more."""
+        return self.newest.expelled if self.newest is not None else ()
+
+    @property
     def is_moving(self) -> bool:
         """Whether ranges move. A power loss may have taken `newest` from the only node that had it."""
         return bool(max(self._believed.values(), key=lambda each: each.epoch).coming)

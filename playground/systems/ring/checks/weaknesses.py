@@ -6,9 +6,10 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from algorithms.ring.settings import RingSettings
-from playground.session.language.values import Command
+from playground.session.language.values import Ask, Command
 from playground.session.plugin.checking import Weakness, erases_disks
 from playground.session.spec import ServiceSpec
+from playground.systems.ring.language.verbs import RemoveNode
 
 LOSS = ("acknowledged-writes", "fresh-reads", "no-resurrection")
 
@@ -17,6 +18,9 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
     settings: Any = service.settings
     if settings.r + settings.w <= settings.n:
         yield Weakness((), "unless R + W > N, a read can miss an acknowledged write")
+    if any(map(_removes_by_force, commands)):
+        checks = (*LOSS, "durable-copies", "strict-reads", "monotonic-reads")
+        yield Weakness(checks, "a forced removal does not copy the node's keys first")
     if settings.sloppy_quorum:
         yield Weakness(("fresh-reads",), "a sloppy quorum's read can miss an acknowledged write", "sloppy_quorum=false")
     if settings.conflicts == "last_write_wins":
@@ -28,3 +32,7 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
         yield Weakness(checks, "with gossip, each side of a partition makes its own ring", "membership=agreed")
     if settings.tombstone_grace < RingSettings().tombstone_grace:
         yield Weakness(LOSS, "a deleted key returns if a replica is away for longer than tombstone_grace")
+
+
+def _removes_by_force(command: Command) -> bool:
+    return isinstance(command, Ask) and isinstance(command.request, RemoveNode) and command.request.force

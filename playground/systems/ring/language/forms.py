@@ -34,10 +34,11 @@ FORMS = Forms(
         ),
         Form(
             "remove",
-            "[SERVICE:] remove node NODE",
-            "make this node leave the ring; its process keeps running",
+            "[SERVICE:] remove node NODE [--force]",
+            "make this node leave the ring; its process keeps running; "
+            "--force does not wait until its keys are copied, and may lose writes",
             "remove node n2",
-            grammar='"remove" "node" node -> remove_node',
+            grammar='"remove" "node" node [FORCE_FLAG] -> remove_node',
         ),
         Form(
             "weight",
@@ -218,5 +219,6 @@ FORMS = Forms(
     flags={
         "REACH_FLAG": Flags({"delete": ("--n 3", "--w 1")}),
         "WEIGHT_FLAG": Flags({"add node": ("--weight 2",)}),
+        "FORCE_FLAG": Flags({"remove node": ("--force",)}),
     },
 )

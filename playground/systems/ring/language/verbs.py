@@ -39,9 +39,10 @@ class AddNode(Record, frozen=True):
 
 
 class RemoveNode(Record, frozen=True):
-    """Remove `node` from the ring. Its process keeps running."""
+    """Remove `node` from the ring. Its process keeps running. With `force`, its keys are not copied first."""
 
     node: Who
+    force: bool = False
 
 
 class SetWeight(Record, frozen=True):
@@ -84,8 +85,8 @@ class Verbs(Words):
             raise GrammarError(name, f'"{name}" is not a name for a node; use letters and digits')
         return AddNode(str(name), 1.0 if weight is None else _weight(weight))
 
-    def remove_node(self, node: Who) -> Record:
-        return RemoveNode(node)
+    def remove_node(self, node: Who, force: Token | None = None) -> Record:
+        return RemoveNode(node, force is not None)
 
     def set_weight(self, node: Who, weight: Token) -> Record:
         return SetWeight(node, _weight(weight))
@@ -170,9 +171,9 @@ REQUESTS = {
     ),
     RemoveNode: Request(
         "remove node",
-        lambda request: f"remove node {write_who(request.node)}",
+        lambda request: f"remove node {write_who(request.node)}{' --force' if request.force else ''}",
         "node",
-        lambda request, nodes: RemoveNode(nodes.named(request.node)),
+        lambda request, nodes: RemoveNode(nodes.named(request.node), request.force),
         is_about_nodes=True,
     ),
     SetWeight: Request(
