@@ -183,8 +183,10 @@ class Servers:
         """The commands that bring these missing servers back: `restart n2 n3`, or `resume n2 and heal`."""
         paused = [name for name in names if self.trouble(name) == "paused"]
         cut_off = [name for name in names if self.trouble(name) == CUT_OFF]
-        down = [name for name in names if name not in (*paused, *cut_off)]
-        commands = [" ".join((verb, *nodes)) for verb, nodes in (("restart", down), ("resume", paused)) if nodes]
+        full = [name for name in self.full(names) if name not in cut_off]  # A broker counts as missing then.
+        down = [name for name in names if name not in (*paused, *cut_off, *full)]
+        forms = ("restart {}", down), ("resume {}", paused), ("disk {} ok", full)
+        commands = [form.format(" ".join(nodes)) for form, nodes in forms if nodes]
         return listed([*commands, "heal"] if cut_off else commands)
 
     def short_absence(self, names: Sequence[str]) -> str:

@@ -73,7 +73,7 @@ BUGS = [
     ("join", "ranges:Moving.load", "bits >> place & 1", "bits", "list of transferred ranges"),
     ("join", "epochs:settle_if_all_hold", "all(node in", "any(True or node in", "holds its ranges"),
     ("join", "agreement:accepted", "len(proposal.accepts)", "len(proposal.accepts) + 1", "before a majority has"),
-    ("join", "epochs:_settled", ", ring.changes, ring.evicted)", ")", "omits a completed request"),
+    ("join", "epochs:_settled", ", ring.changes, ring.evicted, ring.expelled)", ")", "omits a completed request"),
     ("join with late copies", "strays:confirmed", " or parcel.number != message.step", "", "mistakes a late reply"),
     ("write during a join", "coordinator:restart_all", "_find_owners(state, operation)", "pass", "the former owners"),
     ("change without a majority", "epochs:proposal_timed_out", '"uncertain"', '"refused"', "may still be chosen"),
