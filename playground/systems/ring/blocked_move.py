@@ -13,6 +13,9 @@ from playground.status.servers import Servers
 from playground.status.values import SENTENCE
 from playground.status.words import listed
 
+ROOM = SENTENCE - 4
+"""The most characters in the sentence. Wrapping wastes a few, and a command must not lose its end."""
+
 
 class BlockedMove(NamedTuple):
     """The move of `ring` waits for the `awaited` nodes. `can_force` says whether the first can be removed by force."""
@@ -27,10 +30,10 @@ class BlockedMove(NamedTuple):
 
     def sentence(self, servers: Servers) -> str:
         """For the tile. If there is no room for everything, the less obvious way out stays."""
-        waits, ways_out = f"waits for {listed(self.awaited, 3)}", self._ways_out(servers)
-        sentences = (f"The {self._change} {waits}; {ways_out}", f"The move {waits}; {ways_out}")
+        change, waits, ways_out = self._change, f"waits for {listed(self.awaited, 3)}", self._ways_out(servers)
+        sentences = (f"{change[0].upper()}{change[1:]} {waits}; {ways_out}", f"The move {waits}; {ways_out}")
         shortest = f"The move {waits}; {self._force if self.can_force else ways_out}"
-        return next((sentence for sentence in sentences if len(sentence) <= SENTENCE), shortest)
+        return next((sentence for sentence in sentences if len(sentence) <= ROOM), shortest)
 
     @property
     def _change(self) -> str:

@@ -203,7 +203,7 @@ RING = {
     ),
     "Part of the key space has no replica that runs": some_keys_are_offline,
     "rebalance is held up": cannot_end,
-    "The (move|change of weights|(removal|join|replacement) of <*>) waits for <ns>": waits_for,
+    "(The move|Change of weights|(Removal|Join|Replacement) of <*>) waits for <ns>": waits_for,
     "((restart|resume) <*>, or: )?remove node <n> --force": can_be_forced,
     "(restart|resume) <*>": lambda f, text: not any(map(f.runs, names_in(text))),
     "<ns> {is} removed by force, and no keys are copied first": lambda f, names: {*names}.isdisjoint(f.ring.everyone),

@@ -57,8 +57,8 @@ def test_the_status_names_what_hinders_writes(kind, settings, fault, start):
     ("change", "fault", "why"),
     [
         ("add node n6", "disk n6 full", " arrived; n6 has a full disk."),
-        ("add node n6", "kill n2 n3 n4", ": The join of n6 waits for n2, n3 and n4; restart n2 n3 n4"),
-        ("remove node n3", "kill n2", ": The removal of n3 waits for n2; restart n2, or: remove node n2 --force"),
+        ("add node n6", "kill n2 n3 n4", ": Join of n6 waits for n2, n3 and n4; restart n2 n3 n4"),
+        ("remove node n3", "kill n2", ": Removal of n3 waits for n2; restart n2, or: remove node n2 --force"),
     ],
 )
 def test_a_rebalance_that_cannot_end_says_why(change, fault, why):

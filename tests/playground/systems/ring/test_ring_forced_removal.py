@@ -23,7 +23,7 @@ def test_a_move_that_waits_for_a_dead_node_names_it_and_the_ways_out():
     state = state_at(SECOND_DEATH, "ring", 4)
     ways_out = "restart n3, or: remove node n3 --force"
     assert state.blocked_moves() == (f"the removal of n2 waits for n3, which is down; {ways_out}",)
-    assert state.status.sentence == f"The removal of n2 waits for n3; {ways_out}"
+    assert state.status.sentence == f"Removal of n2 waits for n3; {ways_out}"
 
 
 def test_a_move_that_needs_no_missing_node_is_not_blocked():
