@@ -33,7 +33,7 @@ class DurableCopies:
         self._missed: set[tuple[str, Dot]] = set()
         """The writes that the screen counts as lost. A coordinator or a late message can bring one back."""
         self._given_up: dict[tuple[str, Dot], Written] = {}
-        """Those of them that only a node had which was removed by force."""
+        """The lost writes whose only copies were on nodes that were removed by force."""
 
     def acknowledged(self, written: Written) -> None:
         """A client has received the acknowledgement."""
