@@ -100,10 +100,11 @@ def idle_lines(overview: Overview) -> Iterator[str]:
             yield f"  Under [cluster.{name}], also add {overview.unloaded[name]}."
 
 
-def why_lines(result: RunResult) -> Iterator[str]:
+def why_lines(result: RunResult, with_fail_overs: bool = True) -> Iterator[str]:
     """For each service that has suffered: what was down, from when, and why. Then the nodes that a service removed."""
     for service, figures in result.figures.items():
-        yield from sentences_of(service, figures)
+        if with_fail_overs or not _has_only_failed_over(figures):
+            yield from sentences_of(service, figures)
     if result.overview is None:
         return
     removals, until = [span for span in result.overview.faults if span.setting], result.overview.until
@@ -113,6 +114,12 @@ def why_lines(result: RunResult) -> Iterator[str]:
         returns = sum(span.until < until for span in own)
         counts = f"{counted(len(own), 'removal')}, {counted(returns, 'return')}"
         yield f"{setting.partition('.')[0]}: removes {nodes} as dead ({setting}): {counts}."
+
+
+def _has_only_failed_over(figures: ServiceFigures) -> bool:
+    """Whether its worst was a short outage that has ended."""
+    is_short = figures.outage and not figures.outage.is_open and figures.outage.length < LONG_WAIT
+    return bool(is_short) and not figures.cut_off and (figures.unread_for or 0) < LONG_WAIT
 
 
 def shortfall_lines(result: RunResult, verbose: bool) -> list[str]:

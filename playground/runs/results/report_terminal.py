@@ -50,7 +50,7 @@ HEIGHT, FIXED_LINES = 24, 6
 FEWEST_LANES = 3
 ROOMY_COLUMN = 19
 MOST_WITH_EXTENT = 3
-"""With more services, a short report may leave the extent of an outage to its sentence."""
+"""With more services, a short report leaves a fail-over to the table, and may leave an extent to its sentence."""
 HANG = 4
 """Columns by which the rest of a wrapped line is indented."""
 MARKS = {
@@ -123,7 +123,8 @@ def _print_overview(result: RunResult, console: Console, verbose: bool) -> bool:
         return False
     for line in idle_lines(overview):
         _print_line(Text(line, "yellow"), console)
-    why = [line for sentence in why_lines(result) for line in _wrapped(sentence, width)]
+    with_fail_overs = verbose or len(overview.figures) <= MOST_WITH_EXTENT
+    why = [line for sentence in why_lines(result, with_fail_overs) for line in _wrapped(sentence, width)]
     remarks = _in_few_lines([*by_design, *shortfall_lines(result, verbose)], width)
     room = HEIGHT - FIXED_LINES - len(names_of_strips(overview)) - len(why) - len(remarks)
     fewest_lanes = len(Strips(overview, width, FEWEST_LANES).lanes)
