@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Hashable, Iterable
 from functools import cached_property
 from typing import NamedTuple
 
@@ -27,6 +27,8 @@ class Symptom(NamedTuple):
     """Whether a fault made answers late, as a slow link does."""
     shards: tuple[str, ...] = ()
     """All shards that were down, unless the whole service was."""
+    earlier_cause: str = ""
+    """For the main symptom of a stretch: what showed first, if a further fault has changed the cause since."""
 
 
 class Diagnosis:
@@ -40,6 +42,12 @@ class Diagnosis:
         self._shards = {is_read: () if WHOLE in down else tuple(down) for is_read, down in self._down.items()}
         self._gaps: dict[str, str] = {}
         self.shard_count = len(state.shards)
+
+    @cached_property
+    def faults(self) -> Hashable:
+        """A value that changes when a server goes missing or returns, or when links begin or cease to be weak."""
+        servers = self._state.servers
+        return tuple(servers.missing(servers.names)), servers.weak_links()
 
     def of_shard(self, shard: str, is_read: bool, clients: Collection[str]) -> Symptom:
         """Why the reads or the writes of these clients to one shard are not served."""
@@ -102,8 +110,12 @@ class Symptoms:
     def __init__(self) -> None:
         self._counts: Counter[Symptom] = Counter()
         self._balance = 0
+        self._faults: dict[str, Hashable] = {}
+        """By cause, in the order in which they showed: the faults at that look."""
 
-    def add(self, symptom: Symptom) -> None:
+    def add(self, symptom: Symptom, diagnosis: Diagnosis) -> None:
+        if symptom.cause and symptom.cause not in self._faults:
+            self._faults[symptom.cause] = diagnosis.faults
         self._counts[symptom] += 1
         self._balance += symptom.is_down - symptom.is_cut_off
 
@@ -123,6 +135,8 @@ class Symptoms:
         for symptom, count in fitting.items():
             causes[symptom.cause] += count
         main = max(fitting, key=lambda one: (bool(one.cause), causes[one.cause], fitting[one]), default=Symptom(""))
+        if main.cause and (first := next(iter(self._faults))) and self._faults[first] != self._faults[main.cause]:
+            main = main._replace(earlier_cause=first)
         if not main.is_down:
             return main
         least = NEARLY_ALL * sum(fitting.values()) - sum(count for one, count in fitting.items() if not one.shards)

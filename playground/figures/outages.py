@@ -136,7 +136,7 @@ class Outages:
         self._looked_at, self._shard_count, self._down = now, diagnosis.shard_count, diagnosis.down
         if self.full.unserved_for(now):
             symptom = diagnosis.of_service(self.full.unserved)
-            self._full_symptoms.add(symptom)
+            self._full_symptoms.add(symptom, diagnosis)
             if symptom.is_down:
                 self.full.confirm()
         for part, stretch in list(self._stretches.items()):
@@ -145,9 +145,9 @@ class Outages:
             if (has_recovered and not stretch.open) or self._is_forgotten(stretch, now):
                 self._close(part, now)
             else:
-                stretch.symptoms.add(symptom)
+                stretch.symptoms.add(symptom, diagnosis)
                 if symptom.is_hindered and stretch.open and now - stretch.since >= self._patience:
-                    self.hindrances.add(symptom)
+                    self.hindrances.add(symptom, diagnosis)
 
     def _is_forgotten(self, stretch: Stretch, now: int) -> bool:
         """Whether nobody has asked for a while. Two failures are one outage if the shard was down between them."""
@@ -176,7 +176,8 @@ class Outages:
             return None
         only = ("reads" if is_read else "writes") if is_alone else ""
         shards = self._extent(symptom.shards if symptom.is_down else (shard,) * (shard != WHOLE))
-        return Found(Outage(since, until, False, shards, self._shard_count, only, symptom.cause), shard, symptom)
+        outage = Outage(since, until, False, shards, self._shard_count, only, symptom.cause, symptom.earlier_cause)
+        return Found(outage, shard, symptom)
 
     def _fails_all_clients(self, stretch: Stretch, until: int) -> bool:
         overdue = [client for (client, _), began in stretch.open.items() if until - began >= VERY_LONG * self._patience]
@@ -188,8 +189,9 @@ class Outages:
         if not time or len(time) < self._shortest_full(asked) * self._patience:
             return None
         symptom = self._full_symptoms.main
-        shards = self._extent(symptom.shards)
-        return Found(Outage(time.start, time.stop, False, shards, self._shard_count, "", symptom.cause), WHOLE, symptom)
+        shards, count = self._extent(symptom.shards), self._shard_count
+        outage = Outage(time.start, time.stop, False, shards, count, "", symptom.cause, symptom.earlier_cause)
+        return Found(outage, WHOLE, symptom)
 
     def _shortest_full(self, asked: int) -> int:
         """In units of the patience. Among the requests to many shards, two slow ones in a row are common."""

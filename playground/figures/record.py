@@ -23,6 +23,8 @@ class Outage(Record, frozen=True):
     """`reads` or `writes`, if the others were served."""
     cause: str = ""
     """What the servers' state showed for most of that time, as a clause; empty if it showed nothing."""
+    first_cause: str = ""
+    """What it showed at first, if a further fault has changed the cause."""
 
     @property
     def length(self) -> int:

@@ -92,14 +92,14 @@ def sentences_of(service: str, figures: ServiceFigures) -> Iterator[str]:
     """What a service that has suffered went through, and why. Clients and consumers that fared worse follow."""
     outage, unread = figures.outage, figures.unread
     for told in sorted(filter(None, (outage, figures.wider_outage)), key=lambda one: one.since):
-        yield f"{service}: {what_is_down(told, figures.shard_noun)} {_time_of(told)}{_because(told.cause, figures)}"
+        yield f"{service}: {what_is_down(told, figures.shard_noun)} {_time_of(told)}{_because(_causes(told), figures)}"
     is_troubled = figures.failed or figures.waiting or (figures.slow and figures.hindrance)
     if is_troubled and not outage and not figures.cut_off:
         yield f"{service}: no outage, but {_troubled(figures)}{_because(figures.hindrance, figures)}"
     for client, own in figures.cut_off.items():
         extent = extent_of(own, figures.shard_noun)
         what = f"unserved ({extent})" if extent else "unserved"
-        yield f"{service}: {client} {what} {_time_of(own)}{_because(own.cause, figures)}"
+        yield f"{service}: {client} {what} {_time_of(own)}{_because(_causes(own), figures)}"
     if unread and _is_news(unread, outage):
         yield f"{service}: {_unread_words(unread, figures)}"
 
@@ -111,6 +111,11 @@ def _instant(at: int) -> str:
 def _time_of(stretch: Outage) -> str:
     since = f"from {_instant(stretch.since)}"
     return f"{since} on" if stretch.is_open else f"{since} for {lasting(stretch.length)}"
+
+
+def _causes(stretch: Outage | Unread) -> str:
+    is_one = stretch.first_cause in ("", stretch.cause)
+    return stretch.cause if is_one else f"first {stretch.first_cause}; then {stretch.cause}"
 
 
 def _because(cause: str, figures: ServiceFigures) -> str:
@@ -140,8 +145,5 @@ def _is_news(unread: Unread, outage: Outage | None) -> bool:
 def _unread_words(unread: Unread, figures: ServiceFigures) -> str:
     behind, longest = figures.groups[unread.group].behind or unread, value_of(figures, "unread_for")
     until = f"on, by {longest}" if behind.is_open else f"to {_instant(behind.until)}, by up to {longest}"
-    cause = behind.cause
-    if behind.first_cause not in ("", cause):
-        cause = f"first {behind.first_cause}; then {cause}"
-    why = f": {visible(cause)}." if cause else "."
+    why = f": {visible(_causes(behind))}." if behind.cause else "."
     return f'the group "{visible(unread.group)}" is behind from {_instant(behind.since)} {until}{why}'

@@ -27,6 +27,7 @@ from playground.session.language.conditions import (
 )
 from playground.session.language.table import question_for
 from playground.session.language.write import write_term
+from playground.status.values import Health
 
 if TYPE_CHECKING:
     from playground.session.session import Session
@@ -86,7 +87,16 @@ def explain(condition: Condition, session: Session, bound: Bound | None = None) 
     calls = dict.fromkeys(calls_in(condition))
     values = {call: look_up(call, session, bound) for call in calls}
     told = ", ".join(f"{write_term(call)} is {_with_unit(call, value)}" for call, value in values.items())
+    told += "".join(_why_unhealthy(call, session) for call in calls if call.function == "health")
     return told + "".join(_misplaced_service(call, session) for call, value in values.items() if value is None)
+
+
+def _why_unhealthy(call: Call, session: Session) -> str:
+    """What the state of each service that is not ok says. One word alone would not tell what to wait for."""
+    asked = [each.text for each in call.arguments if isinstance(each, Word)] or list(session.timelines)
+    states = {name: session.state(name).status for name in asked}
+    unwell = ((name, status.sentence) for name, status in states.items() if status.health is not Health.OK)
+    return "".join(f"; {name}: {visible(sentence).removesuffix('.')}" for name, sentence in unwell)
 
 
 def _misplaced_service(call: Call, session: Session) -> str:

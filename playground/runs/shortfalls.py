@@ -167,7 +167,7 @@ class Shortfalls:
         blocked = ((name, text) for name in session.timelines for text in session.state(name).blocked_moves())
         moves = (Shortfall(0, now, "blocked move", f"{name}, at the last step: {text}") for name, text in blocked)
         kept = (found for node in removed_nodes(session) if node in self._removed for found in kept_by(session, node))
-        return [*self.so_far(with_standing=True), *moves, *kept]
+        return [*self.so_far(with_standing=True), *moves, *dict.fromkeys(kept)]
 
 
 def kept_by(session: Session, node: str) -> Iterator[Shortfall]:

@@ -58,7 +58,7 @@ def lasting_parts(fault: Fault, nodes: Sequence[str]) -> Iterator[Part]:
 
 
 def ended_parts(done: Iterable[Fault], parts: Iterable[Part]) -> list[Part]:
-    """Those of the `parts` that these faults end or replace."""
+    """The `parts` that these faults end or replace."""
     enders = set(map(_part_of, done))
 
     def is_ended(kind: type, place: Place) -> bool:

@@ -48,7 +48,6 @@ BARE_WORDS = {
     r"\brecovery\((\w+)\)": r"recovery(\1, elections)",
     r"\b(outage|availability|unread-for|peak-lag)(?![\w(])": r"\1()",
     r"\b(lost|stale)[_-](writes|reads)(?![\w(])": r"\1-\2()",
-    r"\b(elections|rebalances|hints)\((\w+)\)": r"recovery(\2, \1)",
     r"\bleaders\((\w+)\)": r"count(leader(\1))",
     r"^wait (?:for|until) (?!.*\bwithin\b)(.*)": r"wait until \1 within 10s",
 }

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from itertools import groupby
 
+from msgspec.structs import replace
 from rich.text import Text
 
 from playground.figures.experience import Experience
@@ -12,6 +14,7 @@ from playground.figures.record import Outage
 from playground.figures.requests import Request
 from playground.io.amounts import time_ticks
 from playground.io.escaping import visible
+from playground.runs.results.fault_spans import FaultSpan
 from playground.runs.results.overview import Overview
 from playground.status.backlog import LONG_UNREAD
 from playground.status.patience import VERY_LONG
@@ -38,10 +41,12 @@ class Strips:
         self._overview = overview
         self._margin = min(LONGEST_NAME, max(map(len, ("faults", *names_of_strips(overview))))) + 2
         self._cells = width - self._margin
-        self.lanes = self._labelled_lanes(LONG_LABEL)
+        self.lanes = self._labelled_lanes(overview.faults, LONG_LABEL)
         self.names_faults = 0 < len(self.lanes) <= most_lanes
         if not self.names_faults:
-            self.lanes = self._labelled_lanes(SHORT_LABEL)
+            self.lanes = self._labelled_lanes(overview.faults, SHORT_LABEL)
+        if len(self.lanes) > most_lanes:
+            self.lanes = self._labelled_lanes(_bundled(overview.faults), LONG_LABEL)
         if len(self.lanes) > most_lanes:
             self.lanes = [self._shared_lane()]
 
@@ -72,10 +77,10 @@ class Strips:
                 axis = f"{axis.ljust(self._cell(at))}{label} "
         return axis.rstrip()
 
-    def _labelled_lanes(self, longest: int) -> list[str]:
+    def _labelled_lanes(self, faults: Sequence[FaultSpan], longest: int) -> list[str]:
         """Each fault goes into the first lane with room. Its label is inside its bar, or else beside it."""
         lanes: list[str] = []
-        for fault in self._overview.faults:
+        for fault in faults:
             start = self._cell(fault.since)
             inner = self._cell(fault.until) - start - (1 if fault.until == self._overview.until else 2)
             label = _shortened(visible(fault.command), max(inner, longest))
@@ -135,6 +140,12 @@ def names_of_strips(overview: Overview) -> list[str]:
     return [
         name for service, own in experiences for name in (service, *(f" {client}" for client in own.client_outages))
     ]
+
+
+def _bundled(faults: Sequence[FaultSpan]) -> list[FaultSpan]:
+    """The faults, with one label for those that begin and end together."""
+    groups = (list(group) for _, group in groupby(faults, lambda fault: (fault.since, fault.until)))
+    return [replace(first, command=f"{first.command} +{len(more)}") if more else first for first, *more in groups]
 
 
 def _shortened(command: str, width: int) -> str:

@@ -55,7 +55,9 @@ NAMES: tuple[tuple[str, tuple[str, ...]], ...] = (
 )
 """Suggestions by the words that precede them. Systems add theirs by `Forms.names`."""
 
-VERBS = tuple(dict.fromkeys(each.verb for each in (*COMMANDS, *STEPS)))
+_OF_REQUESTS = dict.fromkeys(each.verb for each in COMMANDS if "SERVICE:" in each.form)
+_OF_FAULTS = (each.verb for each in COMMANDS if each.verb not in _OF_REQUESTS)
+VERBS = tuple(dict.fromkeys((*_OF_FAULTS, *_OF_REQUESTS, *(each.verb for each in STEPS))))
 
 
 def complete(text: str, cursor: int, spec: Spec, world: World | None = None, start: str = "command") -> list[str]:

@@ -224,6 +224,7 @@ _IN_ENGLISH = (
     Spelling(rf"\bno outage\b(?!\(){_IN_SERVICE}", r"outage(\1) == 0"),
     Spelling(r"\b(lost|stale)[ _](writes|reads)(?=\()", r"\1-\2"),
     Spelling(r"\b(p\d+(?:\.\d+)?)\((\w+)\)", r"latency(\2, \1)"),
+    Spelling(r"\b(elections|leader-changes|rebalances|reassignments|hints|copied-keys)\((\w+)\)", r"recovery(\2, \1)"),
     Spelling(r"\b(lost|stale) (writes|reads)\b", r"\1-\2()"),
     Spelling(rf"{_SUBJECT}(?:'s)? (outage|availability|term){_ENDS}", r"\2(\1)"),
 )

@@ -36,6 +36,7 @@ from playground.session.plugin.system import (
 )
 from playground.session.workload import KvWorkload
 from playground.status.timeline import Timeline
+from playground.status.words import they
 from playground.systems.replicated.faults import LogFaults
 from playground.systems.replicated.language.verbs import Members, Transfer
 from playground.systems.replicated.lookup import log_views, survivor, value
@@ -148,12 +149,13 @@ class LogInspection(Inspection):
         if node not in (voters := _voters(world, service)):
             return None
         others = " ".join(name for name in voters if name not in removed)
-        remains = f"{node} is removed, but still votes in {self._title}"
+        gone = [name for name in voters if name in removed]
+        remains = f"{they(gone, 'is removed, but still votes', 'are removed, but still vote')} in {self._title}"
         return Farewell((), remains, others and f"{service}: members {others}")
 
 
 def _voters(world: World, service: str) -> tuple[str, ...]:
-    """Those of the newest log; none if no server runs."""
+    """The voters by the newest log; none if no server runs."""
     newest = max(log_views(world, service).values(), key=lambda view: (view.term, view.last_index), default=None)
     return newest.voters if newest is not None else ()
 

@@ -91,6 +91,12 @@ def test_offset_commits_are_no_requests_of_the_workload():
 
 
 @pytest.mark.slow
+def test_an_outage_is_not_blamed_on_a_fault_that_came_later():
+    outage = script("wait 1s\nkill n1\nwait 300ms\nkill n2 n3\nwait 3s\n")[1].figures["broker"].outage
+    assert outage.since < 1.3 * SECOND
+    assert outage.first_cause.startswith("n1 is down")
+
+
 def test_a_backlog_is_told_from_the_fault_that_began_it():
     """The survivor takes over the partitions of c1, and is then too slow for all of them."""
     _, result = script("wait 1s\nisolate c1\nwait 4s\n")

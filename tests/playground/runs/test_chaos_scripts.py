@@ -114,7 +114,7 @@ def test_english_with_one_meaning_is_accepted(typed, meant):
         ("kil n1", "kill n1"),
         ("put raft x 1", "raft: put x 1"),
         ("get x from raft", "raft: get x"),
-        ("expect p99(broker) < 1s", "expect latency(broker, p99) < 1s"),
+        ("expect latency(broker) < 1s", "expect latency(broker, p99) < 1s"),
         ("expect leaders(raft) == 1", "expect count(leader(raft)) == 1"),
         ("kill 2 nodes", "kill any 2 of random"),
         ("add a node", "add node"),

@@ -57,7 +57,7 @@ def recorded(situation):
         ("reconnect n2", "keeper: reconnect n2 on app1", "command of the keeper, whose tile is not", ["heal"]),
         ("set x 1", "raft: put x 1 on app1", "Sent to Raft: app1 writes x = 1.", []),
         ("delete x", "ring: delete x on app1", "Raft takes no such request, so it went to the ring.", []),
-        ("remove n3", "ring: remove node n3 on app1", "only the ring; Raft, the broker, Paxos and", ["kill n3"]),
+        ("ring: remove n3", "ring: remove node n3 on app1", "only the ring; Raft, the broker", ["remove node n3"]),
         ("add n6", "ring: add node n6 on app1", "No data of Raft, the broker, Paxos and the keeper moves", []),
         ("get /a", "keeper: get /a on app1", "went to the keeper, whose tile is not on the screen", []),
         ("keeper: get /a", "keeper: get /a on app1", "reads /a.\nThe tile of the keeper is not on the screen.", []),
@@ -73,7 +73,15 @@ def test_the_answer_tells_what_happened_and_how_to_get_the_other_meaning(line, c
 
 def test_healing_a_node_names_no_client_that_is_out_of_sight():
     said(situation := console(), "cut n1 n2")
-    assert said(situation, "heal n1") == "Healed all of n1's links."
+    assert said(situation, "heal n1").splitlines()[0] == "Healed all of n1's links."
+
+
+def test_a_node_is_removed_and_shut_down_as_one_machine():
+    situation = console("raft")
+    said(situation, "remove node n3")
+    said(situation, "shut down n2")
+    assert {line.partition(" ")[0] for line in recorded(situation)[:-1]} == {"ring:", "broker:"}
+    assert recorded(situation)[-1] == "shut down n2 --whole"
 
 
 def test_healing_says_that_it_revives_nobody():

@@ -99,6 +99,11 @@ def test_another_expectation_that_fails_there_names_the_missing_wait():
     assert 'put "wait 2.5s" before this line' in flowing(result)
 
 
+def test_a_failed_wait_for_health_says_what_is_amiss():
+    _, result = script(f"{RAFT}kill n5\nwait until health() == ok within 100ms\n")
+    assert "n5 is down" in result.checks[-1].detail.partition("health() is degraded; raft: ")[2]
+
+
 def test_a_script_is_refused_at_its_fifty_first_node():
     assert read_script("add node\n" * 45, "t").lines
     assert "line 46: a cluster has 50 nodes at most" in refusal("add node\n" * 9_000)

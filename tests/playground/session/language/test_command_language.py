@@ -258,7 +258,7 @@ def test_every_example_of_a_question_is_one(example: str) -> None:
 
 def test_every_verb_of_the_grammar_has_its_help() -> None:
     helped = {each.verb for each in (*COMMANDS, *STEPS) if not each.form.startswith("SERVICE: ")}
-    begins = {"then", "within", "until", "for", "from", "of", "by", "queue", "on", "and", "or", "not", "as", "node"}
+    begins = {"then", "within", "until", "from", "of", "by", "queue", "on", "and", "or", "not", "as", "node"}
     points = {"receives", "sends", "saves", "syncs", "changes"}
     states = {"exponential", "true", "false", "null"}
     states |= {word for each in DESCRIPTIONS for word in re.findall("[a-z][a-z-]*", each.usage)} - helped

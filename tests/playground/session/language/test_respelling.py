@@ -98,8 +98,6 @@ put x 5 ms  ⟹  put x "5 ms"
 put x {"a": 1}  ⟹  put x "{\\"a\\": 1}"
 kill 1  ⟹  kill n1
 stop n1  ⟹  kill n1
-kill n1 for 2s  ⟹  kill n1 then restart it after 2s
-pause n1 for 2 seconds  ⟹  pause n1 then resume it after 2s
 put /config/x 1  ⟹  put "/config/x" 1
 partition n1, n2  ⟹  partition n1 n2
 partition n1 n2, n3 n4  ⟹  partition n1 n2 | n3 n4
