@@ -13,6 +13,7 @@ from __future__ import annotations
 from collections import Counter, deque
 from collections.abc import Callable, Generator, Iterable, Mapping
 from contextlib import nullcontext
+from functools import partial
 from heapq import heappop, heappush
 from typing import TYPE_CHECKING, assert_never
 
@@ -29,12 +30,13 @@ from playground.runs.growth import carry_out, is_shutting_down
 from playground.runs.impossible import impossible
 from playground.runs.inquiry import Inquiry
 from playground.runs.predicates import explain, holds
+from playground.runs.rolling_restart import roll
 from playground.runs.scenario_requests import StepRequest, complaint, not_done
-from playground.runs.shortfalls import Shortfalls, trouble_of
+from playground.runs.shortfalls import Shortfalls
 from playground.runs.shown import ReportBlock, Showing
 from playground.runs.standing_faults import Standing, StandingFaults
-from playground.session.language import concerned, faults_of, parse, write_duration, write_step, write_who
-from playground.session.language.conditions import Call, Condition, ValueComparison, Word, asks
+from playground.session.language import faults_of, parse, write_duration, write_step, write_who
+from playground.session.language.conditions import Condition, asks
 from playground.session.language.names import IT
 from playground.session.language.requests import request_of
 from playground.session.language.resolve import NoLeader, bind, bind_node, resolve
@@ -72,10 +74,6 @@ LONGEST_LOOK = 100_000
 
 LONGEST_WAIT = 5_000_000
 """How long a command of a chaos script waits for the leader that it names, or for its answer, microseconds."""
-
-LONGEST_RECOVERY, HEALTH_GRID = 30_000_000, 50_000
-"""How long a rolling restart waits at most for a healthy cluster, and how often it looks, microseconds."""
-HEALTHY = ValueComparison("==", Call("health", ()), Word("ok"))
 
 MOST_NAMED = 1_000
 """How many failed steps a report names. The limit is only for generated scenarios."""
@@ -144,7 +142,8 @@ class Script:
         """By kind: how many of the systems' own faults have begun."""
         self.shown: list[ReportBlock] = []
         """The results of `show` steps."""
-        self._standing = StandingFaults()
+        has_durations = any(action.lasts for line in lines for action in getattr(line.step, "actions", ()))
+        self._standing = StandingFaults.of(session) if has_durations else StandingFaults()
         self.shortfalls = Shortfalls(session, self._standing)
         """What the steps of a chaos script have left undone."""
         self.undone_at = self.start
@@ -367,27 +366,10 @@ class Script:
         return self._watch(step, line) if isinstance(step, Changes) else self._hope(step, line)
 
     def _roll(self, line: Line, nodes: Group) -> Thread:
-        """As an operator would, touch no further server while the cluster has not recovered from the last."""
-        session, group = self.session, bind(OnNodes("shut down", nodes), self._names)
-        chosen = concerned(resolve(group, session.world, session.spec, RandomStream(session.seed, "rolling restart")))
-        for node in (*chosen, None):
-            latest = self.now + LONGEST_RECOVERY
-            while not self._holds(HEALTHY):
-                if self.now >= latest:
-                    return self._claim(line, False, self._why_not_rolled(node))
-                yield min(latest, self.now + HEALTH_GRID)
-            if node:
-                actions = (StepAction(OnNodes(fault, (node,))) for fault in ("shut down", "restart"))
-                yield from self._actions(tuple(actions), self._names, line)
-
-    def _why_not_rolled(self, node: Who | None) -> str:
-        nodes = self.session.world.nodes.values()
-        troubles = (f"{each.name} {trouble}" for each in nodes if (trouble := trouble_of(each)))
-        why, within = next(troubles, self._explain(HEALTHY)), f"not healthy within {write_duration(LONGEST_RECOVERY)}"
-        if node is None:
-            return f"{within} at the end: {why}"
-        name = write_who(node)
-        return f'{within} before {name}: {why}; to go on regardless, write "shut down {name} for 1s" for each server'
+        servers = bind(OnNodes("shut down", nodes), self._names)
+        act = partial(self._actions, names=self._names, line=line)
+        if why := (yield from roll(lambda: self.session, servers, act)):
+            self._claim(line, False, why)
 
     def _actions(
         self, actions: StepActions, names: dict[str, Group], line: Line | None = None, origin: Line | None = None

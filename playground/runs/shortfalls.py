@@ -18,7 +18,6 @@ from playground.runs.standing_faults import Standing, StandingFaults
 from playground.runs.story.actions import ends_partition, is_void
 from playground.session.language import Ask, Command, faults_of, parse, write
 from playground.session.language.requests import nodes_of
-from playground.session.language.sockets import is_socket_line
 from playground.session.language.values import Choice, HealAll, OnLinks, Partition, Some, names_in
 from playground.session.session import Session
 from playground.status.servers import hindrance
@@ -76,9 +75,7 @@ class Shortfalls:
     @classmethod
     def after(cls, session: Session) -> Shortfalls:
         """For the next command in a session that has kept no account."""
-        found = cls(session, StandingFaults())
-        for each in (each for each in session.interventions if not (each.is_request or is_socket_line(each.text))):
-            found.standing.add(parse(each.text), session.world.names, each.at)
+        found = cls(session, StandingFaults.of(session))
         found._unmet = list(filter(_awaits_packets, found.standing))
         return found
 

@@ -12,9 +12,10 @@ from nodes import faults
 from nodes.faults import Fault
 from playground.session.events.faults import fault_line
 from playground.session.events.happening import Sort
-from playground.session.language import Command, faults_of
+from playground.session.language import Command, faults_of, parse
 from playground.session.language.faults import undoing
 from playground.session.language.values import Named, OnLinks, OnNodes
+from playground.session.session import Session
 
 _REBOOTS = (faults.Kill, faults.PowerLoss, faults.Restart)
 _HEALS = (faults.Heal, faults.HealLink)
@@ -97,6 +98,15 @@ class StandingFaults:
 
     def __init__(self) -> None:
         self._all: list[Standing] = []
+
+    @classmethod
+    def of(cls, session: Session) -> StandingFaults:
+        """The faults that the commands of a session have left in force so far."""
+        found = cls()
+        for each in session.interventions:
+            if not each.is_request:
+                found.add(parse(each.text), session.world.names, each.at)
+        return found
 
     def __iter__(self) -> Iterator[Standing]:
         return iter(self._all)

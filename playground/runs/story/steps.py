@@ -31,6 +31,8 @@ def coming_step(script: Script) -> NextStep | None:
                 return NextStep("Start a loop", at if is_certain else None)
             case RollingRestart():
                 return NextStep("Restart the next server", None)
+            case Now() | At() | After() if done == len(step.actions):  # It waits for an answer, or for a shutdown.
+                done, is_certain = 0, False
             case Now() | At() | After():
                 if not done and isinstance(step, At | After):
                     at = max(at, script.start + step.at) if isinstance(step, At) else at + step.delay

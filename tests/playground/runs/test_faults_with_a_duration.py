@@ -3,9 +3,10 @@
 import pytest
 
 from playground.io.errors import BadInput
-from playground.runs.script import Script
+from playground.runs.script import Line, Script
 from playground.runs.script_file import read_steps, without_comments
 from playground.runs.story.actions import is_void
+from playground.runs.story.steps import coming_step
 from playground.session.language import faults_of, parse, parse_step, write_step
 from playground.session.language.faults import DESCRIPTIONS
 from playground.session.language.steps import Now
@@ -89,6 +90,19 @@ def test_what_a_step_has_healed_is_not_brought_back():
 def test_a_node_that_was_restarted_early_is_not_restarted_again():
     world = world_at(begun("kill n1 n2 for 300ms\nat 100ms restart n1"), 0.4)
     assert [world.node(name).life for name in ("n1", "n2")] == [2, 2]
+
+
+def test_faults_from_before_the_script_stay_too():
+    session = Session(Spec(), 1)
+    session.do("slow n1 -- n2 10ms")
+    Script(session, (Line(1, parse_step("cut n1 n2 for 100ms")),), "t").play()
+    assert session.world.network.link("n1", "n2").extra == 10_000
+
+
+def test_the_coming_step_is_known_while_a_node_shuts_down():
+    script = begun("shut down leader --whole\nkill n1")
+    world_at(script, 0.001)
+    assert coming_step(script).words == "Kill n1"
 
 
 def test_a_load_returns_to_what_it_was():

@@ -87,5 +87,5 @@ def test_a_rolling_restart_takes_each_server_once_and_loses_nothing():
 @pytest.mark.slow
 def test_a_rolling_restart_goes_no_further_while_the_cluster_is_not_healthy():
     run, result = script('set services=["raft"]\nkill n5\nrolling restart n1 n2\n')
-    assert "not healthy within 30s before n1: n5 is still down" in flowing(result)
+    assert "n5 is down" in flowing(result).partition("not healthy within 30s before n1")[2]
     assert run.session.world.node("n1").life == 1
