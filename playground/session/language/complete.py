@@ -55,9 +55,8 @@ NAMES: tuple[tuple[str, tuple[str, ...]], ...] = (
 )
 """Suggestions by the words that precede them. Systems add theirs by `Forms.names`."""
 
-_OF_REQUESTS = dict.fromkeys(each.verb for each in COMMANDS if "SERVICE:" in each.form)
-_OF_FAULTS = (each.verb for each in COMMANDS if each.verb not in _OF_REQUESTS)
-VERBS = tuple(dict.fromkeys((*_OF_FAULTS, *_OF_REQUESTS, *(each.verb for each in STEPS))))
+VERBS = tuple(dict.fromkeys(each.verb for each in (*COMMANDS, *STEPS)))
+REQUEST_VERBS = tuple(dict.fromkeys(each.verb for each in COMMANDS if "SERVICE:" in each.form))
 
 
 def complete(text: str, cursor: int, spec: Spec, world: World | None = None, start: str = "command") -> list[str]:
@@ -82,7 +81,8 @@ def _offers(tokens: list[Token], accepted: set[str], cluster: ClusterNames) -> l
     if amounts:
         return cluster.named(amounts)
     found = _names(tokens, accepted, cluster)
-    fixed = [word for word in _fixed(accepted) if f"{word}(" not in found]
+    verbs = REQUEST_VERBS if tokens and tokens[-1].type == "COLON" else VERBS
+    fixed = [word for word in _fixed(accepted, verbs) if f"{word}(" not in found]
     numbers = cluster.numbers() if "MESSAGE" in accepted else []
     return [*found, *fixed, *numbers, *_samples(accepted), *_flags(tokens, accepted)]
 
@@ -94,10 +94,10 @@ def _accepted(tokens: list[Token], start: str) -> set[str]:
     return set(interactive.accepts())  # type: ignore[no-untyped-call]
 
 
-def _fixed(accepted: set[str]) -> list[str]:
+def _fixed(accepted: set[str], verbs: tuple[str, ...]) -> list[str]:
     """Keywords in the order of the help, then punctuation."""
     words = [literals()[each] for each in accepted if each in literals()]
-    return sorted(words, key=lambda word: (VERBS.index(word) if word in VERBS else len(VERBS), word))
+    return sorted(words, key=lambda word: (verbs.index(word) if word in verbs else len(verbs), word))
 
 
 def _samples(accepted: set[str]) -> list[str]:
