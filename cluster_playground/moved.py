@@ -467,6 +467,8 @@ MOVED = {
     "playground.runs.statistics:percentile": "playground.figures.latencies",
     "playground.runs.results.screen_figures": "playground.runs.results.screen_services",
     "playground.systems.broker.lookup:lag": "cluster_playground.earlier_figures",
+    "playground.runs.results.fault_spans:ENDED_BY": "playground.runs.standing_faults",
+    "playground.runs.results.fault_spans:Place": "playground.runs.standing_faults",
     "playground.runs.meter:checked": "cluster_playground.earlier_figures",
     **{
         f"playground.debug.travel.comparison:{name}": "cluster_playground.earlier_figures"

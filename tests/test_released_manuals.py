@@ -8,6 +8,7 @@ from helpers.manual import ONLY_OUR_PLUGIN, run, write_files
 
 RELEASED = Path(__file__).parent / "released"
 BEFORE_0_4_0 = {"f575810", "0be8155", "49eb6c43", "28f93e45"}
+NEWEST = "6c4476b2"
 MANUALS = {path.stem: json.loads(path.read_bytes()) for path in sorted(RELEASED.glob("manuals/*.json"))}
 
 CORRECTED = {}
@@ -15,9 +16,10 @@ CORRECTED = {}
 
 
 def distinct_pages():
-    """A page that several releases share runs once."""
-    pages = {json.dumps(page): (release, name) for release, manual in MANUALS.items() for name, page in manual.items()}
-    return list(pages.values())
+    """A page that several releases share runs once. Pages that the newest release has replaced are long tests."""
+    releases = sorted(MANUALS, key=lambda release: release == NEWEST)
+    pages = {json.dumps(page): (release, name) for release in releases for name, page in MANUALS[release].items()}
+    return [pytest.param(*page, marks=() if page[0] == NEWEST else pytest.mark.long) for page in pages.values()]
 
 
 def test_every_release_from_0_4_0_on_has_its_manual():
