@@ -16,10 +16,16 @@ CORRECTED = {}
 
 
 def distinct_pages():
-    """A page that several releases share runs once. Pages that the newest release has replaced are long tests."""
+    """A page that several releases share runs once."""
     releases = sorted(MANUALS, key=lambda release: release == NEWEST)
     pages = {json.dumps(page): (release, name) for release in releases for name, page in MANUALS[release].items()}
-    return [pytest.param(*page, marks=() if page[0] == NEWEST else pytest.mark.long) for page in pages.values()]
+    return [pytest.param(*page, marks=pytest.mark.long if is_long(*page) else ()) for page in pages.values()]
+
+
+def is_long(release, name):
+    """Whether the newest release has replaced the page, or it searches for bugs, as today's tested pages do too."""
+    commands = MANUALS[release][name]["commands"]
+    return release != NEWEST or any(command.startswith("playground test") for command in commands)
 
 
 def test_every_release_from_0_4_0_on_has_its_manual():

@@ -36,8 +36,8 @@ class Socket(Dial):
         return data
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("real_timings", [True, pytest.param(False, marks=pytest.mark.long)])
+@pytest.mark.long
+@pytest.mark.parametrize("real_timings", [True, False])
 def test_only_the_listed_probes_differ(real_timings, monkeypatch, capsys):
     run = warmed_up(served_scenario(["broker"], 1, (), print, real_timings).spec)
     world = run.session.world

@@ -19,7 +19,7 @@ import resource
 def compute():
     used = lambda: resource.getrusage(resource.RUSAGE_SELF).ru_utime
     start = used()
-    while used() - start < {2 * USUAL}: sum(range(1_000))
+    while used() - start < {4 * USUAL}: sum(range(1_000))
 def spin(log=(1, 2), index=0):
     while index < len(log): index += log[index] == 1
 """
