@@ -143,6 +143,8 @@ class Script:
         self.shown: list[ReportBlock] = []
         """The results of `show` steps."""
         has_durations = any(action.lasts for line in lines for action in getattr(line.step, "actions", ()))
+        self._follows_faults = has_durations or session.spec.script_rules
+        """Only durations and a chaos script's shortfalls need to know which faults are in force."""
         self._standing = StandingFaults.of(session) if has_durations else StandingFaults()
         self.shortfalls = Shortfalls(session, self._standing)
         """What the steps of a chaos script have left undone."""
@@ -394,22 +396,28 @@ class Script:
                 names[IT] = done.nodes
             while is_shutting_down(self.session, done):
                 yield self.now + GRID
-            if action.lasts and line is not None and action is actions[-1]:  # A step with a time need not wait for it.
+            if undo is None:
+                continue
+            if line is not None and action is actions[-1]:  # A step with a time need not wait for it.
                 self.undone_at = max(self.undone_at, self.now + action.lasts)
                 self._begin(self.now + action.lasts, undo)
-            elif action.lasts:
+            else:
                 yield self.now + action.lasts
                 yield from undo
 
-    def _carry_out(self, action: StepAction, names: Mapping[str, Group], line: Line | None) -> tuple[Done, Thread]:
-        """Returns what was done, and the thread that would take it back."""
+    def _carry_out(
+        self, action: StepAction, names: Mapping[str, Group], line: Line | None
+    ) -> tuple[Done, Thread | None]:
+        """Returns what was done and, if it has a duration, the thread that takes it back."""
         session, number = self.session, line.number if line else 0
+        if not (self._follows_faults or action.lasts):
+            return carry_out(session, action.command, self.where, names), None
         load = load_of(session.world, session.spec) if isinstance(action.command, SetLoad) else None
         with self.shortfalls.watching(number) if line and session.spec.script_rules else nullcontext():
             done = carry_out(session, action.command, self.where, names)
             resolved = parse(done.text) if done.client is None else action.command
             standing = self._standing.add(resolved, session.world.names, self.now, number, bool(action.lasts))
-        return done, self._take_back(standing, load)
+        return done, self._take_back(standing, load) if action.lasts else None
 
     def _take_back(self, standing: Standing, load: float | None) -> Thread:
         self.shortfalls.look()
