@@ -13,7 +13,7 @@ import msgspec
 from nodes.random_streams import RandomStream
 from playground.io.escaping import brief
 
-VERSION = "0.7.0"
+VERSION = "0.8.0"
 PACKAGES = Path(__file__).parents[2]
 SIGNATURE = "# Written by playground"
 """Begins the line that names the release in a saved scenario."""
@@ -54,6 +54,7 @@ _COMMITS = {
     "74ca71be": "eb81e2bd",
     "3f1c09dc": "32cb93d9",
     "2b689db7": "6c4476b2",
+    "ab40a17b": "c06ae8ac",
 }
 """By `Release.code`."""
 
