@@ -5,8 +5,8 @@ from __future__ import annotations
 from algorithms.broker.groups.group import Group
 from nodes.world import World
 from playground.debug.travel.differences import recorded_and_measured
-from playground.runs.run import Run
-from playground.runs.scenario import Scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import Scenario
 from playground.session.recording import Recording
 from playground.session.session import Session
 from playground.status.timeline import Timeline

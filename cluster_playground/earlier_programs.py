@@ -7,9 +7,9 @@ from playground.checks.verdict import CheckResult
 from playground.io.keywords import old_keywords
 from playground.own_code import failed_run as today
 from playground.own_code.programs.transcript import Printed
-from playground.runs.results.run_result import RunResult
-from playground.runs.run import Run
-from playground.runs.scenario import Expectations
+from playground.runs.playing.result import RunResult
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import Expectations
 from playground.search import causes
 from playground.session.plugin.registry import system_of
 from playground.session.recording import Recording

@@ -16,6 +16,7 @@ and pickles. The playground's own code uses the new ones.
 
 from cluster_playground.moved_28f93e45 import OF_0_3_0
 from cluster_playground.moved_49eb6c43 import OF_0_2_0
+from cluster_playground.moved_c06ae8ac import OF_0_7_0
 from cluster_playground.moved_f575810 import EARLIER
 
 _NOW_METHODS = {
@@ -33,6 +34,7 @@ _NOW_METHODS = {
 """The functions of each system's module `system` that have become methods of its parts."""
 
 MOVED = {
+    **OF_0_7_0,
     # Paths and names of 0.5.0 that chaos scripts share with the screen and with tests.
     "playground.session.cluster": "playground.runs.cluster",
     "tui.frame.topology": "playground.runs.topology",
@@ -119,7 +121,6 @@ MOVED = {
     "playground.runs.result": "playground.runs.results.run_result playground.runs.results.report_json",
     "playground.runs.scoreboard": "playground.runs.results.service_table",
     "playground.runs.summary": "playground.runs.results.report_lines",
-    "playground.runs.run": "playground.runs.result playground.runs.settling",
     "playground.scenario": "playground.runs.scenario",
     "playground.session": "playground.session.session",
     "playground.side_by_side": "playground.session.default_cluster",

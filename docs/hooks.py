@@ -11,8 +11,8 @@ from mkdocs.config.defaults import MkDocsConfig
 from mkdocs.structure.files import File, Files
 from mkdocs.structure.pages import Page
 
-from playground.runs.scenario import load
-from playground.runs.titles import built_in
+from playground.runs.scenarios.built_in import built_in
+from playground.runs.scenarios.scenario import load
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.lesson import ENGLISH, Cover
 from playground.teaching.lessons.library import Course, names

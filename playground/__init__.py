@@ -28,9 +28,9 @@ prepare_imports()
 require_ours(os.path.dirname(os.path.dirname(__file__)))
 
 STABLE = {
-    "open_cluster": "playground.runs.cluster:open_cluster",
-    "run_simulated": "playground.runs.cluster:run",
-    "Cluster": "playground.runs.cluster:Cluster",
+    "open_cluster": "playground.runs.playing.async_cluster:open_cluster",
+    "run_simulated": "playground.runs.playing.async_cluster:run",
+    "Cluster": "playground.runs.playing.async_cluster:Cluster",
     "Spec": "playground.session.spec:Spec",
     "service_of": "playground.session.spec:service_of",
     "serve_cluster": "playground.serving.background:serving",
@@ -55,10 +55,10 @@ STABLE = {
 """Where each exported name is defined. Later releases only add to what these offer."""
 
 PROVISIONAL = {
-    "load_scenario": "playground.runs.scenario:load",
-    "run_scenario": "playground.runs.measuring:run_scenario",
-    "Scenario": "playground.runs.scenario:Scenario",
-    "RunResult": "playground.runs.results.run_result:RunResult",
+    "load_scenario": "playground.runs.scenarios.scenario:load",
+    "run_scenario": "playground.runs.playing.evidence:run_scenario",
+    "Scenario": "playground.runs.scenarios.scenario:Scenario",
+    "RunResult": "playground.runs.playing.result:RunResult",
     "CheckResult": "playground.checks.verdict:CheckResult",
     "Session": "playground.session.session:Session",
     "System": "playground.session.plugin.system:System",
@@ -111,12 +111,12 @@ if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
     from playground.checks.models import check as check_history
     from playground.checks.verdict import CheckResult
     from playground.io.errors import BadInput
-    from playground.runs.cluster import Cluster, open_cluster
-    from playground.runs.cluster import run as run_simulated
-    from playground.runs.measuring import run_scenario
-    from playground.runs.results.run_result import RunResult
-    from playground.runs.scenario import Scenario
-    from playground.runs.scenario import load as load_scenario
+    from playground.runs.playing.async_cluster import Cluster, open_cluster
+    from playground.runs.playing.async_cluster import run as run_simulated
+    from playground.runs.playing.evidence import run_scenario
+    from playground.runs.playing.result import RunResult
+    from playground.runs.scenarios.scenario import Scenario
+    from playground.runs.scenarios.scenario import load as load_scenario
     from playground.serving.background import Served
     from playground.serving.background import serving as serve_cluster
     from playground.session.plugin.system import System

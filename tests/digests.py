@@ -14,8 +14,8 @@ import sys
 from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 
-from playground.runs.measuring import run_scenario as run
-from playground.runs.scenario import built_in, load
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.scenarios.scenario import built_in, load
 
 TABLE = Path(__file__).with_name("digests.json")
 OTHER_SEEDS = (2001, 2002)

@@ -10,7 +10,7 @@ import sys
 import time
 
 from playground.io.processes import processes
-from playground.runs.scenario import built_in, load
+from playground.runs.scenarios.scenario import built_in, load
 from playground.search.sweeps.batch import SeedResult
 from playground.search.sweeps.sweep import Sweep
 

@@ -18,7 +18,7 @@ from playground.session.planted_bugs.catalogue import planted_bugs
 
 FORKED = """
 from playground.session.digest import Digest
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 from playground.session.session import Session
 from playground.debug.travel.keyframes import Keyframe
 

@@ -30,8 +30,8 @@ from nodes.world import World
 from playground.cli.handlers.docs.tables import BLOCK, TABLES, stale
 from playground.cli.main import app
 from playground.runs.chaos.schedule import Chaos, kinds_for
-from playground.runs.measuring import run_scenario
-from playground.runs.scenario import Expectations, built_in, load, read_scenario
+from playground.runs.playing.evidence import run_scenario
+from playground.runs.scenarios.scenario import Expectations, built_in, load, read_scenario
 from playground.session.default_cluster import side_by_side
 from playground.session.language import write_duration
 from playground.session.plugin.catalogue import BUILT_IN

@@ -72,7 +72,7 @@ PLANTS = {
     "random numbers in an algorithm": ("algorithms.kv", "random", "Algorithms have no clock"),
     "trio in the world": ("nodes.world", "trio", "In nodes only the host knows Trio"),
     "a system in what runs all of them": (
-        "playground.runs.run",
+        "playground.runs.playing.run",
         "playground.systems.ring.language.questions",
         "In the playground only a system's own",
     ),

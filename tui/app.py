@@ -25,7 +25,7 @@ from playground.checks.verdict import CheckResult
 from playground.io.errors import BUG, BadInput, nearest
 from playground.io.garbage import freeze_loaded_code, with_short_collections
 from playground.io.terminal import Outlet, is_served, say
-from playground.runs.scenario import Scenario
+from playground.runs.scenarios.scenario import Scenario
 from playground.session.default_cluster import showcase
 from playground.session.failure import crash_handler, how_to_see
 from playground.session.own_code import hosting, is_hosted
@@ -49,7 +49,7 @@ if TYPE_CHECKING:
     from rich.console import RenderableType
     from textual.screen import Screen
 
-    from playground.runs.run import Run
+    from playground.runs.playing.run import Run
     from playground.serving.ports import Binding
     from playground.serving.server import Server
     from playground.teaching.lessons.progress import Sitting

@@ -40,7 +40,7 @@ class NameOrFile(click.types.StringParamType):
 
 
 def _scenarios() -> Sequence[str]:
-    from playground.runs.titles import built_in
+    from playground.runs.scenarios.built_in import built_in
 
     return built_in()
 

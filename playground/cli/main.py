@@ -230,7 +230,7 @@ def list_scenarios(json: bool, words: tuple[str, ...] = ()) -> None:
 
     Each WORD narrows the list. It is a system (raft, kafka, zookeeper, etcd, ...), or a part of a name or a title.
     """
-    from playground.runs.listing import scenario_list
+    from playground.runs.scenarios.listing import scenario_list
 
     (say_json if json else say)(scenario_list(json, words))
 

@@ -26,8 +26,8 @@ from playground.debug.travel.comparison import words_of
 from playground.io.errors import BadInput, RunFailed
 from playground.io.processes import begin_worker, end_workers, result_of
 from playground.io.signals import interrupts_held
-from playground.runs.run import Run
-from playground.runs.scenario import Scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import Scenario
 from playground.session.digest import without_notes
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.planted_bugs.mutation import planted_now

@@ -8,9 +8,9 @@ from typing import NamedTuple
 import msgspec
 
 from playground.checks.verdict import CheckResult, Finding
-from playground.runs.predicates import calls_in
-from playground.runs.results.run_result import STEPS, RunResult
-from playground.runs.run import Run
+from playground.runs.conditions.evaluation import calls_in
+from playground.runs.playing.result import STEPS, RunResult
+from playground.runs.playing.run import Run
 from playground.session.events.explanation import LAST, evidence, explanation
 from playground.session.events.happening import Happening
 from playground.session.events.lines import event, text_lines

@@ -16,8 +16,8 @@ from playground.checks.verdict import Finding
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.terminal import tell
-from playground.runs.run import Run
-from playground.runs.scenario import Scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import Scenario
 from playground.session.debugging import Stop, debugging
 from playground.session.own_code import hosting, is_hosted
 from playground.session.plugin.registry import system_of

@@ -9,9 +9,9 @@ from msgspec.structs import replace
 from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput, NothingFails
 from playground.io.escaping import brief
-from playground.runs.results.run_result import STEPS
-from playground.runs.run import Run, allowed_to_fail, played
-from playground.runs.scenario import Expectations, Scenario
+from playground.runs.playing.result import STEPS
+from playground.runs.playing.run import Run, allowed_to_fail, played
+from playground.runs.scenarios.scenario import Expectations, Scenario
 from playground.session.origin import Origin
 from playground.session.recording import Recording
 

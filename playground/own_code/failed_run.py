@@ -18,10 +18,10 @@ from playground.io.errors import BadInput
 from playground.io.run_limits import OVER_LIMIT
 from playground.own_code.programs.trace import Happening, Trace
 from playground.own_code.programs.transcript import Printed, Transcript
-from playground.runs.lives import Lives
-from playground.runs.results.run_result import STEPS, RunResult
-from playground.runs.run import Run
-from playground.runs.scenario import Expectations, Scenario
+from playground.runs.chaos.program_lives import Lives
+from playground.runs.playing.result import STEPS, RunResult
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import Expectations, Scenario
 from playground.search.causes import cause_of, failed_checks
 from playground.search.shrinking.edits import whole_faults
 from playground.search.shrinking.shrinker import Shrinker

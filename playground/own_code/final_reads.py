@@ -5,8 +5,8 @@ from __future__ import annotations
 from algorithms.maelstrom.protocol import CONVERGENT, LWW_KV, SEQ_KV
 from playground.checks.evidence import Remark
 from playground.io.escaping import as_argument
-from playground.runs.run import Run
-from playground.runs.scenario import Scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import Scenario
 from playground.session.own_code import node_of
 from playground.systems.maelstrom import hosting
 from playground.systems.maelstrom.consistency import CONSISTENCY

@@ -25,7 +25,7 @@ from algorithms.maelstrom.protocol import INDEPENDENT
 from algorithms.units import SECOND
 from playground.checks.evidence import Evidence
 from playground.own_code.sources import NodeSyntax
-from playground.runs.scenario import Scenario
+from playground.runs.scenarios.scenario import Scenario
 from playground.search.own_nodes import SIZES
 from playground.session.spec import Spec
 from playground.systems.maelstrom.dry_run import DryRun

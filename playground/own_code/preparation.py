@@ -16,7 +16,7 @@ from playground.own_code.programs.arrangement import observe_programs
 from playground.own_code.programs.plan import plan_programs
 from playground.own_code.programs.setup import scenario_of, setup_of
 from playground.own_code.sources import IN_WORDS, Kind, node_syntax
-from playground.runs.scenario import Scenario, built_in, load
+from playground.runs.scenarios.scenario import Scenario, built_in, load
 from playground.search.own_nodes import can_search
 from playground.session.own_code import OPTIONS, NodeOptions, node_of, node_options
 from playground.session.plugin.registry import system_of

@@ -30,7 +30,7 @@ from playground.own_code.preparation import Experiment
 from playground.own_code.recipe import Recipe
 from playground.own_code.severity import has_crash
 from playground.own_code.sweep import Found, is_only_late
-from playground.runs.scenario import Scenario
+from playground.runs.scenarios.scenario import Scenario
 from playground.search.causes import cause_of, failed_checks
 from playground.search.own_nodes import can_search
 from playground.session.recording import Recording

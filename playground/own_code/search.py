@@ -31,7 +31,7 @@ from playground.own_code.retrial import Retrial
 from playground.own_code.severity import is_outage
 from playground.own_code.slowness import where_the_time_goes
 from playground.own_code.sweep import Found, SeedSweep, is_only_late
-from playground.runs.scenario import Scenario
+from playground.runs.scenarios.scenario import Scenario
 from playground.search.causes import cause_of, new_causes
 from playground.search.own_nodes import Searched, can_search, search_node
 from playground.search.sweeps.progress import SweepProgress, span

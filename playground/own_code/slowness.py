@@ -14,9 +14,9 @@ from nodes.world import World
 from playground.checks.evidence import Remark
 from playground.io.deadline import TimeIsUp, deadline
 from playground.io.escaping import brief
-from playground.runs.lives import Lives
-from playground.runs.run import Run
-from playground.runs.scenario import Scenario
+from playground.runs.chaos.program_lives import Lives
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import Scenario
 from playground.search.sweeps.progress import span
 from playground.session.plugin.catalogue import PROGRAM
 from playground.systems.program.activity import Activity

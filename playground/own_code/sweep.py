@@ -30,8 +30,8 @@ from playground.own_code.options import SHRINK_TIME
 from playground.own_code.real_time import in_rounds
 from playground.own_code.severity import Severity, distinct_causes, severity_of
 from playground.runs.chaos.profiles import PEERS
-from playground.runs.run import Run
-from playground.runs.scenario import Scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import Scenario
 from playground.search.causes import new_causes
 from playground.search.sweeps.batch import SeedResult
 from playground.search.sweeps.outcomes import Outcomes

@@ -1,9 +1,15 @@
-"""Scenarios, and how they are run, checked and reported.
+"""Scenarios, and how they are read, played and reported. Each package imports only those below it.
 
-`scenario` reads the file, `script` carries out its steps, `chaos` adds random faults, and `run` ties them to the
-checkers. `settling` is the last phase of a run, and `results` has its outcome and its reports. `script_file` reads
-a chaos script, and `cluster` offers the same steps to async tests. `standing_faults` knows which faults are in force,
-and `shortfalls` which steps have done less than they seem to.
+    reports      a run's result as text, as JSON and on the screen
+    narration    a live run in words: its story, captions, walkthroughs and the console's answers
+    playing      Run plays a scenario, and gives a result
+    scenarios    reads scenarios and chaos scripts, and varies their settings
+    advice       what to type in place of a line that is refused
+    chaos        random faults
+    steps        carries out the steps of a script
+    conditions   answers questions, and so evaluates the conditions of "expect" and "wait until"
+    checking     a session with its checkers and meters
+    commands     what a command does to the cluster, and what it leaves undone
 
-Start with `run`. Nothing here imports a system.
+Start with `playing`, and its module "run". Nothing here imports a system.
 """

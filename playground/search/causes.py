@@ -9,7 +9,7 @@ from collections.abc import Iterable
 
 from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput
-from playground.runs.results.run_result import LIVENESS, STEPS
+from playground.runs.playing.result import LIVENESS, STEPS
 from playground.session.plugin.catalogue import PROGRAM
 
 CONSEQUENCES = (LIVENESS, STEPS)

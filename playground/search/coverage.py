@@ -17,8 +17,8 @@ from nodes.random_streams import RandomStream
 from nodes.world import World
 from playground.debug.reports.cases import complaint_of
 from playground.io.processes import spread
-from playground.runs.run import Run
-from playground.runs.scenario import Scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import Scenario
 from playground.session.plugin.registry import system_of
 
 CALM = "calm"

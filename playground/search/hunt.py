@@ -17,8 +17,8 @@ from playground.checks.invariants import INVARIANTS
 from playground.io.errors import BadInput
 from playground.io.processes import spread
 from playground.runs.chaos.schedule import UNIFORM
-from playground.runs.run import Run, check_names
-from playground.runs.scenario import Scenario, load
+from playground.runs.playing.run import Run, check_names
+from playground.runs.scenarios.scenario import Scenario, load
 from playground.search.coverage import Corpus, Pairs
 from playground.session.failure import EXCEPTION, Crash
 from playground.session.language.names import no_such

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from playground.checks.evidence import Evidence
 from playground.checks.verdict import CheckResult
-from playground.runs.scenario import Scenario
+from playground.runs.scenarios.scenario import Scenario
 from playground.search.told import Told
 from playground.session.own_code import hosting, is_hosted
 from playground.session.plugin.catalogue import OWN_CODE

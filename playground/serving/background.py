@@ -23,9 +23,9 @@ from msgspec.structs import replace
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.ranges import NODES
-from playground.runs.results.run_result import RunResult
-from playground.runs.run import Run
-from playground.runs.scenario import Scenario
+from playground.runs.playing.result import RunResult
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import Scenario
 from playground.serving.chaos import chaos_for
 from playground.serving.cluster import allowing, for_real_clients, served_scenario, with_real_timings, without_steps
 from playground.serving.control_port import ControlPort

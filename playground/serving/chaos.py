@@ -10,7 +10,7 @@ from playground.runs.chaos.drawing import draw
 from playground.runs.chaos.profiles import CHOICES, Chaos, profile_of, with_profile
 from playground.runs.chaos.schedule import random_faults
 from playground.runs.chaos.subject import failover_time, survived_kinds
-from playground.runs.run import Run
+from playground.runs.playing.run import Run
 from playground.session.spec import Spec
 from playground.session.timings import has_real_timings
 

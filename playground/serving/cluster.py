@@ -11,9 +11,9 @@ from playground.checks.retired import successors
 from playground.debug.travel.comparison import with_settings
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief
-from playground.runs.results.run_result import EXERCISED
-from playground.runs.run import check_names
-from playground.runs.scenario import Scenario, built_in, load
+from playground.runs.playing.result import EXERCISED
+from playground.runs.playing.run import check_names
+from playground.runs.scenarios.scenario import Scenario, built_in, load
 from playground.session.plugin.catalogue import names, other_names, system_called
 from playground.session.plugin.registry import system_of
 from playground.session.recording import changed

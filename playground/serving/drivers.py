@@ -8,9 +8,9 @@ from contextlib import ExitStack
 
 from playground.checks.verdict import CheckResult
 from playground.runs.chaos.schedule import Chaos
-from playground.runs.measuring import decided, evidence_of
-from playground.runs.results.run_result import RunResult
-from playground.runs.run import Run
+from playground.runs.playing.evidence import decided, evidence_of
+from playground.runs.playing.result import RunResult
+from playground.runs.playing.run import Run
 from playground.serving.control_port import ControlPort
 from playground.serving.program import Program
 from playground.serving.remote import Remote

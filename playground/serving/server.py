@@ -14,9 +14,9 @@ from nodes.observation import Watch
 from playground.checks.search import never
 from playground.checks.verdict import CheckResult
 from playground.runs.chaos.schedule import Chaos
-from playground.runs.real_clients import ClientReport
-from playground.runs.results.run_result import LIVENESS, RunResult
-from playground.runs.run import Run
+from playground.runs.playing.real_clients import ClientReport
+from playground.runs.playing.result import LIVENESS, RunResult
+from playground.runs.playing.run import Run
 from playground.serving.chaos import begin_chaos
 from playground.serving.experience import Experience
 from playground.serving.ports import Ports

@@ -14,9 +14,9 @@ from msgspec.structs import replace
 from playground.io.errors import BadInput
 from playground.io.input_file import read_text
 from playground.io.tables import merged, read_toml
-from playground.runs.scenario import Scenario, built_in, load, read_scenario
-from playground.runs.script_file import is_script
-from playground.runs.titles import source_of
+from playground.runs.scenarios.built_in import source_of
+from playground.runs.scenarios.chaos_script import is_script
+from playground.runs.scenarios.scenario import Scenario, built_in, load, read_scenario
 from playground.session.default_cluster import CLUSTERS
 from playground.session.language import read_duration
 from playground.session.recording import cluster_table, workload_table

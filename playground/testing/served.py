@@ -12,9 +12,9 @@ import pytest
 
 from playground.checks.evidence import Evidence
 from playground.io.errors import BadInput
-from playground.runs.measuring import decided, evidence_of
-from playground.runs.results.report_lines import summary_lines
-from playground.runs.results.run_result import RunResult
+from playground.runs.playing.evidence import decided, evidence_of
+from playground.runs.playing.result import RunResult
+from playground.runs.reports.sentences import summary_lines
 from playground.serving.background import Served, serving
 from playground.serving.remedies import ways_out
 from playground.session.failure import how_to_see

@@ -18,13 +18,13 @@ from nodes.observation import Observer, Watch
 from playground.checks.verdict import CheckResult, Finding
 from playground.debug.causes.graph import Graph
 from playground.runs.chaos.profiles import profile_of
-from playground.runs.cluster import Cluster
-from playground.runs.inquiry import Inquiry
-from playground.runs.results.run_result import LIVENESS, STEPS, RunResult
-from playground.runs.run import LOOK, Run
-from playground.runs.scenario import Scenario
-from playground.runs.script import Line, Script
-from playground.runs.shares import Count, Percent
+from playground.runs.conditions.inquiry import Inquiry
+from playground.runs.conditions.shares import Count, Percent
+from playground.runs.playing.async_cluster import Cluster
+from playground.runs.playing.result import LIVENESS, STEPS, RunResult
+from playground.runs.playing.run import LOOK, Run
+from playground.runs.scenarios.scenario import Scenario
+from playground.runs.steps.script import Line, Script
 from playground.session.language import parse_step, write_duration
 from playground.session.recording import Recording
 from playground.session.session import Session

@@ -24,8 +24,8 @@ from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
 from nodes.random_streams import RandomStream
 from playground.runs.chaos.shapes import Shape, shape_of
-from playground.runs.run import Run
-from playground.runs.scenario import Scenario, load
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import Scenario, load
 from playground.session.failure import Crash
 from playground.session.planted_bugs.mutation import planted
 

@@ -26,9 +26,9 @@ from tempfile import TemporaryDirectory
 
 from figures import Figure
 
-from playground.runs.run import Run
-from playground.runs.scenario import script_scenario
-from playground.runs.statistics import percentile
+from playground.runs.checking.statistics import percentile
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import script_scenario
 
 CLUSTER = """
 set nodes=3

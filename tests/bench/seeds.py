@@ -17,10 +17,10 @@ from pathlib import Path
 from figures import Figure
 from turns import SECOND, SYSTEMS, TREE, Side, Slice, keep_to_one_core, slices
 
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 
 try:
-    from playground.runs.run import Run
+    from playground.runs.playing.run import Run
 except ImportError:  # Where older trees have it.
     from playground.run import Run
 

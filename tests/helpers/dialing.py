@@ -6,7 +6,7 @@ from msgspec.structs import replace
 
 from algorithms.machine import Answer
 from nodes.observation import Observation, Turn, Watch
-from playground.runs.run import Run, RunResult, played_by_itself
+from playground.runs.playing.run import Run, RunResult, played_by_itself
 from playground.serving.gateway import HungUp, Written
 from playground.serving.ports import CHUNK, LOOPBACK
 from playground.serving.server import WARM_UP

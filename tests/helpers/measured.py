@@ -11,10 +11,10 @@ from algorithms.kv import Get
 from algorithms.machine import Answer, Invoke, TimerFired
 from nodes.observation import Turn
 from playground.figures.meter import ServiceMeter
-from playground.runs.results.report_terminal import print_report
-from playground.runs.run import Run
-from playground.runs.scenario import load, read_scenario
-from playground.runs.what_if import edited
+from playground.runs.playing.run import Run
+from playground.runs.reports.terminal import print_report
+from playground.runs.scenarios.scenario import load, read_scenario
+from playground.runs.scenarios.what_if import edited
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of
 

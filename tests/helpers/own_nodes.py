@@ -6,10 +6,10 @@ from textwrap import dedent, indent
 
 from msgspec.structs import replace
 
-from playground.runs.measuring import decided, evidence_of
-from playground.runs.run import Run, RunResult
-from playground.runs.scenario import Expectations, Scenario, load
-from playground.runs.script import Line
+from playground.runs.playing.evidence import decided, evidence_of
+from playground.runs.playing.run import Run, RunResult
+from playground.runs.scenarios.scenario import Expectations, Scenario, load
+from playground.runs.steps.script import Line
 from playground.session.language import parse_step
 from playground.session.own_code import hosting
 

@@ -7,8 +7,8 @@ from textwrap import dedent
 
 from algorithms.machine import Note
 from nodes.observation import Turn
-from playground.runs.run import Run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import read_scenario
 
 
 def scenario(server="", client="", steps="wait 10s", settings="", services='"program"', nodes=1):

@@ -1,7 +1,7 @@
 """Runs a chaos script that a test writes on one line."""
 
-from playground.runs.run import Run
-from playground.runs.scenario import _read_file
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import _read_file
 
 
 def script_run(steps, seed=1):

@@ -21,7 +21,7 @@ from playground.checks.models.catalogue import ALIASES, MODELS
 from playground.cli.main import _main, app
 from playground.runs.chaos.profiles import PROFILES
 from playground.runs.chaos.schedule import Chaos
-from playground.runs.scenario import Expectations, built_in
+from playground.runs.scenarios.scenario import Expectations, built_in
 from playground.session.language import COMMANDS, QUESTIONS, STEPS
 from playground.session.planted_bugs.catalogue import planted_bugs
 from playground.session.plugin.catalogue import BUILT_IN, HOSTS

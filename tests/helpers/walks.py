@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from algorithms.machine import Note
 from nodes.observation import Turn
 from playground.io.errors import BadInput
-from playground.runs.following.action import ActionFollower
+from playground.runs.narration.following.action import ActionFollower
 from playground.session.default_cluster import showcase
 from playground.session.plugin.registry import system_of
 from playground.session.session import Session

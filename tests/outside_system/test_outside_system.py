@@ -17,10 +17,10 @@ import pytest
 from helpers.screen.boards import Watched
 from msgspec.structs import replace
 
-from playground.runs.measuring import run_scenario as run
-from playground.runs.predicates import evaluate
-from playground.runs.run import RunResult
-from playground.runs.scenario import read_scenario
+from playground.runs.conditions.evaluation import evaluate
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.playing.run import RunResult
+from playground.runs.scenarios.scenario import read_scenario
 from playground.runs.status.monitor import Monitor
 from playground.session.language import complete, names_of, parse_condition
 from playground.session.plugin import catalogue as systems

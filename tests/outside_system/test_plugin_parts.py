@@ -13,9 +13,9 @@ from helpers.screen.boards import Watched
 from msgspec.structs import replace
 
 from playground.io.errors import BadInput
-from playground.runs.measuring import run_scenario as run
-from playground.runs.predicates import evaluate
-from playground.runs.scenario import read_scenario
+from playground.runs.conditions.evaluation import evaluate
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.scenarios.scenario import read_scenario
 from playground.runs.status.monitor import Monitor
 from playground.session import recording
 from playground.session.default_cluster import side_by_side

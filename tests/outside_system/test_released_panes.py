@@ -12,7 +12,7 @@ PROGRAM = """
 import sys
 from textual.geometry import Size
 from playground.cli.main import _main
-from playground.runs.scenario import read_scenario
+from playground.runs.scenarios.scenario import read_scenario
 from tui.dashboard.board import Board, paint_board
 from tui.dashboard.picture import Viewpoint
 from tui.drawing.style import Look

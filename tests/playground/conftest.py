@@ -27,9 +27,9 @@ from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.settings import RingSettings
 from nodes.world import World
 from playground.checks.histories.history import Operation
-from playground.runs.measuring import run_scenario as run
-from playground.runs.run import RunResult
-from playground.runs.scenario import load
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.playing.run import RunResult
+from playground.runs.scenarios.scenario import load
 from playground.session.plugin.system import Ledger
 from playground.session.requests import Answers
 from playground.session.session import Session

@@ -13,8 +13,8 @@ from typing import NamedTuple
 import pytest
 from helpers.screen.started import at_work, only_forwards
 
-from playground.runs.scenario import load, read_scenario
-from playground.runs.story.monitor import Monitor
+from playground.runs.narration.story.monitor import Monitor
+from playground.runs.scenarios.scenario import load, read_scenario
 from playground.session.default_cluster import showcase
 from playground.session.digest import Digest
 from playground.session.session import Session, play_again

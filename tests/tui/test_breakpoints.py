@@ -8,7 +8,7 @@ from contextlib import closing
 import pytest
 
 from playground.io.errors import BadInput
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 from playground.session.session import replay
 from playground.session.spec import Spec
 from tui.live.live import LiveRun

@@ -11,10 +11,10 @@ from algorithms.machine import Cell
 from nodes import faults
 from nodes.network import Link
 from playground.debug.export.page import embed
-from playground.runs.captions.commands import caption
-from playground.runs.console.answers import carry_out
-from playground.runs.console.situation import Situation
-from playground.runs.story.actions import action_lines
+from playground.runs.advice.situation import Situation
+from playground.runs.narration.captions.commands import caption
+from playground.runs.narration.console import carry_out
+from playground.runs.narration.story.actions import action_lines
 from playground.search.shrinking import edits
 from playground.session.events.catalogue import FAULTS
 from playground.session.events.faults import fault_line

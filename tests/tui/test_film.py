@@ -12,9 +12,9 @@ from msgspec.structs import replace
 
 from playground.cli.main import _main
 from playground.io.errors import BadInput
-from playground.runs.results.screen_conclusion import conclude
-from playground.runs.results.screen_ending import Ending
-from playground.runs.scenario import Scenario
+from playground.runs.reports.on_screen.conclusion import conclude
+from playground.runs.reports.on_screen.ending import Ending
+from playground.runs.scenarios.scenario import Scenario
 from playground.search.own_nodes import search_node
 from playground.search.stored_story import save_with_story, story_of
 from playground.search.told import Fact, ToldStep

@@ -10,7 +10,7 @@ from helpers.screen.piloting import main_screen
 
 from playground.debug.violations import fatal_moment
 from playground.io.job import Cancelled
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 from playground.session.spec import Spec
 from tui.app import PlaygroundApp
 from tui.config import Config

@@ -7,7 +7,7 @@ import asyncio
 import pytest
 from helpers.screen.piloting import opened, press, shown, texts
 
-from playground.runs.titles import built_in
+from playground.runs.scenarios.built_in import built_in
 from playground.teaching.lessons import names
 from tui.screens.lesson import LessonScreen
 from tui.screens.shelves import search, shelves, short_list

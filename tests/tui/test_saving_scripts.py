@@ -7,8 +7,8 @@ import pytest
 from helpers.screen.piloting import answer, opened, press
 
 from playground.debug.travel.as_script import as_script
-from playground.runs.run import Run, played
-from playground.runs.scenario import load
+from playground.runs.playing.run import Run, played
+from playground.runs.scenarios.scenario import load
 from playground.session.default_cluster import showcase
 from playground.session.recording import load as load_recording
 from playground.session.session import Session

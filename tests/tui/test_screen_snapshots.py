@@ -16,7 +16,7 @@ from helpers.screen.own_raft import own_raft
 from helpers.screen.piloting import main_screen, newcomer, press
 from pytest_textual_snapshot import SVGImageExtension
 
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 from playground.serving.cluster import served_scenario
 from playground.serving.ports import Binding
 from playground.session.spec import Spec

@@ -15,7 +15,7 @@ from helpers.screen.piloting import main_screen
 
 from playground.debug.travel.landmarks import landmark
 from playground.debug.travel.sharing import played
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 from playground.session.digest import Digest
 from playground.session.spec import Spec
 from tui.app import PlaygroundApp

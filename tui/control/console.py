@@ -19,7 +19,7 @@ from tui.input.history import TypedLines
 from tui.input.transcript import Transcript
 
 if TYPE_CHECKING:
-    from playground.runs.console.situation import Situation
+    from playground.runs.advice.situation import Situation
     from playground.session.language import Form
     from tui.widgets.console import Console
 
@@ -74,7 +74,7 @@ class ConsoleControl:
         return completions(text, spec, world) + own
 
     def _situation(self) -> Situation:
-        from playground.runs.console.situation import Situation
+        from playground.runs.advice.situation import Situation
         from tui.input.completion import INSTRUMENTS, TIME_TRAVEL, TRAVEL
 
         run = self._playback.run
@@ -84,7 +84,7 @@ class ConsoleControl:
         return Situation(run.session, self._selection.service, machines, run.watched, forms + self.forms, self.keys)
 
     def _help(self, word: str) -> str:
-        from playground.runs.console.manual import explain
+        from playground.runs.advice.help_command import explain
 
         return explain(self._situation(), word)
 
@@ -115,13 +115,13 @@ class ConsoleControl:
         try:
             self.transcript.reply(self.answer(text))
         except BadInput as mistake:
-            from playground.runs.console.advice import advise
+            from playground.runs.advice.for_the_console import advise
 
             self.transcript.complain(advise(self._situation(), text, mistake))
 
     def answer(self, text: str) -> str:
         """Carry out a line, and return the answer. Raises BadInput."""
-        from playground.runs.console.answers import carry_out
+        from playground.runs.narration.console import carry_out
 
         self._playback.run.arrive(within=AWAITED)
         for read in self.readers:

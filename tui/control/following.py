@@ -5,8 +5,8 @@ from __future__ import annotations
 from textual.actions import SkipAction
 
 from playground.io.errors import BadInput
-from playground.runs.console.aiming import in_view, read, service_named
-from playground.runs.growth import removes_node
+from playground.runs.commands.add_and_remove_nodes import removes_node
+from playground.runs.commands.implied_targets import in_view, read, service_named
 from playground.session.language import Ask, parse
 from playground.session.language.requests import whole_shutdown
 from playground.status.episodes import last_episode
@@ -39,7 +39,7 @@ class FollowControl:
         self._voice.attempt(lambda: self._follow_sample(is_write=False))
 
     def _follow_sample(self, is_write: bool) -> None:
-        from playground.runs.following.follower import sample
+        from playground.runs.narration.following.follower import sample
 
         self.follow(sample(self._playback.run.session, self._selection.service, is_write, self._value))
 
@@ -75,7 +75,7 @@ class FollowControl:
         return run.session.answers.requests[done.request_id].service or self._selection.service
 
     def _act(self, text: str, service: str) -> str:
-        from playground.runs.console.answers import UNCHANGED
+        from playground.runs.narration.console import UNCHANGED
 
         if (answer := self._playback.carry_out(text, service, "console")).startswith(UNCHANGED):
             raise BadInput(answer)

@@ -6,8 +6,8 @@ from collections.abc import Callable
 
 from textual.actions import SkipAction
 
-from playground.runs.console.aiming import in_view
-from playground.runs.growth import behind_the_wall
+from playground.runs.commands.add_and_remove_nodes import behind_the_wall
+from playground.runs.commands.implied_targets import in_view
 from playground.session.session import Session
 from tui.control.playback import Playback
 from tui.control.selection import Selection

@@ -104,7 +104,7 @@ class Playback:
 
     def _act(self, command: str) -> None:
         """The story tells what has changed, unless the steps of a followed request take its place."""
-        from playground.runs.console.answers import UNCHANGED
+        from playground.runs.narration.console import UNCHANGED
 
         run = self.run
         answer = self.carry_out(command, run.session.spec.services[0].name, "key")
@@ -114,8 +114,8 @@ class Playback:
 
     def carry_out(self, command: str, service: str, where: str) -> str:
         """Give a command as the console does while `service` is selected. Returns the first line of its answer."""
-        from playground.runs.console.answers import carry_out
-        from playground.runs.console.situation import Situation
+        from playground.runs.advice.situation import Situation
+        from playground.runs.narration.console import carry_out
 
         run, spare = self.run, idle_clients(self.run.session)
         run.arrive()
@@ -130,7 +130,7 @@ class Playback:
         if run.failure is not None:
             raise run.failure
         for text, outcome in run.answers():
-            from playground.runs.console.answers import answered
+            from playground.runs.narration.console import answered
 
             words, is_good = self._in_words(text, outcome)
             self._voice.tell(answered(run.session, words, is_good), is_good)

@@ -8,9 +8,9 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from nodes.draws import typical
-from playground.runs.captions.answers import answer_words
-from playground.runs.captions.progress import captions_so_far
-from playground.runs.scenario import Scenario
+from playground.runs.narration.captions.answers import answer_words
+from playground.runs.narration.captions.progress import captions_so_far
+from playground.runs.scenarios.scenario import Scenario
 from playground.session.language import verb_of
 from playground.session.language.steps import WaitUntil
 from playground.session.plugin.followed import Tone

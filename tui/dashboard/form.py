@@ -12,7 +12,7 @@ from algorithms.machine import counted
 from playground.io.browser import hint
 from playground.io.errors import BadInput
 from playground.io.ranges import NODES
-from playground.runs.scenario import Scenario
+from playground.runs.scenarios.scenario import Scenario
 from playground.session.language import write_step
 from playground.session.plugin.faults import write_list
 from playground.session.variation import as_options, key_of

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from algorithms.machine import counted
 from algorithms.zoning import Zoning, zone_in
 from nodes.node import KILLED, SHUT_DOWN
-from playground.runs.topology import Cut, Side, SideLabel, side_label, voting
+from playground.runs.commands.topology import Cut, Side, SideLabel, side_label, voting
 from playground.session.load import load_of
 from playground.session.zones import zoning_of
 from playground.status.servers import hindrance

@@ -9,7 +9,7 @@ from heapq import merge
 from itertools import groupby, islice
 from operator import attrgetter
 
-from playground.runs.story.actions import action_lines
+from playground.runs.narration.story.actions import action_lines
 from playground.session.language import Ask, parse
 from playground.session.language.faults import faults_of
 from playground.session.language.sockets import is_socket_line

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from algorithms.machine import Record, counted
 from playground.debug.travel.keyframes import progress_of
-from playground.runs.topology import Topology, topology_of
+from playground.runs.commands.topology import Topology, topology_of
 from playground.session.plugin.adapter import WithClients
 from playground.session.plugin.followed import Followed, Tone
 from playground.session.session import Session
@@ -28,7 +28,7 @@ from tui.input.actions import idle_clients
 
 if TYPE_CHECKING:
     from playground.debug.causes.diagram import Diagram
-    from playground.runs.results.screen_conclusion import Conclusion
+    from playground.runs.reports.on_screen.conclusion import Conclusion
     from tui.live.live import LiveRun
 
 

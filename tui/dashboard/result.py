@@ -12,8 +12,8 @@ from tui.drawing.wrapping import wrap
 from tui.live.finale import Finale
 
 if TYPE_CHECKING:
-    from playground.runs.results.screen_conclusion import Conclusion
-    from playground.runs.results.screen_ending import Cell
+    from playground.runs.reports.on_screen.conclusion import Conclusion
+    from playground.runs.reports.on_screen.ending import Cell
 
 NARROWEST = 7
 """Columns for the figures of one service."""

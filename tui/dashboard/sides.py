@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass, field
 from itertools import accumulate, combinations, product
 
-from playground.runs.topology import Side, Topology, voting
+from playground.runs.commands.topology import Side, Topology, voting
 from playground.session.session import Session
 from playground.status.state import ServiceState
 from playground.status.words import listed

@@ -11,7 +11,7 @@ from enum import Enum
 from itertools import takewhile
 from typing import NamedTuple
 
-from playground.runs.topology import topology_of
+from playground.runs.commands.topology import topology_of
 from tui.dashboard.picture import Spotlight
 from tui.input.actions import consumers
 from tui.live.live import LiveRun

@@ -14,7 +14,7 @@ from rich.color import Color
 from textual.geometry import Size
 
 from playground.io.svg import Svg, element, picture
-from playground.runs.following.follower import sample
+from playground.runs.narration.following.follower import sample
 from playground.session.default_cluster import showcase
 from tui.dashboard.board import Board
 from tui.dashboard.layout import TILE

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple, TypeVar
 
 from algorithms.machine import Record
 from nodes.world import World
-from playground.runs.topology import Topology
+from playground.runs.commands.topology import Topology
 from playground.session.events.happening import Happening
 from playground.session.events.service_log import ServiceNotes
 from playground.session.plugin.followed import Followed

@@ -10,7 +10,7 @@ from msgspec import Struct
 
 from nodes.random_streams import RandomStream
 from playground.io.errors import BadInput
-from playground.runs.growth import free_name, welcomes
+from playground.runs.commands.add_and_remove_nodes import free_name, welcomes
 from playground.session.language import parse, resolve, write
 from playground.session.language.values import SetLoad
 from playground.session.load import busy_clients, load_of

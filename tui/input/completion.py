@@ -7,7 +7,7 @@ from collections.abc import Callable
 from nodes.world import World
 from playground.debug.travel.branches import Branches
 from playground.debug.travel.landmarks import UNITS
-from playground.runs.titles import built_in
+from playground.runs.scenarios.built_in import built_in
 from playground.session.language import COMMANDS, Form, complete
 from playground.session.language.table import language
 from playground.session.plugin.registry import system_of

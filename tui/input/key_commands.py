@@ -12,7 +12,7 @@ from msgspec import Struct
 
 from nodes.world import World
 from playground.io.browser import hint
-from playground.runs.shortfalls import trouble_of
+from playground.runs.commands.shortfalls import trouble_of
 
 
 class CannotNow(Exception):

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from nodes.world import World
-from playground.runs.shortfalls import trouble_of
+from playground.runs.commands.shortfalls import trouble_of
 from playground.status.words import listed
 
 

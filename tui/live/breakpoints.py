@@ -10,7 +10,7 @@ from contextlib import suppress
 from msgspec import Struct
 
 from playground.io.errors import BadInput
-from playground.runs.predicates import Nodes, evaluate, explain, look_up, tell
+from playground.runs.conditions.evaluation import Nodes, evaluate, explain, look_up, tell
 from playground.session.language import Condition, names_of, parse_condition, write_condition
 from playground.session.language.conditions import Call
 from playground.session.session import Session

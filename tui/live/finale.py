@@ -8,14 +8,14 @@ from typing import TYPE_CHECKING
 from msgspec import Struct, field
 
 from playground.debug.travel.branches import Branch, Branches
-from playground.runs.opening import Opening
-from playground.runs.scenario import Scenario
-from playground.runs.story.monitor import Monitor
+from playground.runs.narration.opening import Opening
+from playground.runs.narration.story.monitor import Monitor
+from playground.runs.scenarios.scenario import Scenario
 from playground.session.recording import Recording
 
 if TYPE_CHECKING:
-    from playground.runs.results.screen_conclusion import Conclusion
-    from playground.runs.results.screen_ending import Ending
+    from playground.runs.reports.on_screen.conclusion import Conclusion
+    from playground.runs.reports.on_screen.ending import Ending
 
 
 class Finale(Struct):
@@ -36,7 +36,7 @@ class Finale(Struct):
         script, scenario = branches.current.script, branches.scenario
         if self.branch is not None or script is None or scenario is None or script.next_at() is not None or not now:
             return False
-        from playground.runs.results.screen_ending import Ending  # The checkers are slow to import.
+        from playground.runs.reports.on_screen.ending import Ending  # The checkers are slow to import.
 
         seen = {name: copy(each.harm) for name, each in monitor.services.items()}
         self.at, self.branch, self.ending = now, branches.current, Ending.of(scenario, script, seen)
@@ -47,7 +47,7 @@ class Finale(Struct):
     @classmethod
     def of_recording(cls, recording: Recording, branch: Branch, monitor: Monitor) -> Finale:
         """The end of a saved run, which the `monitor` has just watched."""
-        from playground.runs.results.screen_ending import Ending
+        from playground.runs.reports.on_screen.ending import Ending
 
         seen = {name: copy(each.harm) for name, each in monitor.services.items()}
         return cls(

@@ -11,7 +11,7 @@ from playground.session.session import Session
 
 if TYPE_CHECKING:
     from playground.debug.travel.branches import Branch
-    from playground.runs.following.base import BaseFollower
+    from playground.runs.narration.following.base import BaseFollower
 
 FIRST_VALUE = 5
 """The value of the first write. A smaller one would be taken for a term or an index."""
@@ -79,8 +79,8 @@ class Following:
         return has_command and session.world.now >= (self._since or 0)
 
     def _new_follower(self) -> BaseFollower:
-        from playground.runs.following.action import ActionFollower  # Most runs follow nothing.
-        from playground.runs.following.follower import Follower
+        from playground.runs.narration.following.action import ActionFollower  # Most runs follow nothing.
+        from playground.runs.narration.following.follower import Follower
 
         session = self._session
         if self.service:

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import NamedTuple
 
-from playground.runs.story.monitor import Monitor
+from playground.runs.narration.story.monitor import Monitor
 from playground.session.language import Command, write
 from playground.session.plugin.followed import Followed
 from playground.session.plugin.running import Done

@@ -19,8 +19,8 @@ from nodes.observation import Lost, Observation, Turn
 from playground.debug.travel.branches import Branches
 from playground.debug.travel.chronicle import Chronicle
 from playground.debug.travel.keyframes import Contents, Draft, Keyframe, parts_of, progress_of
-from playground.runs.story.monitor import Monitor
-from playground.runs.story.steps import NextStep
+from playground.runs.narration.story.monitor import Monitor
+from playground.runs.narration.story.steps import NextStep
 from playground.session.events.happening import Happening
 from playground.session.language import Command, write
 from playground.session.plugin.running import Done

@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from nodes.draws import typical
 from nodes.world import World
-from playground.runs.story.monitor import Monitor
+from playground.runs.narration.story.monitor import Monitor
 from playground.status.values import Line, Status
 from tui.live.pace import CALM, speed_words
 

@@ -14,9 +14,9 @@ from nodes.observation import Watch
 from playground.debug.travel.branches import Branch
 from playground.debug.travel.keyframes import Keyframe
 from playground.io.job import checkpoint
-from playground.runs.opening import Opening, opening_of
-from playground.runs.scenario import Scenario
-from playground.runs.script import Script
+from playground.runs.narration.opening import Opening, opening_of
+from playground.runs.scenarios.scenario import Scenario
+from playground.runs.steps.script import Script
 from playground.session.language.steps import At, Wait
 from playground.session.recording import Recording
 from playground.session.saved_files import keep_recording

@@ -10,8 +10,8 @@ from math import inf
 from time import perf_counter
 
 from nodes.host import SteppingClock
-from playground.runs.run import Run
-from playground.runs.scenario import Scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import Scenario
 from playground.serving.ports import Binding, Limits, Ports
 from playground.serving.server import Server, warm_up
 from playground.session.events.happening import Sort

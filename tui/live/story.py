@@ -9,8 +9,8 @@ from collections import deque
 from typing import Protocol
 
 from playground.debug.travel.branches import Branch
-from playground.runs.script import Script
-from playground.runs.story.steps import NextStep, coming_step, command_words
+from playground.runs.narration.story.steps import NextStep, coming_step, command_words
+from playground.runs.steps.script import Script
 from playground.session.language import parse
 from playground.session.language.sockets import is_socket_line
 from playground.session.recording import Intervention

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from playground.runs.scenario import Scenario
-from playground.runs.what_if import edited
+from playground.runs.scenarios.scenario import Scenario
+from playground.runs.scenarios.what_if import edited
 from playground.session.spec import Spec
 from playground.session.variation import in_words, varied
 

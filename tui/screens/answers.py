@@ -16,7 +16,7 @@ from playground.debug.travel.keyframes import Keyframes
 from playground.debug.travel.sharing import recorded
 from playground.debug.violations import VIOLATION, checked, violation
 from playground.io.escaping import brief
-from playground.runs.run import check_names
+from playground.runs.playing.run import check_names
 from playground.session.events.happening import Happening
 from playground.session.recording import Recording
 from tui.control.controls import Controls

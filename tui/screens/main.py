@@ -18,7 +18,7 @@ from textual.keys import _character_to_key
 from textual.message import Message
 from textual.widget import Widget
 
-from playground.runs.shortfalls import trouble_of
+from playground.runs.commands.shortfalls import trouble_of
 from tui.config import Config
 from tui.control.controls import Controls, deliver
 from tui.control.touring import is_newcomer

@@ -12,7 +12,7 @@ from textual.message import Message
 
 from playground.io.browser import IN_BROWSER
 from playground.io.errors import BadInput
-from playground.runs.scenario import Scenario
+from playground.runs.scenarios.scenario import Scenario
 from playground.session.default_cluster import showcase
 from playground.session.own_code import is_hosted, programs_of
 from tui.control.controls import Controls

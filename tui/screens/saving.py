@@ -14,7 +14,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
 from playground.io.job import Job
 from playground.io.output_file import Output
-from playground.runs.script_file import SCRIPT_SUFFIX
+from playground.runs.scenarios.chaos_script import SCRIPT_SUFFIX
 from playground.session.own_code import is_hosted, programs_of
 from playground.session.recording import Recording
 from playground.session.saved_files import keep_new, keep_recording

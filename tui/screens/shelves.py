@@ -10,8 +10,8 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from playground.io.browser import IN_BROWSER
-from playground.runs.scenario import load
-from playground.runs.titles import SUFFIX, built_in, source_of
+from playground.runs.scenarios.built_in import SUFFIX, built_in, source_of
+from playground.runs.scenarios.scenario import load
 from playground.session.plugin.catalogue import BUILT_IN
 from playground.teaching.first_steps import FIRST_STEPS
 from playground.teaching.lessons.blocks import front_matter

@@ -19,7 +19,7 @@ from playground.io.browser import IN_BROWSER, hint, tell_page
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
 from playground.io.output_file import Output
-from playground.runs.scenario import Scenario, load
+from playground.runs.scenarios.scenario import Scenario, load
 from playground.session.origin import Origin
 from playground.session.recording import Recording
 from playground.session.saved_files import keep_picture

@@ -15,7 +15,7 @@ from typing import NamedTuple
 from rich.cells import cell_len
 
 from algorithms.machine import Record, counted
-from playground.runs.topology import Side, Topology
+from playground.runs.commands.topology import Side, Topology
 from playground.session.spec import ServiceSpec
 from tui.drawing.canvas import Canvas, Machine
 from tui.drawing.dots import Dots, Point, between, dotted

@@ -13,7 +13,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
 from playground.io.output_file import Output
 from playground.io.terminal import say
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 from playground.search.stored_story import story_of
 
 

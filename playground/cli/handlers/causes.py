@@ -17,8 +17,8 @@ from playground.debug.travel.sharing import moment_of
 from playground.debug.violations import VIOLATION, checked, expectations_of, violation
 from playground.io.errors import BadInput
 from playground.io.processes import spread
-from playground.runs.run import check_names
-from playground.runs.scenario import Expectations, Scenario
+from playground.runs.playing.run import check_names
+from playground.runs.scenarios.scenario import Expectations, Scenario
 from playground.session.language import read_duration, write_duration
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.recording import Recording

@@ -18,11 +18,11 @@ from playground.io.errors import BUG, BadInput
 from playground.io.output_file import Output
 from playground.io.ranges import COMPARED_SEEDS
 from playground.io.terminal import say, say_json, tell
-from playground.runs.designs import Design, heading_of
-from playground.runs.results.report_terminal import MARKS, width_of_tables
-from playground.runs.run import refuse_unknown_checks
-from playground.runs.scenario import Scenario
-from playground.runs.what_if import edited, refuse_too_few_nodes
+from playground.runs.playing.run import refuse_unknown_checks
+from playground.runs.reports.terminal import MARKS, width_of_tables
+from playground.runs.scenarios.compared_designs import Design, heading_of
+from playground.runs.scenarios.scenario import Scenario
+from playground.runs.scenarios.what_if import edited, refuse_too_few_nodes
 from playground.search.sweeps.batch import SeedResult
 from playground.search.sweeps.progress import SweepProgress
 from playground.search.sweeps.sweep import Sweep

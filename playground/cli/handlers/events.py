@@ -12,7 +12,7 @@ from playground.cli.event_options import EventOptions
 from playground.debug.event_report import first_violation
 from playground.io.output_file import Output
 from playground.io.terminal import say, tell
-from playground.runs.traffic import Traffic
+from playground.runs.checking.traffic import Traffic
 from playground.session.events.catalogue import INTRODUCTION, common_lines, system_lines
 from playground.session.events.happening import Happening
 from playground.session.events.lines import json_lines, text_lines

@@ -12,7 +12,7 @@ from playground.io.output_file import outputs
 from playground.io.processes import spread
 from playground.io.ranges import WHOLE
 from playground.io.terminal import say, say_json
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 from playground.search.coverage import Coverage, guided, reached
 from playground.search.hunt import HuntResult, Method, ablated, hunt_all, refuse_bad
 from playground.search.kill_matrix import heat_lines, heat_map, row, summary

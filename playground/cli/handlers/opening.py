@@ -17,9 +17,9 @@ from playground.debug.violations import expectations_of
 from playground.io.errors import ANOTHER_RUN, BadInput, NothingFails
 from playground.io.escaping import brief
 from playground.io.terminal import confirm, tell
-from playground.runs.run import Run
-from playground.runs.scenario import Expectations, Scenario
-from playground.runs.what_if import edited
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import Expectations, Scenario
+from playground.runs.scenarios.what_if import edited
 from playground.session.language import read_duration
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.planted_bugs.mutation import planted_now

@@ -21,8 +21,8 @@ from playground.io.escaping import visible
 from playground.io.output_file import Output, outputs
 from playground.io.release import this_release
 from playground.io.terminal import confirm, tell
-from playground.runs.results.run_result import LIVENESS, STEPS
-from playground.runs.run import Run
+from playground.runs.playing.result import LIVENESS, STEPS
+from playground.runs.playing.run import Run
 from playground.session.failure import crash_handler
 from playground.session.language import read_duration
 from playground.session.plugin.registry import system_of

@@ -25,14 +25,14 @@ from playground.io.garbage import freeze_loaded_code, with_lazy_collector
 from playground.io.output_file import Output, outputs
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import say, say_json, tell
-from playground.runs.designs import designs_of, first_design, read_alternatives, undecided
-from playground.runs.measuring import ProgramWatcher, decided, evidence_of, must_show_work, refuse_gap
-from playground.runs.results.report_json import as_json
-from playground.runs.results.report_terminal import print_report
-from playground.runs.results.run_result import RunResult
-from playground.runs.run import Run
-from playground.runs.scenario import Scenario, load
-from playground.runs.what_if import edited
+from playground.runs.playing.evidence import ProgramWatcher, decided, evidence_of, must_show_work, refuse_gap
+from playground.runs.playing.result import RunResult
+from playground.runs.playing.run import Run
+from playground.runs.reports.json_report import as_json
+from playground.runs.reports.terminal import print_report
+from playground.runs.scenarios.compared_designs import designs_of, first_design, read_alternatives, undecided
+from playground.runs.scenarios.scenario import Scenario, load
+from playground.runs.scenarios.what_if import edited
 from playground.session.debugging import before_each_stop, debugging_on_a_terminal
 from playground.session.own_code import OPTIONS, node_of
 from playground.session.recording import save

@@ -11,8 +11,8 @@ from playground.checks.histories.lines import write_histories
 from playground.io.errors import BadInput
 from playground.io.output_file import Output
 from playground.io.terminal import tell
-from playground.runs.results.report_lines import seconds
-from playground.runs.run import Run
+from playground.runs.playing.run import Run
+from playground.runs.reports.sentences import seconds
 from playground.session.recording import save
 
 

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.terminal import is_served, tell
-from playground.runs.scenario import Scenario, built_in, load
+from playground.runs.scenarios.scenario import Scenario, built_in, load
 from playground.session.own_code import OPTIONS, is_hosted
 from playground.session.plugin.catalogue import OWN_CODE
 from playground.session.recording import changed
@@ -97,7 +97,7 @@ def _cluster_to_watch(name: str, scenario: Scenario) -> Spec | None:
 
 def _try(scenario: Scenario | None, settings: Sequence[str]) -> None:
     """Raise BadInput if the scenario, or else the default cluster, cannot have these settings."""
-    from playground.runs.what_if import edited
+    from playground.runs.scenarios.what_if import edited
     from playground.session.default_cluster import showcase
 
     edited(scenario or Scenario.of_spec(showcase()), settings)

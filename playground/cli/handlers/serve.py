@@ -29,11 +29,11 @@ from playground.io.signals import handled, interrupts_noted
 from playground.io.terminal import say, say_json, tell
 from playground.io.wording import value_words
 from playground.runs.chaos.schedule import Chaos
-from playground.runs.measuring import refuse_gaps
-from playground.runs.results.report_json import as_json
-from playground.runs.results.report_terminal import print_report
-from playground.runs.run import Run
-from playground.runs.scenario import Scenario
+from playground.runs.playing.evidence import refuse_gaps
+from playground.runs.playing.run import Run
+from playground.runs.reports.json_report import as_json
+from playground.runs.reports.terminal import print_report
+from playground.runs.scenarios.scenario import Scenario
 from playground.serving.chaos import chaos_for
 from playground.serving.cluster import allowing, names_a_cluster, served_scenario
 from playground.serving.control_port import ControlPort

@@ -27,8 +27,8 @@ from playground.own_code.preparation import prepare_scenario
 from playground.own_code.report import search_text
 from playground.own_code.saving import how_to_look
 from playground.own_code.search import Examination
-from playground.runs.results.run_result import STEPS
-from playground.runs.scenario import Expectations, Scenario
+from playground.runs.playing.result import STEPS
+from playground.runs.scenarios.scenario import Expectations, Scenario
 from playground.search.own_nodes import can_search
 from playground.search.shrinking import attempt
 from playground.search.shrinking.best import Player

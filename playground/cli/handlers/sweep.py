@@ -29,10 +29,10 @@ from playground.own_code.preparation import Experiment, prepare_scenario
 from playground.own_code.report import search_text
 from playground.own_code.saving import how_to_look, saved
 from playground.own_code.search import Examination
-from playground.runs.designs import first_design
-from playground.runs.run import refuse_unknown_checks
-from playground.runs.scenario import Scenario, load
-from playground.runs.what_if import edited
+from playground.runs.playing.run import refuse_unknown_checks
+from playground.runs.scenarios.compared_designs import first_design
+from playground.runs.scenarios.scenario import Scenario, load
+from playground.runs.scenarios.what_if import edited
 from playground.search.causes import refuse_empty
 from playground.search.own_nodes import can_search
 from playground.search.sweeps.batch import SeedResult

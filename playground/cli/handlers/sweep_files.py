@@ -18,8 +18,8 @@ from playground.debug.reports.cases import Case, Suite, annotate, junit
 from playground.io.errors import BadInput
 from playground.io.output_file import Output, outputs
 from playground.io.terminal import say, tell
-from playground.runs.results.run_result import EXERCISED
-from playground.runs.scenario import Scenario
+from playground.runs.playing.result import EXERCISED
+from playground.runs.scenarios.scenario import Scenario
 from playground.search.sweeps.batch import SeedResult
 from playground.search.sweeps.history import facts
 from playground.search.sweeps.store import Store, Summary, Total

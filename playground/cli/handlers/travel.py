@@ -21,10 +21,10 @@ from playground.debug.travel.sharing import as_line, moment_of
 from playground.io.errors import ANOTHER_RUN, BadInput
 from playground.io.processes import spread
 from playground.io.terminal import say, tell
-from playground.runs.designs import heading_of
-from playground.runs.results.report_terminal import width_of_tables
-from playground.runs.run import played
-from playground.runs.scenario import Scenario
+from playground.runs.playing.run import played
+from playground.runs.reports.terminal import width_of_tables
+from playground.runs.scenarios.compared_designs import heading_of
+from playground.runs.scenarios.scenario import Scenario
 from playground.session.recording import Recording
 
 

@@ -10,8 +10,8 @@ from algorithms.machine import Answer, Asked, Received, TimerFired
 from playground.debug.causes.graph import Flight, Point
 from playground.debug.causes.sentences import outcome_words
 from playground.io.wording import listed
-from playground.runs.captions.commands import caption
-from playground.runs.story.actions import action_lines
+from playground.runs.narration.captions.commands import caption
+from playground.runs.narration.story.actions import action_lines
 from playground.session.events.happening import Sort
 from playground.session.events.sentences import log_of, note_clause
 from playground.session.language import parse

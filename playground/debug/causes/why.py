@@ -41,9 +41,9 @@ from playground.io.amounts import duration
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.wording import difference, listed, value_words
-from playground.runs.captions.commands import sentence
-from playground.runs.impossible import impossible
-from playground.runs.predicates import calls_in, evaluate, look_up, tell
+from playground.runs.conditions.evaluation import calls_in, evaluate, look_up, tell
+from playground.runs.conditions.impossible import impossible
+from playground.runs.narration.captions.commands import sentence
 from playground.session.events.faults import fault_line
 from playground.session.events.happening import Happening, Sort
 from playground.session.language import parse_condition

@@ -18,9 +18,9 @@ from playground.debug.travel.sharing import as_line
 from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible, visible_json, visible_lines
 from playground.io.pages import render, source
-from playground.runs.measuring import earned
-from playground.runs.run import Run
-from playground.runs.scenario import Scenario
+from playground.runs.playing.evidence import earned
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import Scenario
 from playground.session.origin import Origin
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.recording import Recording, StoredRun

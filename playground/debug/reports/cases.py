@@ -14,9 +14,9 @@ from playground.figures.record import ServiceFigures
 from playground.figures.wording import MEASURES, extent_of, numbers_of
 from playground.io.escaping import visible_lines
 from playground.io.terminal import WorkflowCommand
-from playground.runs.results.report_lines import check_lines
-from playground.runs.results.run_result import RunResult
-from playground.runs.scenario import Scenario
+from playground.runs.playing.result import RunResult
+from playground.runs.reports.sentences import check_lines
+from playground.runs.scenarios.scenario import Scenario
 
 
 class Case(NamedTuple):

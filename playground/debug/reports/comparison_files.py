@@ -9,8 +9,8 @@ import msgspec
 
 from playground.debug.reports.comparison_table import ComparisonTable
 from playground.debug.travel.differences import CHECK, Cell, Column, Row
-from playground.runs.designs import Design
-from playground.runs.results.report_terminal import MARKS
+from playground.runs.reports.terminal import MARKS
+from playground.runs.scenarios.compared_designs import Design
 
 
 def as_json(table: ComparisonTable, scenario: str, verdict: str, designs: Sequence[Design]) -> bytes:

@@ -21,8 +21,8 @@ from playground.debug.travel.differences import (
 from playground.figures.wording import MEASURES, sentences_of
 from playground.io.escaping import visible
 from playground.io.wording import listed
-from playground.runs.results.figure_table import table_lines
-from playground.runs.results.report_terminal import MARKS
+from playground.runs.reports.figure_table import table_lines
+from playground.runs.reports.terminal import MARKS
 
 CHANCE = "~"
 SHARED = ("availability", OUTAGE, *HARM)

@@ -9,8 +9,8 @@ from algorithms.units import MS, SECOND
 from playground.figures.experience import Experience
 from playground.io.amounts import time_ticks
 from playground.io.svg import Svg, element, picture
-from playground.runs.results.fault_spans import FaultSpan
-from playground.runs.results.overview import Overview
+from playground.runs.commands.fault_spans import FaultSpan
+from playground.runs.playing.overview import Overview
 from playground.status.words import fitted, lasting
 
 LEFT, WIDTH, RIGHT = 60, 1_060, 30

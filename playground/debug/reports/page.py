@@ -22,8 +22,10 @@ from playground.debug.reports.latency_plot import LatencyPlot, fault_lanes
 from playground.debug.stored.saving import origin_of
 from playground.debug.travel.sharing import as_line, settings_tables
 from playground.io.pages import render
-from playground.runs.results.figure_table import run_rows, sweep_rows
-from playground.runs.results.report_lines import (
+from playground.runs.playing.result import RunResult
+from playground.runs.playing.run import Run, played
+from playground.runs.reports.figure_table import run_rows, sweep_rows
+from playground.runs.reports.sentences import (
     caveat,
     check_lines,
     guarantee_words,
@@ -32,10 +34,8 @@ from playground.runs.results.report_lines import (
     summary_lines,
     why_lines,
 )
-from playground.runs.results.report_terminal import MARKS
-from playground.runs.results.run_result import RunResult
-from playground.runs.run import Run, played
-from playground.runs.scenario import Scenario
+from playground.runs.reports.terminal import MARKS
+from playground.runs.scenarios.scenario import Scenario
 from playground.session.events.explanation import explanation
 from playground.session.events.run_log import RunLog
 from playground.session.events.sentences import sentence

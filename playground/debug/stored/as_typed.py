@@ -11,7 +11,7 @@ from typing import TypeVar
 from playground.debug.stored.consent import reads_a_file
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
-from playground.runs.run import Run
+from playground.runs.playing.run import Run
 from playground.session.language import parse
 from playground.session.language.values import Group, Named, OnNodes
 from playground.session.recording import Intervention, Name, Recording

@@ -10,7 +10,7 @@ from playground.debug.travel.sharing import stored_or_scenario
 from playground.io.browser import hint
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
-from playground.runs.scenario import Scenario
+from playground.runs.scenarios.scenario import Scenario
 from playground.session.planted_bugs.mutation import planted_now
 from playground.session.recording import Recording
 

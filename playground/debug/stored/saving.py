@@ -12,8 +12,8 @@ from playground.debug.reports.cases import complaint_of
 from playground.io.errors import BadInput, RunFailed
 from playground.io.escaping import brief
 from playground.io.release import this_release
-from playground.runs.results.run_result import LIVENESS, STEPS, RunResult, outcome_of
-from playground.runs.run import Run
+from playground.runs.playing.result import LIVENESS, STEPS, RunResult, outcome_of
+from playground.runs.playing.run import Run
 from playground.session.digest import Digest
 from playground.session.events.lines import json_lines
 from playground.session.events.run_log import RunLog, together, violations

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from playground.debug.travel.sharing import as_scenario, timed_steps
 from playground.io.errors import BadInput
-from playground.runs.growth import adds_node, carry_out
+from playground.runs.commands.add_and_remove_nodes import adds_node, carry_out
 from playground.session.default_cluster import CLUSTERS, named_cluster
 from playground.session.language import Ask, parse, write
 from playground.session.language.requests import nodes_of, request_of

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from msgspec import Struct, field
 
 if TYPE_CHECKING:
-    from playground.runs.story.monitor import Monitor
+    from playground.runs.narration.story.monitor import Monitor
     from playground.session.events.happening import Sort
     from playground.status.values import Health, Line
 

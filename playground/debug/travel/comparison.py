@@ -19,9 +19,9 @@ from playground.debug.causes.sentences import outcome_words, request_words
 from playground.io.amounts import duration
 from playground.io.escaping import brief
 from playground.io.wording import difference, field_words, spaced
-from playground.runs.run import Run
-from playground.runs.scenario import Scenario
-from playground.runs.what_if import edited
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import Scenario
+from playground.runs.scenarios.what_if import edited
 from playground.session.digest import without_notes
 from playground.session.events.sentences import fault_sentence, note_clause
 from playground.session.planted_bugs.catalogue import with_bug

@@ -16,11 +16,11 @@ from playground.debug.reports.cases import complaint_of
 from playground.debug.travel.comparison import median_interval
 from playground.figures.record import ServiceFigures
 from playground.figures.wording import MEASURES, measure_of, numbers_of, written
-from playground.runs.results.run_result import STEPS, RunResult
-from playground.runs.results.weaknesses import DesignFinding
-from playground.runs.run import Run
-from playground.runs.scenario import Expectations, Scenario
-from playground.runs.shortfalls import Shortfall
+from playground.runs.commands.shortfalls import Shortfall
+from playground.runs.playing.result import STEPS, RunResult
+from playground.runs.playing.run import Run
+from playground.runs.playing.weaknesses import DesignFinding
+from playground.runs.scenarios.scenario import Expectations, Scenario
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.recording import Recording
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from playground.io.errors import BadInput
-from playground.runs.growth import add_everywhere, adds_node, free_name
+from playground.runs.commands.add_and_remove_nodes import add_everywhere, adds_node, free_name
 from playground.session.language import Ask, Command, parse, write
 from playground.session.language.requests import nodes_of
 from playground.session.language.resolve import bind, concerned

@@ -19,8 +19,8 @@ from playground.io.escaping import brief, visible
 from playground.io.input_file import RECORDING, encoding_of, read_bytes
 from playground.io.release import SIGNATURE, this_release
 from playground.io.unpacking import Damaged, room_for, unpack
-from playground.runs.run import played
-from playground.runs.scenario import Expectations, Scenario, built_in, load
+from playground.runs.playing.run import played
+from playground.runs.scenarios.scenario import Expectations, Scenario, built_in, load
 from playground.session import recording
 from playground.session.language import read_duration, write_duration
 from playground.session.origin import Origin

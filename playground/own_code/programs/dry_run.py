@@ -17,8 +17,8 @@ from playground.own_code.programs.setup import CLIENTS, Setup, scenario_of
 from playground.own_code.programs.transcript import Printed, Transcript
 from playground.own_code.slowness import SlowDryRun
 from playground.own_code.sources import has_elections
-from playground.runs.lives import Life, Lives
-from playground.runs.run import LOOK, Run
+from playground.runs.chaos.program_lives import Life, Lives
+from playground.runs.playing.run import LOOK, Run
 from playground.serving.gateway import Gateway
 from playground.session.language import read_duration
 from playground.session.plugin.catalogue import PROGRAM

@@ -9,7 +9,7 @@ from playground.checks.histories.history import Operation
 from playground.own_code.programs.elections import Proposal
 from playground.own_code.programs.setup import CLIENTS, Setup
 from playground.own_code.programs.transcript import Printed
-from playground.runs.lives import Life
+from playground.runs.chaos.program_lives import Life
 from playground.systems.variables.safety import Step
 
 STEADY = 4

@@ -23,7 +23,7 @@ from playground.own_code.programs.peers import more_to_check, with_lasting_progr
 from playground.own_code.programs.setup import RECORDS, Setup
 from playground.own_code.programs.variables import with_variables
 from playground.own_code.programs.writes import doubting_idleness, without_writes
-from playground.runs.run import LOOK
+from playground.runs.playing.run import LOOK
 from playground.session.language import write_duration
 from playground.session.plugin.registry import system_of
 from playground.systems.program import pitfalls

@@ -24,8 +24,8 @@ from playground.io.python_sources import own_sources
 from playground.io.tables import read_toml
 from playground.own_code.options import Options
 from playground.runs.chaos.profiles import DEPLOYMENTS, PEERS, PROFILES, PROGRAMS
-from playground.runs.scenario import Scenario, built_in, load, read_scenario
-from playground.runs.titles import source_of
+from playground.runs.scenarios.built_in import source_of
+from playground.runs.scenarios.scenario import Scenario, built_in, load, read_scenario
 from playground.serving.cluster import NODES, SETTLE, for_real_clients, served_scenario
 from playground.session.language import read_duration, write_duration
 from playground.session.language.grammar import is_bare

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 from algorithms.machine import Received, Send
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.runs.lives import machine_on
+from playground.runs.chaos.program_lives import machine_on
 from playground.systems.maelstrom.search.values import Writer, changes
 from playground.systems.program.checks.variables import Steps
 from playground.systems.program.machine import ProgramMachine

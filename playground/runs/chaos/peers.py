@@ -24,10 +24,10 @@ from playground.runs.chaos.fault_kinds import KINDS, named
 from playground.runs.chaos.injector import NETWORK, Injector, Lines
 from playground.runs.chaos.picker import Names, minority_of
 from playground.runs.chaos.profiles import Aim
+from playground.runs.chaos.program_lives import Life, Lives
 from playground.runs.chaos.programs import shut_down
 from playground.runs.chaos.subject import program_services
 from playground.runs.chaos.timeouts import LONGEST, ClientTimeouts
-from playground.runs.lives import Life, Lives
 from playground.session.language.values import OnLinks
 
 CHEAP = 3_000

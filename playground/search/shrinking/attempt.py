@@ -15,8 +15,8 @@ from nodes.draws import Draw
 from nodes.observation import Observation, Turn, Watch
 from nodes.world import MachineFailed
 from playground.io.errors import BadInput
-from playground.runs.results.run_result import STEPS
-from playground.runs.run import Run
+from playground.runs.playing.result import STEPS
+from playground.runs.playing.run import Run
 from playground.search.shrinking.edits import command_of, is_request, renamed, with_only, workloads
 from playground.session.failure import Crash
 from playground.session.language import write

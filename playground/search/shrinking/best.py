@@ -17,8 +17,8 @@ from nodes.world import MachineFailed
 from playground.checks.verdict import CheckResult
 from playground.debug.violations import choose
 from playground.io.errors import BadInput, NothingFails
-from playground.runs.run import check_names
-from playground.runs.scenario import Expectations
+from playground.runs.playing.run import check_names
+from playground.runs.scenarios.scenario import Expectations
 from playground.search.causes import particulars
 from playground.search.shrinking.attempt import Attempt, Trial
 from playground.session.plugin.catalogue import PROGRAM

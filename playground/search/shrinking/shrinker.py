@@ -33,7 +33,7 @@ from nodes.draws import Draw
 from nodes.random_streams import RandomStream
 from playground.checks.verdict import CheckResult
 from playground.debug.travel.sharing import settings_tables
-from playground.runs.scenario import Expectations
+from playground.runs.scenarios.scenario import Expectations
 from playground.search.shrinking import attempt, edits
 from playground.search.shrinking.attempt import Attempt
 from playground.search.shrinking.best import Best, Player

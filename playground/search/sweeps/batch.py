@@ -22,10 +22,10 @@ from playground.io.errors import BadInput, RunFailed
 from playground.io.escaping import visible_lines
 from playground.io.garbage import with_lazy_collector
 from playground.io.release import hash_of_files, this_release
-from playground.runs.measuring import ProgramWatcher, evidence_of
-from playground.runs.results.weaknesses import DesignFinding
-from playground.runs.run import Run
-from playground.runs.scenario import Scenario
+from playground.runs.playing.evidence import ProgramWatcher, evidence_of
+from playground.runs.playing.run import Run
+from playground.runs.playing.weaknesses import DesignFinding
+from playground.runs.scenarios.scenario import Scenario
 from playground.search.causes import cause_of, failed_checks
 from playground.search.sweeps.behaviour import Behaviours, Reach
 from playground.session.failure import EXCEPTION, Crash

@@ -14,9 +14,9 @@ from playground.checks.decision import Decision, decide
 from playground.checks.evidence import Evidence
 from playground.checks.holds import Verdict
 from playground.io.escaping import visible
-from playground.runs.measuring import refuse_gap
-from playground.runs.results.figure_table import Spread, sweep_rows, table_lines
-from playground.runs.results.weaknesses import DesignFinding
+from playground.runs.playing.evidence import refuse_gap
+from playground.runs.playing.weaknesses import DesignFinding
+from playground.runs.reports.figure_table import Spread, sweep_rows, table_lines
 from playground.search.causes import new_causes
 from playground.search.sweeps.batch import SeedResult
 

@@ -22,7 +22,7 @@ from playground.io.escaping import visible
 from playground.io.folders import state_folder
 from playground.io.notices import warn
 from playground.runs.chaos.drawing import AT_THE_BUDGET
-from playground.runs.scenario import Scenario
+from playground.runs.scenarios.scenario import Scenario
 from playground.search.sweeps.batch import SeedResult, identity, version
 from playground.search.sweeps.mix import profiles_to_mix
 from playground.search.sweeps.outcomes import Outcomes

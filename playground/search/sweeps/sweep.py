@@ -18,7 +18,7 @@ from typing import Any, NamedTuple
 from playground.io.deadline import TimeIsUp, check_time, deadline
 from playground.io.errors import BadInput
 from playground.io.processes import Workers
-from playground.runs.scenario import Scenario
+from playground.runs.scenarios.scenario import Scenario
 from playground.search.sweeps.batch import SeedResult, pack, run_batch, run_mixed, version
 from playground.search.sweeps.behaviour import Reach
 from playground.search.sweeps.mix import Mix, profiles_to_mix

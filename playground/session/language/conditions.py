@@ -1,6 +1,6 @@
 """Conditions as values: what a scenario waits for or expects, and the goals of lessons.
 
-A condition is a question about the world at one instant; `playground.runs.predicates` evaluates it.
+A condition is a question about the world at one instant; `playground.runs.conditions.evaluation` evaluates it.
 """
 
 from __future__ import annotations

@@ -2,7 +2,7 @@
 
 A `Tracer` sees each turn of its service, after the machine has taken it, and writes sentences into a `Trail`. It reads
 what really happened from notes, messages and the machines' state, and changes nothing. Faults, lost packets and the
-end of the wait are told for it (`playground/runs/following`).
+end of the wait are told for it (`playground/runs/narration/following`).
 """
 
 from __future__ import annotations

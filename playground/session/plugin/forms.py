@@ -88,4 +88,4 @@ class Forms(Record, frozen=True):
     for each rule and alias of the grammar. Its table `REQUESTS` has a `language.requests.Request` for each record that
     those methods return."""
     answers: str = ""
-    """The module whose table `ANSWERS` has a function for each question; see `runs.inquiry.Answer`."""
+    """The module whose table `ANSWERS` has a function for each question; see `runs.conditions.inquiry.Answer`."""

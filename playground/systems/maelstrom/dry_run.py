@@ -16,7 +16,7 @@ from algorithms.machine import Send
 from algorithms.maelstrom.protocol import INDEPENDENT, SHARED_SERVICES, WORKLOADS, ErrorCode, Message
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn, Watch
-from playground.runs.run import Run
+from playground.runs.playing.run import Run
 from playground.session.spec import Spec
 from playground.systems.maelstrom.report import lives
 from playground.systems.maelstrom.specs import hosted, settings_of

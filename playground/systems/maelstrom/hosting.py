@@ -19,7 +19,7 @@ from playground.io.escaping import as_argument, visible, written
 from playground.io.input_file import read_text
 from playground.io.python_syntax import bare_code
 from playground.io.unpacking import room_for
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 from playground.session.language.values import PluginRequest
 from playground.session.own_code import OPTIONS, NodeOptions, node_options
 from playground.session.spec import Spec

@@ -18,8 +18,8 @@ from playground.io.ranges import CLIENTS, NODES, TIME, Range
 from playground.runs.chaos.fault_kinds import GROUPS
 from playground.runs.chaos.nemesis import Nemesis
 from playground.runs.chaos.schedule import UNIFORM, Chaos, kinds_for
-from playground.runs.scenario import Scenario
-from playground.runs.script import Line
+from playground.runs.scenarios.scenario import Scenario
+from playground.runs.steps.script import Line
 from playground.session.language import read_duration, write_duration
 from playground.session.language.steps import Now, StepAction, StepActions, Wait
 from playground.session.language.values import Named, OnLinks

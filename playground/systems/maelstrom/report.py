@@ -14,7 +14,7 @@ from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder, Operation
 from playground.figures.latencies import percentile
 from playground.io.escaping import visible
-from playground.runs.statistics import latencies
+from playground.runs.checking.statistics import latencies
 from playground.session.language import write_duration
 from playground.session.plugin.system import Section
 from playground.systems.maelstrom.client import ClientLives, WindDown

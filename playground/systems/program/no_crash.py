@@ -10,7 +10,7 @@ from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
 from playground.checks.verdict import CheckResult
-from playground.runs.lives import machine_on
+from playground.runs.chaos.program_lives import machine_on
 from playground.session.plugin.system import AllUp
 from playground.systems.program.activity import Activity
 from playground.systems.program.failures import exception_of, which_exception

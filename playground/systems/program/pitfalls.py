@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from playground.checks.evidence import Remark
 from playground.io.escaping import brief
 from playground.io.wording import listed
-from playground.runs.lives import Life
+from playground.runs.chaos.program_lives import Life
 from playground.systems.program.activity import Activity
 
 

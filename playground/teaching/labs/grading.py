@@ -22,10 +22,10 @@ from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
 from playground.io.input_file import read_text
 from playground.io.processes import spread
-from playground.runs.measuring import decided, evidence_of
-from playground.runs.results.run_result import LIVENESS
-from playground.runs.run import played
-from playground.runs.scenario import Scenario, load
+from playground.runs.playing.evidence import decided, evidence_of
+from playground.runs.playing.result import LIVENESS
+from playground.runs.playing.run import played
+from playground.runs.scenarios.scenario import Scenario, load
 from playground.search.own_nodes import SIZES, can_search, search_node
 from playground.session.own_code import OPTIONS, SECRET, hosting
 from playground.session.spec import Spec

@@ -17,7 +17,7 @@ from playground.io.input_file import read_text
 from playground.io.output_file import Output
 from playground.io.ranges import Range
 from playground.io.tables import Table, read_toml
-from playground.runs.titles import HANDOUT, LABS, RULES
+from playground.runs.scenarios.built_in import HANDOUT, LABS, RULES
 
 SEARCHES, MARKS = "search.toml", "marks.toml"
 WEIGHTS = Range(1, 10_000)

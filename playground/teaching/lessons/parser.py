@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from playground.io.errors import BadInput
 from playground.io.ranges import WHOLE, Range
 from playground.io.tables import Table, read_toml
-from playground.runs.scenario import read_chaos
+from playground.runs.scenarios.scenario import read_chaos
 from playground.session.language import names_of
 from playground.session.own_code import is_hosted
 from playground.session.planted_bugs.catalogue import planted_bug

@@ -8,7 +8,7 @@ from __future__ import annotations
 from algorithms.machine import Record
 from playground.io.amounts import whole_in
 from playground.io.escaping import brief
-from playground.runs.predicates import Value, tell
+from playground.runs.conditions.evaluation import Value, tell
 from playground.teaching.lessons.lesson import Option, Predict, Quiz
 from playground.teaching.lessons.scene import Scene
 

@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from contextlib import closing
 
 from nodes.observation import Observation
-from playground.runs.following.action import ActionFollower
-from playground.runs.following.base import BaseFollower
-from playground.runs.following.follower import Follower
+from playground.runs.narration.following.action import ActionFollower
+from playground.runs.narration.following.base import BaseFollower
+from playground.runs.narration.following.follower import Follower
 from playground.session.language import Ask
 from playground.session.plugin.followed import Step
 from playground.session.session import Session

@@ -15,8 +15,8 @@ from helpers.screen.patterns import NAME, SOME, names_in, verdicts
 from helpers.screen.step_claims import STEPS, Write
 from nodes.observation import Watch
 from playground.io.errors import BadInput
-from playground.runs.following.follower import Follower
-from playground.runs.story.monitor import Monitor
+from playground.runs.narration.following.follower import Follower
+from playground.runs.narration.story.monitor import Monitor
 from playground.session.default_cluster import showcase, working
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of

@@ -16,8 +16,8 @@ from textual.drivers.headless_driver import HeadlessDriver
 from textual.geometry import Size
 from textual.pilot import Pilot, WaitForScreenTimeout
 
-from playground.runs.scenario import built_in
-from playground.runs.scenario import load as load_scenario
+from playground.runs.scenarios.scenario import built_in
+from playground.runs.scenarios.scenario import load as load_scenario
 from playground.session.default_cluster import showcase
 from playground.session.spec import Spec
 from playground.teaching.lessons import names as lesson_names

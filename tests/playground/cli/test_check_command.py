@@ -14,8 +14,8 @@ import pytest
 from playground.checks.histories.lines import write_histories, write_lines
 from playground.cli.handlers.check import Options, run_check
 from playground.io.errors import BadInput
-from playground.runs.run import Run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import read_scenario
 
 
 def line(process: int, type: str, f: str, value: object, **more: str) -> str:

@@ -14,8 +14,8 @@ from helpers.platforms import needs_unix
 from playground.cli.event_options import EventOptions
 from playground.cli.main import _main
 from playground.io.errors import BUG, DEBUG
-from playground.runs.run import check_names
-from playground.runs.scenario import built_in
+from playground.runs.playing.run import check_names
+from playground.runs.scenarios.scenario import built_in
 from playground.session.spec import Spec
 
 ROOT = Path(__file__).parents[3]

@@ -17,7 +17,7 @@ from playground.cli.main import _main
 from playground.io import processes, terminal
 from playground.io.errors import BadInput
 from playground.io.input_file import opened
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 from playground.search.sweeps.batch import SeedResult, pack
 from playground.search.sweeps.store import open_store, usual_path
 from playground.session.own_code import RUN_PROGRAMS, SECRET, hosting

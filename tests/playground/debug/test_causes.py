@@ -21,7 +21,7 @@ from playground.debug.travel.keyframes import Keyframe
 from playground.debug.travel.sharing import recorded
 from playground.debug.violations import checked, violation
 from playground.io.errors import BadInput
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 from playground.session.recording import Intervention, Recording
 from playground.session.session import Session, replay
 from playground.session.spec import Spec

@@ -13,7 +13,7 @@ from playground.debug.travel.comparison import divergence, figures, median_inter
 from playground.debug.travel.keyframes import VALUE, Draft, Keyframe, Keyframes, parts_of
 from playground.debug.travel.sharing import as_line, as_scenario, from_line, named, played
 from playground.io.errors import BadInput
-from playground.runs.scenario import load, read_scenario
+from playground.runs.scenarios.scenario import load, read_scenario
 from playground.session.recording import Intervention, Recording
 from playground.session.session import Session
 from playground.session.spec import Spec

@@ -5,7 +5,7 @@ import pytest
 from playground.debug.travel.links import Address, read_address
 from playground.debug.travel.sharing import as_line, read_stored, stored_or_scenario
 from playground.io.errors import BadInput
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 from playground.session.recording import Recording
 
 SITE = "https://example.org/course/play/index.html"

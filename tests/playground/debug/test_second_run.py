@@ -6,8 +6,8 @@ from algorithms.kv import Put
 from algorithms.machine import Note, Send, TimerFired
 from nodes.observation import Turn
 from playground.debug.determinism import FirstRun, first_difference
-from playground.runs.run import played
-from playground.runs.scenario import load
+from playground.runs.playing.run import played
+from playground.runs.scenarios.scenario import load
 
 PROGRAM = """
 import trio

@@ -12,8 +12,8 @@ from msgspec.structs import replace
 
 from playground.debug.stopping import Step, stop_in_run, stop_in_story
 from playground.io.errors import BadInput
-from playground.runs.measuring import run_scenario as run
-from playground.runs.run import played
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.playing.run import played
 from playground.session.debugging import debugging
 from playground.session.own_code import hosting
 

@@ -15,7 +15,7 @@ from playground.debug.causes.summary import MOST_LINES
 from playground.debug.causes.why import of_line, why
 from playground.debug.travel.keyframes import Keyframe
 from playground.io.errors import BadInput
-from playground.runs.scenario import load, read_scenario
+from playground.runs.scenarios.scenario import load, read_scenario
 from playground.session.default_cluster import showcase
 from playground.session.events.happening import Happening, Sort
 from playground.session.events.log import EventLog, merged

@@ -22,9 +22,9 @@ from playground.debug.travel.comparison import divergence
 from playground.debug.violations import choose
 from playground.io.errors import BadInput, NothingFails
 from playground.io.wording import difference, value_words
-from playground.runs.measuring import run_scenario as run
-from playground.runs.run import Run, played
-from playground.runs.scenario import Expectations, load, read_scenario
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.playing.run import Run, played
+from playground.runs.scenarios.scenario import Expectations, load, read_scenario
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.recording import Intervention, Recording
 from playground.session.spec import Spec

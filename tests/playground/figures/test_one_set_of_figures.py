@@ -13,14 +13,14 @@ from playground.debug.reports.comparison_table import ComparisonTable
 from playground.debug.reports.page import chapter
 from playground.debug.travel.differences import Column, differences, measured
 from playground.figures.wording import value_of
-from playground.runs.predicates import calls_in
-from playground.runs.results.figure_table import ROWS
-from playground.runs.results.report_json import as_json, plain
-from playground.runs.results.screen_conclusion import conclude
-from playground.runs.results.screen_ending import Ending
-from playground.runs.script import Script
-from playground.runs.shares import Count, Percent
-from playground.runs.story.monitor import Monitor
+from playground.runs.conditions.evaluation import calls_in
+from playground.runs.conditions.shares import Count, Percent
+from playground.runs.narration.story.monitor import Monitor
+from playground.runs.reports.figure_table import ROWS
+from playground.runs.reports.json_report import as_json, plain
+from playground.runs.reports.on_screen.conclusion import conclude
+from playground.runs.reports.on_screen.ending import Ending
+from playground.runs.steps.script import Script
 from playground.session.language.table import FIGURES
 from playground.session.session import Session
 

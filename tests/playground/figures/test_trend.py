@@ -11,8 +11,8 @@ from helpers.screen.boards import Watched
 from algorithms.machine import Failed
 from playground.checks.histories.history import HistoryRecorder
 from playground.figures.trend import MAX_INTERVALS, Trend
-from playground.runs.scenario import read_scenario
-from playground.runs.story.monitor import Monitor
+from playground.runs.narration.story.monitor import Monitor
+from playground.runs.scenarios.scenario import read_scenario
 from playground.session.default_cluster import working
 from playground.session.plugin.registry import system_of
 from playground.session.session import Session

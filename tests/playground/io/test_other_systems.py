@@ -25,8 +25,8 @@ from playground.io import output_file, processes, sandbox
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, as_command, command_words
 from playground.io.terminal import Outlet, say, say_file, say_json
-from playground.runs.measuring import run_scenario as run
-from playground.runs.scenario import load
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.scenarios.scenario import load
 from playground.session.own_code import hosting, with_node
 from playground.systems.maelstrom.guests.guest import Input
 from playground.systems.maelstrom.guests.python_class import Code

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from playground.cli.main import _main
-from playground.runs.scenario import load, read_scenario
+from playground.runs.scenarios.scenario import load, read_scenario
 from playground.search.sweeps.batch import run_profile, run_seed
 from playground.search.sweeps.behaviour import Reach
 from playground.search.sweeps.mix import FIRST_AHEAD, FIXED, Mix, profiles_to_mix

@@ -18,8 +18,8 @@ from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import Configuration
 from algorithms.raft.settings import RaftSettings
 from playground.cli.main import _main
-from playground.runs.run import check_names
-from playground.runs.scenario import load
+from playground.runs.playing.run import check_names
+from playground.runs.scenarios.scenario import load
 from playground.search.hunt import EXCEPTION, HuntResult, Method, ablated, hunt, refuse_bad
 from playground.search.kill_matrix import heat_lines
 from playground.session.planted_bugs.catalogue import chosen, planted_bug, planted_bugs

@@ -19,7 +19,7 @@ from playground.cli.repeat_line import Seconds
 from playground.debug.travel.sharing import played
 from playground.debug.violations import fatal_moment
 from playground.io.errors import BadInput
-from playground.runs.scenario import Expectations, Scenario, load, read_scenario
+from playground.runs.scenarios.scenario import Expectations, Scenario, load, read_scenario
 from playground.search.shrinking import edits
 from playground.search.shrinking.attempt import play
 from playground.search.shrinking.best import Best

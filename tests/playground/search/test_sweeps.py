@@ -19,8 +19,8 @@ import pytest
 from playground.cli.handlers.sweep import read_seconds, read_seeds
 from playground.cli.main import _main
 from playground.io.errors import BUG, BadInput
-from playground.runs.measuring import run_scenario as run
-from playground.runs.scenario import load
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.scenarios.scenario import load
 from playground.search.sweeps.batch import pack, run_batch, version
 from playground.search.sweeps.progress import SweepProgress
 

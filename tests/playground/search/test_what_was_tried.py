@@ -13,8 +13,8 @@ from playground.cli.main import _main
 from playground.own_code.programs.setup import Setup, scenario_of
 from playground.runs.chaos.fault_kinds import KINDS, ending
 from playground.runs.chaos.tally import injected
-from playground.runs.run import Run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import read_scenario
 from playground.search.causes import cause_of, new_causes
 from playground.search.shrinking.edits import whole_faults
 from playground.serving.chaos import begin_chaos, chaos_for

@@ -6,7 +6,7 @@ from helpers.broker import kafka_talk as kafka
 from helpers.dialing import Dial, cluster_of, warmed_up
 
 from nodes.observation import Watch
-from playground.runs.real_clients import ClientReport
+from playground.runs.playing.real_clients import ClientReport
 from playground.serving.experience import Experience
 from playground.systems.broker.kafka.witness import KafkaWitness
 

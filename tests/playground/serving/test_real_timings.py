@@ -12,8 +12,8 @@ from algorithms.units import SECOND
 from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput
 from playground.own_code.programs.setup import Setup, scenario_of
-from playground.runs.measuring import run_scenario as run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.scenarios.scenario import read_scenario
 from playground.serving.chaos import chaos_for
 from playground.serving.cluster import allowing, served_scenario
 from playground.serving.remedies import ways_out

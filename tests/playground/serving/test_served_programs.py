@@ -16,7 +16,7 @@ from helpers.warm import run_python
 from playground.cli.main import app
 from playground.io.errors import BadInput
 from playground.runs.chaos.profiles import PROFILES
-from playground.runs.run import Run
+from playground.runs.playing.run import Run
 from playground.serving.chaos import begin_chaos, chaos_for
 from playground.serving.cluster import served_scenario
 from playground.serving.server import warm_up

@@ -12,9 +12,9 @@ from helpers.zookeeper_frames import Caller, create
 from algorithms.raft.machine import RaftMachine
 from algorithms.units import SECOND
 from playground.cli.main import _run
-from playground.runs.measuring import run_scenario as run
-from playground.runs.results.report_lines import brief_lines
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.reports.sentences import brief_lines
+from playground.runs.scenarios.scenario import read_scenario
 from playground.serving.experience import Admitted, Experience
 from playground.serving.ports import Binding, Limits, Ports
 from playground.serving.server import Server

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from algorithms.machine import Ok
-from playground.runs.predicates import evaluate, explain
+from playground.runs.conditions.evaluation import evaluate, explain
 from playground.session.language import parse_condition
 from playground.session.session import Session
 

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from playground.io.errors import BadInput
-from playground.runs.scenario import built_in, load
+from playground.runs.scenarios.scenario import built_in, load
 from playground.session.default_cluster import side_by_side, working
 from playground.session.recording import Recording, must_be_possible, save
 from playground.session.recording import load as load_recording

@@ -21,12 +21,12 @@ from algorithms.ring.messages import Ack
 from algorithms.ring.settings import RingSettings
 from playground.checks.histories.lines import write_histories
 from playground.io.errors import BadInput
-from playground.runs.cluster import open_cluster
-from playground.runs.cluster import run as run_cluster
-from playground.runs.measuring import run_scenario as run
-from playground.runs.predicates import evaluate
-from playground.runs.run import Run, as_json, check_names
-from playground.runs.scenario import Scenario, read_scenario
+from playground.runs.conditions.evaluation import evaluate
+from playground.runs.playing.async_cluster import open_cluster
+from playground.runs.playing.async_cluster import run as run_cluster
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.playing.run import Run, as_json, check_names
+from playground.runs.scenarios.scenario import Scenario, read_scenario
 from playground.session.digest import Digest
 from playground.session.language import parse_condition
 from playground.session.plugin.catalogue import names as systems
@@ -262,8 +262,8 @@ def test_a_spec_of_nothing_but_rings_can_be_written_down() -> None:
 
 
 SCRIPT = """
-from playground.runs.measuring import run_scenario as run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.scenarios.scenario import read_scenario
 import sys
 print(run(read_scenario(sys.argv[1], "t", "t.toml")).digest)
 """

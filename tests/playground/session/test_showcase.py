@@ -6,10 +6,10 @@ import pytest
 from msgspec.structs import replace
 
 from playground.io.errors import BadInput
-from playground.runs.console.aiming import in_view
-from playground.runs.run import Run
-from playground.runs.scenario import read_scenario
-from playground.runs.script import Line
+from playground.runs.commands.implied_targets import in_view
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import read_scenario
+from playground.runs.steps.script import Line
 from playground.session.default_cluster import APPLICATION, showcase, side_by_side
 from playground.session.digest import Digest
 from playground.session.language import parse_step

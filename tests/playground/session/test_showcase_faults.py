@@ -11,7 +11,7 @@ The table follows the systems' own documents:
 
 import pytest
 
-from playground.runs.story.monitor import Monitor
+from playground.runs.narration.story.monitor import Monitor
 from playground.session.default_cluster import APPLICATION, showcase
 from playground.session.session import Session
 

@@ -10,8 +10,8 @@ from helpers.scripted import script_run
 from algorithms.zoning import zone_in
 from nodes.faults import Constant
 from playground.io.errors import BadInput
-from playground.runs.run import Run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import read_scenario
 from playground.session.recording import Recording, load, save
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from playground.checks.histories.history import HistoryRecorder
-from playground.runs.run import Run
-from playground.runs.scenario import read_scenario
-from playground.runs.story.monitor import Monitor
+from playground.runs.narration.story.monitor import Monitor
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import read_scenario
 from playground.session.session import Session
 from playground.session.timelines import state_of
 from playground.status.values import HEADLINE, SENTENCE, Health

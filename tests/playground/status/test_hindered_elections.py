@@ -5,10 +5,10 @@ from helpers.screen.hunting import MS, Hunt, spec_of
 from msgspec.structs import replace
 
 from nodes.observation import Watch
-from playground.runs.following.follower import Follower
-from playground.runs.run import Run
-from playground.runs.scenario import load
-from playground.runs.story.monitor import Monitor
+from playground.runs.narration.following.follower import Follower
+from playground.runs.narration.story.monitor import Monitor
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import load
 from playground.session.session import Session
 
 

@@ -3,7 +3,7 @@
 from types import SimpleNamespace
 
 from playground.checks.harm import Harm
-from playground.runs.story.losses import GAP, Losses
+from playground.runs.narration.story.losses import GAP, Losses
 
 
 def test_the_cause_of_one_loss_is_not_given_for_all():

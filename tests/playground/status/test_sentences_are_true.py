@@ -3,9 +3,9 @@
 import pytest
 from helpers.screen.hunting import MS, Hunt
 
-from playground.runs.scenario import load
-from playground.runs.story import actions
-from playground.runs.story.monitor import Monitor
+from playground.runs.narration.story import actions
+from playground.runs.narration.story.monitor import Monitor
+from playground.runs.scenarios.scenario import load
 from playground.session.session import Session
 from playground.status.servers import Servers
 from playground.status.words import listed

@@ -9,11 +9,11 @@ from helpers.screen.hunting import spec_of
 
 from playground.debug.causes.graph import Graph
 from playground.debug.causes.why import of_event
-from playground.runs.scenario import read_scenario
-from playground.runs.script import Script
-from playground.runs.story import monitor as limits
-from playground.runs.story.monitor import Monitor
-from playground.runs.story.steps import NextStep, coming_step
+from playground.runs.narration.story import monitor as limits
+from playground.runs.narration.story.monitor import Monitor
+from playground.runs.narration.story.steps import NextStep, coming_step
+from playground.runs.scenarios.scenario import read_scenario
+from playground.runs.steps.script import Script
 from playground.session.default_cluster import showcase
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of

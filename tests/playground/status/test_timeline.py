@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from algorithms.raft import rules
 from algorithms.raft.messages import AppendEntries
-from playground.runs.story.monitor import Monitor
+from playground.runs.narration.story.monitor import Monitor
 from playground.session.plugin.catalogue import forget_plugins
 from playground.session.plugin.inspection import Inspection, Messaging
 from playground.session.session import Session

@@ -9,7 +9,7 @@ import pytest
 from helpers.catching import finding
 from msgspec.structs import replace
 
-from playground.runs.scenario import load, read_scenario
+from playground.runs.scenarios.scenario import load, read_scenario
 from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.planted_bugs.mutation import Mutation, planted
 

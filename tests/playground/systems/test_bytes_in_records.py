@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from playground.io.errors import BadInput
-from playground.runs.scenario import read_scenario
+from playground.runs.scenarios.scenario import read_scenario
 from playground.session.digest import Digest
 from playground.session.plugin import catalogue
 from playground.session.recording import load, save

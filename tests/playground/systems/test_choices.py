@@ -8,8 +8,8 @@ from typing import Any, Literal, get_args, get_origin, get_type_hints
 import pytest
 
 from playground.io.errors import BadInput
-from playground.runs.run import Run
-from playground.runs.scenario import Scenario, read_scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import Scenario, read_scenario
 from playground.session.plugin.catalogue import names as systems
 from playground.session.plugin.registry import system_of
 

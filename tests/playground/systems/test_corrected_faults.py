@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from algorithms.machine import Rule
-from playground.runs.measuring import run_scenario as run
-from playground.runs.scenario import load
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.scenarios.scenario import load
 from playground.session.planted_bugs.mutation import Mutation, planted
 
 FOLDER = Path(__file__).with_name("corrected")

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from algorithms.keeper.recipes.lock import LockRecipe
-from playground.runs.measuring import run_scenario as run
-from playground.runs.run import Run, RunResult
-from playground.runs.scenario import load, read_scenario, source_of
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.playing.run import Run, RunResult
+from playground.runs.scenarios.scenario import load, read_scenario, source_of
 from playground.session import recording
 
 

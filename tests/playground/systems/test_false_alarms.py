@@ -11,8 +11,8 @@ import pytest
 
 from algorithms.machine import Rule
 from nodes.observation import Watch
-from playground.runs.measuring import run_scenario as run
-from playground.runs.scenario import load
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.scenarios.scenario import load
 from playground.session.planted_bugs.mutation import Mutation, planted
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of

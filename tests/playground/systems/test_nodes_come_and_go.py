@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from playground.runs.measuring import run_scenario as run
-from playground.runs.scenario import Scenario, read_scenario
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.scenarios.scenario import Scenario, read_scenario
 from playground.session.plugin.catalogue import names as systems
 from playground.session.plugin.registry import system_of
 from playground.session.session import Session

@@ -12,8 +12,8 @@ import pytest
 from algorithms.machine import Microseconds
 from playground.io.errors import BadInput
 from playground.io.ranges import Range, Ranges, range_of
-from playground.runs.run import Run
-from playground.runs.scenario import Scenario, read_scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import Scenario, read_scenario
 from playground.session.language import write_duration
 from playground.session.plugin.catalogue import names as systems
 from playground.session.plugin.registry import system_of

@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 
 from nodes.observation import Watch
-from playground.runs.run import Run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import read_scenario
 from playground.session.planted_bugs.catalogue import with_bug
 
 LIMITS = (

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from playground.runs.measuring import run_scenario as run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.scenarios.scenario import read_scenario
 
 WORK = """
 title = "Wrong clocks"

@@ -10,7 +10,7 @@ from helpers.own_nodes import subclass
 from helpers.wrong_rafts import REFERENCE, RIGHT, SOLUTIONS, WRONG, changed
 from msgspec.structs import replace
 
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 from playground.session.own_code import with_node
 from playground.teaching.labs.grading import VISIBLE, first_failure
 from playground.teaching.labs.lab import Lab, built_in, find

@@ -17,8 +17,8 @@ from msgspec.structs import replace
 
 from playground.cli.main import _main
 from playground.io.errors import BadInput
-from playground.runs.measuring import run_scenario as run
-from playground.runs.scenario import load
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.scenarios.scenario import load
 from playground.session.own_code import hosting, with_node
 from playground.systems.maelstrom.guests.guest import Input, Output
 from playground.systems.maelstrom.guests.python_class import Code

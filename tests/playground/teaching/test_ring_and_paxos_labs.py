@@ -9,7 +9,7 @@ from helpers.lab_solutions import write_solutions
 from helpers.wrong_rafts import SOLUTIONS
 from msgspec.structs import replace
 
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 from playground.search.own_nodes import search_node
 from playground.session.own_code import with_node
 from playground.teaching.labs.grading import first_failure, grade

@@ -6,8 +6,8 @@ import pytest
 
 from playground.checks.invariants import ProtocolInvariants
 from playground.cli.main import _main
-from playground.runs.run import Run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import read_scenario
 from playground.search.shrinking.edits import whole_faults
 
 TICKS = "while True:\n    print('tick')\n    time.sleep(0.5)\n"

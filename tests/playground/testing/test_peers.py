@@ -8,8 +8,8 @@ import pytest
 from playground.cli.main import _main
 from playground.own_code.programs.elections import leader_pattern
 from playground.own_code.programs.transcript import Printed, Transcript
-from playground.runs.run import Run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import read_scenario
 
 TERMINALS = Path(__file__).parent / "terminals"
 RAFTS = ("raft.py 0", "raft.py 1", "raft.py 2")

@@ -8,8 +8,8 @@ from msgspec.structs import replace
 from playground.cli.main import _main
 from playground.own_code.programs.setup import Setup, scenario_of
 from playground.runs.chaos.profiles import DEPLOYMENTS, PROFILES
-from playground.runs.run import Run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import read_scenario
 
 IDLE = "import time\ntime.sleep(1e6)\n"
 SAVES = f"open('state', 'w').close()\n{IDLE}"

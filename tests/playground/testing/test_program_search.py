@@ -14,8 +14,8 @@ from playground.own_code.programs.patterns import processed_pattern
 from playground.own_code.programs.setup import RECORD, Setup, scenario_of
 from playground.own_code.programs.transcript import Printed
 from playground.runs.chaos.profiles import PROFILES
-from playground.runs.run import Run
-from playground.runs.scenario import load, read_scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import load, read_scenario
 from playground.search.shrinking.shrinker import Shrinker
 
 EXAMPLES = Path(__file__).parents[3] / "examples"

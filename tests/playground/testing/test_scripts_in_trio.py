@@ -7,7 +7,7 @@ import trio
 
 from algorithms.ring.commands import Found
 from playground import BadInput, Get, Put, open_cluster
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 from playground.testing.markers import read_markers
 
 OUTAGE = Path(__file__).parents[3] / "examples" / "outage.chaos"

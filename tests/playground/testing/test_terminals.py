@@ -18,8 +18,8 @@ from playground.own_code.options import Options
 from playground.own_code.preparation import prepare
 from playground.own_code.programs.transcript import Transcript
 from playground.own_code.sources import kind_of
-from playground.runs.run import Run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import read_scenario
 from playground.systems.program import curl
 from playground.systems.program.start_line import StartLine, start_line
 

@@ -17,7 +17,7 @@ from playground.io import deadline
 from playground.io.processes import Workers
 from playground.own_code import sweep as seed_sweep
 from playground.own_code.search import Examination
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 from playground.search.sweeps.batch import SeedResult
 from playground.search.sweeps.sweep import Sweep
 from playground.session.own_code import hosting

@@ -14,7 +14,7 @@ from helpers.browser import PATIENCE
 from helpers.static_site import served
 
 from playground.debug.travel.sharing import as_line, named, read_stored, recorded
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 from playground.session.recording import Intervention, Recording, save
 
 pytestmark = pytest.mark.long
@@ -28,8 +28,8 @@ const python = await boot(here + "pyodide/", here + "standard.zip", (await fetch
 python.runPython(`
 import gc; gc.enable()
 from playground.io.errors import BadInput
-from playground.runs.measuring import run_scenario as run
-from playground.runs.scenario import load
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.scenarios.scenario import load
 def digest(name, seed):
     try:
         return run(load(name), seed).digest[:16]

@@ -5,8 +5,8 @@ from itertools import combinations
 
 import pytest
 
-from playground.runs.topology import Cut, Side
-from playground.runs.topology import arrange as topology
+from playground.runs.commands.topology import Cut, Side
+from playground.runs.commands.topology import arrange as topology
 from tui.dashboard.layout import most_tiles, usual_tiles
 from tui.dashboard.regions import arrange
 from tui.frame.screen_time import Glide, ScreenTime

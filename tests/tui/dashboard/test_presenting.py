@@ -5,7 +5,7 @@ from math import inf
 import pytest
 from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, without_frames
 
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 from playground.session.default_cluster import working
 from playground.session.spec import Spec
 from tui.app import STEADY, PlaygroundApp

@@ -7,8 +7,8 @@ from helpers.screen.boards import Watched
 
 from playground.debug.causes.graph import Graph
 from playground.debug.causes.summary import fault_words
-from playground.runs.console.answers import UNCHANGED, carry_out
-from playground.runs.console.situation import Situation
+from playground.runs.advice.situation import Situation
+from playground.runs.narration.console import UNCHANGED, carry_out
 from playground.session.spec import Spec
 
 FAULTS = (

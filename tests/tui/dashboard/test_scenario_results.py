@@ -9,8 +9,8 @@ from helpers.screen.piloting import answer, press, shown
 from textual.geometry import Size
 
 from playground.debug.travel.sharing import recorded
-from playground.runs.results.screen_conclusion import conclude
-from playground.runs.scenario import built_in, load, read_scenario
+from playground.runs.reports.on_screen.conclusion import conclude
+from playground.runs.scenarios.scenario import built_in, load, read_scenario
 from playground.session.spec import Spec
 from playground.status.values import Line, LineKind
 from tui.app import PlaygroundApp, prepared

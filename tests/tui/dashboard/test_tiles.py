@@ -10,7 +10,7 @@ from rich.cells import cell_len
 from textual.geometry import Size
 
 from algorithms.ring.machine import RingMachine
-from playground.runs.scenario import built_in, load, read_scenario
+from playground.runs.scenarios.scenario import built_in, load, read_scenario
 from playground.session.spec import Spec, service_of
 from tui.dashboard.board import Board, paint_part
 from tui.dashboard.layout import tile_id

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts, without_frames
 
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 from playground.session.default_cluster import showcase, working
 from playground.session.language import read_duration
 from playground.session.recording import read

@@ -8,7 +8,7 @@ from pathlib import Path
 from helpers.own_nodes import subclass
 from helpers.screen.piloting import main_screen
 
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 from playground.systems.maelstrom.guests.guest import INHERITED
 from playground.teaching.labs.grading import SECRET
 from tui.app import PlaygroundApp

@@ -10,7 +10,7 @@ from helpers.screen.pictures import grid_of
 from textual.geometry import Size
 
 from playground.cli.handlers.screen import _cluster_to_watch
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 from playground.session.own_code import NodeOptions, node_options
 from tui.dashboard.board import Board
 from tui.dashboard.picture import Viewpoint

@@ -19,9 +19,9 @@ from helpers.screen.pictures import (
 )
 
 from algorithms.raft import rules as raft_rules
-from playground.runs.following.follower import Follower, sample
-from playground.runs.scenario import built_in
-from playground.runs.topology import arrange as topology
+from playground.runs.commands.topology import arrange as topology
+from playground.runs.narration.following.follower import Follower, sample
+from playground.runs.scenarios.scenario import built_in
 from tui.dashboard.board import Board
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import ASCII, in_ascii

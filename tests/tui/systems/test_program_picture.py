@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from textual.geometry import Size
 
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 from playground.systems.program.packets import Datagram
 from tui.dashboard.board import Board
 from tui.dashboard.picture import Viewpoint

@@ -7,7 +7,7 @@ import pytest
 from helpers.screen.boards import Watched
 from helpers.screen.pictures import LESSON, SIZES, SMALL_ZOOM, TILE, ZOOM, drawn, grid_of, played, step_until, text_of
 
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 from playground.status.values import Health
 from tui.dashboard.layout import TILE as TILE_ZOOM
 from tui.dashboard.narrative import lines_of

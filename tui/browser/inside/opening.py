@@ -8,7 +8,7 @@ from pathlib import Path
 from playground.debug.travel.links import Address
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief
-from playground.runs.scenario import Scenario, built_in, load
+from playground.runs.scenarios.scenario import Scenario, built_in, load
 from playground.session.recording import StoredRun
 from tui.app import PlaygroundApp, prepared
 from tui.control.refusals import refuse_files, refuse_programs

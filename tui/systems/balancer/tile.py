@@ -11,7 +11,7 @@ from algorithms.balancer.balancer import RECENT
 from algorithms.balancer.settings import BalancerSettings
 from algorithms.balancer.view import BalancerView, WorkerView
 from playground.figures.latencies import percentile
-from playground.runs.story.monitor import is_unserved
+from playground.runs.narration.story.monitor import is_unserved
 from playground.session.spec import ServiceSpec
 from playground.systems.balancer.report import imbalance
 from tui.drawing.canvas import Canvas

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from rich.cells import cell_len
 
 from playground.io.escaping import visible
-from playground.runs.topology import arrange
+from playground.runs.commands.topology import arrange
 from playground.search.told import Attributes, Timers, Told, ToldStep
 from playground.session.recording import Recording
 from playground.session.session import Session

@@ -10,7 +10,7 @@ from algorithms.maelstrom.protocol import OWN
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
 from playground.io.input_file import read_text
-from playground.runs.titles import RULES, lab_rules
+from playground.runs.scenarios.built_in import RULES, lab_rules
 from playground.session.spec import Spec
 from playground.systems.maelstrom.rules.rulebook import PARAMETERS, is_rule
 from playground.systems.maelstrom.specs import settings_of

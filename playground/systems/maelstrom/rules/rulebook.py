@@ -17,7 +17,7 @@ from playground.checks.models.own import OwnModel, load_model
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import visible, written
 from playground.io.input_file import read_text
-from playground.runs.titles import lab_rules
+from playground.runs.scenarios.built_in import lab_rules
 from playground.session.spec import Spec
 from playground.systems.maelstrom.guests.python_class import Code
 from playground.systems.maelstrom.rules.declared import ASSERTIONS, MOST_FIELDS, Choices, Declared, Name, Statement

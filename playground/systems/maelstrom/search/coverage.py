@@ -9,7 +9,7 @@ from msgspec import Struct, field
 
 from algorithms.maelstrom.protocol import OWN
 from playground.checks.evidence import Evidence, Remark, Seen, heard, leaders
-from playground.runs.results.run_result import LIVENESS
+from playground.runs.playing.result import LIVENESS
 from playground.systems.maelstrom.checks import SAME_STORE
 from playground.systems.maelstrom.evidence import of_servers, of_type
 from playground.systems.maelstrom.rules.declared import requests_of

@@ -12,7 +12,7 @@ from random import Random
 from algorithms.maelstrom.protocol import OWN
 from algorithms.units import MS, SECOND
 from playground.checks.verdict import Finding
-from playground.runs.results.run_result import LIVENESS
+from playground.runs.playing.result import LIVENESS
 from playground.session.language import write_duration
 from playground.systems.maelstrom.retrying import allowance, attempts
 from playground.systems.maelstrom.search.clients import CAS, READ, WRITE, Request

@@ -14,8 +14,8 @@ from msgspec.structs import astuple, replace
 from nodes.draws import POWER_LOSS, Draw, Occasion
 from nodes.faults import Constant
 from playground.io.errors import BadInput
-from playground.runs.results.run_result import LIVENESS
-from playground.runs.run import Run
+from playground.runs.playing.result import LIVENESS
+from playground.runs.playing.run import Run
 from playground.search.director import Director
 from playground.session.language import write_duration
 from playground.session.language.values import Ask, PluginRequest

@@ -21,9 +21,9 @@ from playground.io.errors import BadInput
 from playground.io.escaping import visible, visible_sentence
 from playground.io.processes import processes, result_of
 from playground.runs.chaos.fault_kinds import GROUPS
-from playground.runs.results.run_result import LIVENESS
-from playground.runs.run import Run
-from playground.runs.scenario import Scenario
+from playground.runs.playing.result import LIVENESS
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import Scenario
 from playground.search.own_nodes import Counterexample, Searched
 from playground.session.spec import Spec
 from playground.systems.maelstrom.guests.guest import Input

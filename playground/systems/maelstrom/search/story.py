@@ -20,7 +20,7 @@ from algorithms.maelstrom.protocol import Message
 from algorithms.units import MS
 from playground.checks.histories.history import Operation
 from playground.io.wording import listed
-from playground.runs.results.run_result import LIVENESS
+from playground.runs.playing.result import LIVENESS
 from playground.search.told import Fact, Told, ToldStep
 from playground.session.language import write_duration
 from playground.systems.maelstrom.rules.declared import requests_of

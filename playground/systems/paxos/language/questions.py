@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from playground.runs.inquiry import Answer, Inquiry
+from playground.runs.conditions.inquiry import Answer, Inquiry
 from playground.systems.paxos.report import PaxosLedger
 
 

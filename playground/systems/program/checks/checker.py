@@ -24,8 +24,8 @@ from playground.checks.findings import Findings
 from playground.checks.search import never
 from playground.checks.verdict import CheckResult, Lead
 from playground.io.escaping import brief
+from playground.runs.chaos.program_lives import Lives, machine_on
 from playground.runs.chaos.timeouts import ClientTimeouts
-from playground.runs.lives import Lives, machine_on
 from playground.session.language import write_duration
 from playground.systems.program.activity import Activity
 from playground.systems.program.calls import Waiting

@@ -12,7 +12,7 @@ from nodes.world import World
 from playground.checks.evidence import Evidence, Remark, Seen
 from playground.checks.findings import Findings
 from playground.checks.verdict import CheckResult
-from playground.runs.lives import machine_on
+from playground.runs.chaos.program_lives import machine_on
 from playground.systems.program.checks.settings import PromiseSettings
 from playground.systems.program.machine import ProgramMachine
 from playground.systems.program.packets import Data, Datagram

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable
 from functools import partial
 
 from algorithms.ring.state import State
-from playground.runs.inquiry import Answer, Inquiry, Nodes
+from playground.runs.conditions.inquiry import Answer, Inquiry, Nodes
 from playground.search.placement.share import moved
 from playground.systems.ring.language.files import returned
 from playground.systems.ring.language.verbs import GetFile

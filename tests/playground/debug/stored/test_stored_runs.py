@@ -20,7 +20,7 @@ from playground.debug.stored.saving import origin_of
 from playground.debug.travel.sharing import as_line, as_scenario, read_line
 from playground.io.errors import BadInput
 from playground.io.release import VERSION, this_release
-from playground.runs.scenario import load as scenario
+from playground.runs.scenarios.scenario import load as scenario
 from playground.session import origin
 from playground.session.recording import Intervention, Recording, load, read, save
 from playground.session.session import Session, replay

@@ -22,8 +22,8 @@ from algorithms.wording import value_names
 from cluster_playground.short_texts import SYSTEMS, texts_of
 from nodes import faults
 from nodes.observation import Injected, Lost, Turn
-from playground.runs.run import Run
-from playground.runs.scenario import load
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import load
 from playground.session.events.catalogue import chapter_lines, common_lines, system_lines
 from playground.session.events.chapter import Chapter, rules_in
 from playground.session.events.common_sentences import command_words

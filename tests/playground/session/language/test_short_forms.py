@@ -4,7 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 from playground.io.errors import BadInput
-from playground.runs.scenario import read_scenario
+from playground.runs.scenarios.scenario import read_scenario
 from playground.session.language import parse, write
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of

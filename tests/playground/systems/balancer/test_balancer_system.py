@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from playground.io.errors import BadInput
-from playground.runs.inquiry import Inquiry
-from playground.runs.scenario import load
+from playground.runs.conditions.inquiry import Inquiry
+from playground.runs.scenarios.scenario import load
 from playground.search.hunt import Method, hunt
 from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.session import Session

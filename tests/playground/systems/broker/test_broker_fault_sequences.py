@@ -12,7 +12,7 @@ from algorithms.broker import rules
 from algorithms.units import SECOND
 from playground.runs.chaos.drawing import draw
 from playground.runs.chaos.picker import Picker
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 from playground.session.language.steps import StepAction
 from playground.session.language.values import Named, OnNodes
 from playground.session.planted_bugs.mutation import Mutation, planted

@@ -5,8 +5,8 @@ from collections import deque
 import pytest
 
 from playground.io.errors import BadInput
-from playground.runs.run import Run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import read_scenario
 
 TOPIC = '[cluster.broker]\ninitial_topics = ["orders"]\nnum_partitions = 6\n'
 MEMBER = '[cluster.broker.client.c2]\ngroup_id = "g"\nsubscribe = ["orders"]\n'

@@ -25,7 +25,7 @@ from algorithms.broker.commands import (
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Failed, Ok, Record, Unknown
 from playground.checks.histories.history import Compound
-from playground.runs.scenario import read_scenario
+from playground.runs.scenarios.scenario import read_scenario
 from playground.session.session import Session
 from playground.session.workload import WorkloadSpec
 from playground.systems.broker.checks.reading import BrokerReading

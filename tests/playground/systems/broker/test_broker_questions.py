@@ -8,7 +8,7 @@ from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.settings import BrokerSettings
 from playground.io.errors import BadInput
-from playground.runs.predicates import evaluate, explain
+from playground.runs.conditions.evaluation import evaluate, explain
 from playground.session.language import parse_condition
 from playground.session.session import Session
 from playground.session.spec import ServiceSpec, Spec

@@ -7,8 +7,8 @@ from helpers.races import FIXED, after_a_rest, choose, failed, setting_of
 
 from playground.runs.chaos.picker import Picker
 from playground.runs.chaos.rounds import Rounds
-from playground.runs.run import Run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import read_scenario
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.systems.broker.faults import races
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from playground.io.errors import BadInput
-from playground.runs.scenario import read_scenario
+from playground.runs.scenarios.scenario import read_scenario
 from playground.session.spec import Spec
 
 HEAD = 'title = "a"\nstory = "b"\nsteps = "wait 1ms"\n[cluster]\nservices = ["broker"]\n'

@@ -9,7 +9,7 @@ from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Failed, Ok
 from playground.io.errors import BadInput
-from playground.runs.predicates import evaluate
+from playground.runs.conditions.evaluation import evaluate
 from playground.session.digest import Digest
 from playground.session.language import parse_condition
 from playground.session.session import Session

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from algorithms.broker.messages import JoinGroupRequest
 from algorithms.units import MS
-from playground.runs.run import Run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import read_scenario
 from playground.systems.broker import lookup
 
 CLUSTER = """

@@ -6,8 +6,8 @@ import pytest
 from helpers.races import FIXED, after_a_rest, choose, failed, keep_on_power_loss
 
 from playground.runs.chaos.rounds import Rounds
-from playground.runs.run import Run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import read_scenario
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.systems.keeper import lookup
 from playground.systems.keeper.faults.races import KeeperRaces

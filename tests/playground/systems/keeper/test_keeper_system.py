@@ -10,7 +10,7 @@ from algorithms.keeper.client_settings import KeeperClientSettings
 from algorithms.machine import Failed, Ok, Unknown
 from nodes.world import World
 from playground.io.errors import BadInput
-from playground.runs.predicates import evaluate, look_up
+from playground.runs.conditions.evaluation import evaluate, look_up
 from playground.session.language import parse_condition
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of

@@ -8,9 +8,9 @@ import pytest
 from helpers.own_nodes import failures, scenario, subclass, verdict
 
 from playground.checks.verdict import CheckResult
-from playground.runs.measuring import run_scenario as run
-from playground.runs.results.report_lines import violation_lines
-from playground.runs.run import Run
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.playing.run import Run
+from playground.runs.reports.sentences import violation_lines
 from playground.systems.maelstrom.workloads import json_of
 
 FORGETFUL = """

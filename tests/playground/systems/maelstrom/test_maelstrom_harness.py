@@ -14,9 +14,9 @@ from nodes.faults import Constant, Uniform
 from playground.cli.main import _main
 from playground.debug.travel.sharing import as_scenario, played
 from playground.runs.chaos.nemesis import Nemesis
-from playground.runs.measuring import run_scenario as run
-from playground.runs.run import Run
-from playground.runs.scenario import load, read_scenario
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import load, read_scenario
 from playground.search.sweeps.batch import identity, pack, run_batch, version
 from playground.session import recording
 from playground.session.digest import Digest

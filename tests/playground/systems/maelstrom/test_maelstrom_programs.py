@@ -13,8 +13,8 @@ from msgspec.structs import replace
 from playground.debug.travel.branches import Branches
 from playground.debug.travel.sharing import as_scenario, played
 from playground.io.errors import BadInput
-from playground.runs.measuring import run_scenario as run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.scenarios.scenario import read_scenario
 from playground.search.shrinking.shrinker import Shrinker
 from playground.session import recording
 from playground.session.digest import Digest

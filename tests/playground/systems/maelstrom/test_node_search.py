@@ -17,8 +17,8 @@ from msgspec.structs import replace
 from playground.checks.decision import decide
 from playground.cli.main import _main
 from playground.own_code.preparation import prepare_scenario
-from playground.runs.run import played
-from playground.runs.scenario import load
+from playground.runs.playing.run import played
+from playground.runs.scenarios.scenario import load
 from playground.search.own_nodes import Searched, search_node
 from playground.session.own_code import hosting
 from playground.systems.maelstrom.search import searching

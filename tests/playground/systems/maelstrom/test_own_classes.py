@@ -13,9 +13,9 @@ from algorithms.maelstrom.examples import EXAMPLES
 from algorithms.maelstrom.protocol import WORKLOADS
 from playground.cli.main import _main
 from playground.io.errors import BadInput
-from playground.runs.measuring import run_scenario as run
-from playground.runs.run import played
-from playground.runs.scenario import load
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.playing.run import played
+from playground.runs.scenarios.scenario import load
 from playground.session.digest import Digest
 from playground.session.session import Session
 from playground.systems.maelstrom.guests import supervision

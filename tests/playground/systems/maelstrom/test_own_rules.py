@@ -10,9 +10,9 @@ from helpers.own_nodes import failures, scenario, subclass, verdict
 
 from playground.cli.main import _main
 from playground.io.errors import BadInput
-from playground.runs.measuring import run_scenario as run
-from playground.runs.run import Run, played
-from playground.runs.scenario import load
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.playing.run import Run, played
+from playground.runs.scenarios.scenario import load
 from playground.search.own_nodes import search_node
 from playground.session.own_code import hosting
 from playground.session.session import Session

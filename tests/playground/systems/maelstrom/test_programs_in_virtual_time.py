@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from playground.debug.travel.sharing import played
 from playground.io.errors import BadInput
 from playground.io.notices import listening
-from playground.runs.measuring import run_scenario as run
+from playground.runs.playing.evidence import run_scenario as run
 from playground.session import recording
 from playground.session.digest import Digest
 from playground.session.own_code import hosting

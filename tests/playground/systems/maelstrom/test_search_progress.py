@@ -11,8 +11,8 @@ from helpers.own_nodes import failures, scenario, subclass
 
 from playground.checks.decision import decide
 from playground.own_code.preparation import prepare_scenario
-from playground.runs.measuring import run_scenario as run
-from playground.runs.scenario import load
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.scenarios.scenario import load
 from playground.search.own_nodes import Searched, search_node
 from playground.systems.maelstrom.search.clients import WRITE, Request
 from playground.systems.maelstrom.search.cluster import Cluster

@@ -11,7 +11,7 @@ from helpers.own_nodes import failures, scenario
 from playground.own_code.failed_run import failure_of
 from playground.own_code.node_timeline import timeline_rows
 from playground.own_code.preparation import prepare_scenario
-from playground.runs.measuring import run_scenario
+from playground.runs.playing.evidence import run_scenario
 from playground.search.own_nodes import search_node
 from playground.session.session import replay
 from playground.systems.maelstrom.search.aftermath import Aftermath

@@ -19,8 +19,8 @@ from algorithms.paxos.state import Leading, Preparation, Progress, State
 from algorithms.replicated import requests
 from algorithms.replicated.messages import ClientCommand
 from playground.checks.verdict import CheckResult
-from playground.runs.measuring import run_scenario as run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.scenarios.scenario import read_scenario
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of
 from playground.systems.paxos.checks import NAMES

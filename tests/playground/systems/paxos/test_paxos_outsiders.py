@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from algorithms.paxos import election
-from playground.runs.measuring import run_scenario as run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.scenarios.scenario import read_scenario
 
 UNTOLD = '''
 title = "The new acceptors miss the slots that make them count"

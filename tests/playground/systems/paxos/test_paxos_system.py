@@ -6,8 +6,8 @@ import pytest
 
 from algorithms.paxos.settings import PaxosSettings
 from playground.io.errors import BadInput
-from playground.runs.predicates import Nodes, evaluate, look_up
-from playground.runs.scenario import Scenario, read_scenario
+from playground.runs.conditions.evaluation import Nodes, evaluate, look_up
+from playground.runs.scenarios.scenario import Scenario, read_scenario
 from playground.session.language import parse_condition
 from playground.session.plugin.registry import system_of
 from playground.session.session import Session, replay

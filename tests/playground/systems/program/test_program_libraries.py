@@ -14,7 +14,7 @@ import pytest
 import tomli_w
 from helpers.programs import failures, played
 
-from playground.runs.scenario import load, read_scenario
+from playground.runs.scenarios.scenario import load, read_scenario
 
 SCENARIOS = sorted((Path(__file__).parent / "libraries").glob("*.toml"))
 

@@ -7,7 +7,7 @@ import pytest
 from helpers.platforms import needs_linux
 from helpers.programs import played, printed, scenario
 
-from playground.runs.scenario import read_scenario
+from playground.runs.scenarios.scenario import read_scenario
 from playground.systems.program import network
 from playground.systems.program.process import Refused
 from playground.systems.redis_server import server as redis_server

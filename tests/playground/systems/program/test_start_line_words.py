@@ -6,7 +6,7 @@ import pytest
 
 from playground.io.errors import BadInput
 from playground.io.notices import listening
-from playground.runs.scenario import read_scenario
+from playground.runs.scenarios.scenario import read_scenario
 from playground.systems.program.settings import programs
 from playground.systems.program.start_line import start_line
 

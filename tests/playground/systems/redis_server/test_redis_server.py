@@ -3,8 +3,8 @@
 import pytest
 from helpers.whole_redis import NOTHING, Cluster
 
-from playground.runs.measuring import run_scenario as run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.scenarios.scenario import read_scenario
 
 
 def losses(cluster):

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from algorithms.machine import Rule
-from playground.runs.run import Run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import read_scenario
 from playground.session.planted_bugs.mutation import Mutation, planted
 
 READ = "put a 1\nwait 100ms\nget a\nwait 100ms"

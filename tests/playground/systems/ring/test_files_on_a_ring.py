@@ -12,7 +12,7 @@ from algorithms.machine import Failed, Unknown
 from algorithms.ring.commands import FileFound
 from algorithms.ring.versions import Chunk, Manifest
 from playground.io.errors import BadInput
-from playground.runs.predicates import evaluate
+from playground.runs.conditions.evaluation import evaluate
 from playground.session.language import parse_condition
 from playground.session.session import Session, replay
 from playground.systems.ring.language.files import SIZE, made_file, verify

@@ -7,8 +7,8 @@ from helpers.screen.boards import Watched
 from helpers.screen.hunting import MS, Hunt, spec_of
 
 from algorithms.ring import eviction
-from playground.runs.run import Run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import read_scenario
 
 ALL = "n1 n2 n3 n4 n5"
 SETTINGS = {"preloaded_keys": 40, "remove_dead_after": 1_000 * MS, "transfer_rate": 400}

@@ -8,7 +8,7 @@ import pytest
 
 from algorithms.ring.machine import RingMachine
 from playground.io.errors import BadInput
-from playground.runs.predicates import evaluate, explain
+from playground.runs.conditions.evaluation import evaluate, explain
 from playground.session.language import parse_condition
 from playground.session.session import Session
 

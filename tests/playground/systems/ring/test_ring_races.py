@@ -6,8 +6,8 @@ import pytest
 from helpers.races import FIXED, choose, failed, play_only
 
 from playground.runs.chaos.picker import Picker
-from playground.runs.run import Run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import read_scenario
 from playground.session.planted_bugs.catalogue import with_bug
 
 COMMON = ["kill", "power-loss", "halves", "cut", "reorder", "slow-disk"]

@@ -24,7 +24,7 @@ from algorithms.ring.messages import (
 )
 from algorithms.ring.ranges import gains
 from algorithms.ring.table import names_of, placement
-from playground.runs.following.follower import Follower
+from playground.runs.narration.following.follower import Follower
 from playground.session.digest import Digest
 from playground.systems.ring import lookup
 from playground.systems.ring.reaction.hints import HintSteps

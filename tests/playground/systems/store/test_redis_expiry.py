@@ -6,7 +6,7 @@ import pytest
 from helpers.dialing import cluster_of, replayed_digest, settled, warmed_up
 from helpers.redis_dialogues import ask, replies, sent
 
-from playground.runs.run import Run
+from playground.runs.playing.run import Run
 from playground.session.language.sockets import SocketClock
 
 OK = b"OK"

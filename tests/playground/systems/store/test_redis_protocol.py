@@ -12,8 +12,8 @@ from hypothesis import strategies as st
 from algorithms.binary import NULL, as_bytes, as_text
 from algorithms.listing import ListKeys, listed, rank
 from playground.debug.travel.sharing import as_scenario
-from playground.runs.measuring import run_scenario
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.evidence import run_scenario
+from playground.runs.scenarios.scenario import read_scenario
 from playground.systems.store.redis.patterns import matches
 from playground.systems.store.redis.resp import RequestReader
 

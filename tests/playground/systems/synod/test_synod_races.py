@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 from helpers.races import FIXED, choose, failed, if_listed, keep_on_power_loss, play_only, setting_of
 
-from playground.runs.run import Run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import read_scenario
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.systems.synod.faults import races
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from algorithms.synod.agents import Proposer
-from playground.runs.measuring import run_scenario as run
-from playground.runs.run import RunResult
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.playing.run import RunResult
+from playground.runs.scenarios.scenario import read_scenario
 
 CHAOS = '''
 title = "Everybody proposes, and everything happens"

@@ -10,10 +10,10 @@ from algorithms.synod.settings import SynodClientSettings, SynodSettings
 from nodes.faults import Constant
 from playground.checks.histories.history import Operation
 from playground.io.errors import BadInput
-from playground.runs.measuring import run_scenario as run
-from playground.runs.predicates import Nodes, look_up
-from playground.runs.run import Run, RunResult
-from playground.runs.scenario import Scenario, read_scenario
+from playground.runs.conditions.evaluation import Nodes, look_up
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.playing.run import Run, RunResult
+from playground.runs.scenarios.scenario import Scenario, read_scenario
 from playground.session.session import Session, replay
 from playground.session.spec import NetworkSpec, ServiceSpec, Spec, service_of
 from playground.systems.synod.checks.reading import SynodReading

@@ -13,11 +13,11 @@ import trio
 from algorithms.machine import Note
 from nodes.observation import Observation, Turn
 from playground.io.errors import BadInput
-from playground.runs.cluster import open_cluster
-from playground.runs.cluster import run as run_trio
-from playground.runs.measuring import run_scenario as run
-from playground.runs.run import Run
-from playground.runs.scenario import Scenario, read_scenario
+from playground.runs.playing.async_cluster import open_cluster
+from playground.runs.playing.async_cluster import run as run_trio
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import Scenario, read_scenario
 from playground.session import recording
 from playground.session.digest import Digest
 from playground.session.session import Session

@@ -7,7 +7,7 @@ import pytest
 from helpers.screen.boards import Watched
 from helpers.screen.piloting import answer, let_pass, newcomer
 
-from playground.runs.scenario import load, read_scenario
+from playground.runs.scenarios.scenario import load, read_scenario
 from tui.live.pace import AUTOMATIC
 from tui.live.runs import staged
 

@@ -9,7 +9,7 @@ import pytest
 from helpers.screen.boards import Watched
 from helpers.screen.hunting import Hunt
 
-from playground.runs.scenario import load
+from playground.runs.scenarios.scenario import load
 from tui.systems.keeper.tile import _words
 from tui.systems.keeper.words import short_name
 

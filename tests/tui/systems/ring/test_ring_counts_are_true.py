@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from algorithms.placement.ring import Member
 from algorithms.ring import rules
 from algorithms.ring.table import differences
-from playground.runs.following.follower import Follower
+from playground.runs.narration.following.follower import Follower
 from playground.systems.ring.report import holdings, section_of
 
 QUICK = {"preloaded_keys": 20, "transfer_rate": 0}

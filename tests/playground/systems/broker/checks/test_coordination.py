@@ -9,8 +9,8 @@ from msgspec.structs import replace
 
 from algorithms.broker.commands import BeginTransaction, CommitTransaction, ProduceRecord, Transact
 from algorithms.machine import Ok
-from playground.runs.run import Run
-from playground.runs.scenario import Scenario, read_scenario
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import Scenario, read_scenario
 from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.planted_bugs.mutation import planted
 from playground.systems.broker.workload import BrokerOperations, BrokerWorkload

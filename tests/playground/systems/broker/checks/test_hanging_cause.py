@@ -2,9 +2,9 @@
 
 import pytest
 
-from playground.runs.measuring import run_scenario as run
-from playground.runs.scenario import read_scenario
-from playground.runs.titles import source_of
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.scenarios.built_in import source_of
+from playground.runs.scenarios.scenario import read_scenario
 
 
 @pytest.mark.slow

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from playground.runs.measuring import run_scenario as run
-from playground.runs.scenario import read_scenario
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.scenarios.scenario import read_scenario
 
 SCENARIO = '''
 title = "The request to commit one transaction arrives during the next"

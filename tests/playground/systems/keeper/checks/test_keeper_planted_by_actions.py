@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from playground.runs.measuring import run_scenario as run
-from playground.runs.scenario import load
+from playground.runs.playing.evidence import run_scenario as run
+from playground.runs.scenarios.scenario import load
 from playground.session.planted_bugs.mutation import Mutation, planted
 
 CLUSTER = """

@@ -6,8 +6,8 @@ from collections.abc import Callable
 
 import pytest
 
-from playground.runs.run import Run
-from playground.runs.scenario import load
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import load
 from playground.systems.keeper.checks.names import ACCESS
 
 

@@ -18,8 +18,8 @@ from algorithms.keeper.zab.broadcast import _announce
 from algorithms.keeper.zab.history import deliver_up_to
 from algorithms.keeper.zab.state import Leading, State
 from algorithms.keeper.zxid import ZERO
-from playground.runs.run import Run
-from playground.runs.scenario import Scenario, load
+from playground.runs.playing.run import Run
+from playground.runs.scenarios.scenario import Scenario, load
 from playground.systems.keeper.checks.names import DURABLE, EPHEMERALS, PRIMARY_ORDER, TOTAL_ORDER, WATCHES
 
 SECOND = 1_000_000

@@ -11,7 +11,7 @@ from kazoo.exceptions import NoNodeError, RolledBackError, RuntimeInconsistency
 from kazoo.protocol import serialization as kazoo
 from msgspec.structs import replace
 
-from playground.runs.run import Run
+from playground.runs.playing.run import Run
 from playground.serving.gateway import framed
 from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.planted_bugs.mutation import planted

@@ -11,7 +11,7 @@ from kazoo.protocol import serialization as kazoo
 from kazoo.security import make_digest_acl
 from msgspec.structs import replace
 
-from playground.runs.run import Run
+from playground.runs.playing.run import Run
 from playground.serving.gateway import framed
 from playground.session.language.sockets import SocketClock
 from playground.session.planted_bugs.catalogue import planted_bug

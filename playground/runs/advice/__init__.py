@@ -1,0 +1,12 @@
+"""Says why a line is refused, and what to type instead.
+
+    situation         the cluster as the user sees it, and which lines it would accept now
+    for_the_console   advice on a typed line
+    for_scripts       advice on a line of a chaos script
+    intents           what people want when they type words that the language lacks
+    meaning           keeps advice to what the refused line means
+    help_command      the console's command "help"
+
+Start with `situation`. Each line that the console suggests stands in backquotes and has passed `Situation.accepts`, so
+it would work at this moment. Nothing here changes the cluster.
+"""

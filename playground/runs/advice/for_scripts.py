@@ -1,0 +1,132 @@
+"""Adds a line that would work to the error about a line of a chaos script, from what the console knows.
+
+The cluster has not started, so a suggestion is only checked against the grammar and the cluster's names.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterator
+from contextlib import suppress
+from functools import reduce
+
+from playground.io.errors import BadInput
+from playground.io.problems import Problem, problem_of
+from playground.runs.advice.for_the_console import LONGEST, as_hinted, intent_of, parts_of, tidied
+from playground.runs.advice.intents import KEY
+from playground.runs.advice.meaning import about_load, from_the_table, keeps_meaning, topic
+from playground.runs.advice.situation import Situation
+from playground.runs.conditions.impossible import asks_nothing
+from playground.session.language import Names, parse_step
+from playground.session.language.table import language, question_for
+from playground.session.session import Session
+from playground.session.spec import Spec
+
+EXAMPLES = (
+    (
+        r"(expect|assert|check|verify|ensure)\b",
+        ("expect leader(raft)", "expect health(ring) == ok", "expect outage(raft) < 1s"),
+    ),
+    (r"wait \D|until|await", ("wait until leader(raft) within 5s", "wait until health() == ok within 10s")),
+    (r"repeat|loop|for\b", ("every 2s for 10s kill random for 1s", "rolling restart")),
+)
+"""By how a line begins. Other lines get the examples of their topic, or else `FIRST_LINES`."""
+FIRST_LINES = ("kill leader", "wait 2s", "partition n1 n2 | n3 n4 n5")
+MOST_EXAMPLES = 3
+CONDITION = re.compile(r"(expect|assert|check|wait) ")
+
+BARE_WORDS = {
+    r"\b(?:an? |one |the )?(?:new )?(?:leader|election)(?: exists| elected)?(?![\w(])": "leader(raft)",
+    r"\bno leader\(": "not leader(",
+    r"\b(?:healthy|stable|recovery|rebalance)(?![\w(])": "health() == ok",
+    r"\blongest[ _-]outage\b": "outage",
+    r"\b(unread|peak|lost|stale|full)[ _](for|lag|writes|reads|outage)\b": r"\1-\2",
+    r"\bserved(?![\w(])": "availability",
+    r"\blatency[ _-](p\d+)(?:/p\d+)?\((\w+)\)": r"latency(\2, \1)",
+    r"\blatency\((\w+)\)": r"latency(\1, p99)",
+    r"\brecovery\((\w+)\)": r"recovery(\1, elections)",
+    r"\b(outage|availability|unread-for|peak-lag)(?![\w(])": r"\1()",
+    r"\b(lost|stale)[_-](writes|reads)(?![\w(])": r"\1-\2()",
+    r"\bleaders\((\w+)\)": r"count(leader(\1))",
+    r"^wait (?:for|until) (?!.*\bwithin\b)(.*)": r"wait until \1 within 10s",
+}
+"""What a word without its question most likely means in a condition. The patterns are applied in turn."""
+
+
+def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
+    """The message of `mistake`, with what the line may mean or else with examples."""
+
+    def works(line: str) -> bool:
+        with suppress(BadInput):
+            return not asks_nothing(parse_step(line, names=names), names)
+        return False
+
+    refusal = problem_of(mistake)
+    line, problem = text.partition(" #")[0].strip(), refusal.place + refusal.fact
+    if len(line) > LONGEST:
+        return str(mistake)
+    if refusal.is_unknown("question"):  # The list of all would fill the screen.
+        problem = f'{refusal.place}there is no question "{refusal.word}"'
+    if line.startswith(("//", ";", "--")):
+        return f"{problem}; a comment begins with #"
+    if setting := re.fullmatch(r"(?:set )?(nodes|\w+\.[\w.]+)[\s=:]+(\S+)", line):
+        return f'{problem}; a setting stands above the steps, as in "set {setting[1]}={setting[2]}"'
+    usual_load, load = about_load(line, spec)
+    if usual_load:
+        return f"{refusal.place}{usual_load}" + (f"; did you mean: {load}" if works(load) else "")
+    if refusal.kind == "comma":
+        return str(mistake)
+    situation = Situation(Session(spec, 1), names.services[0], (*spec.nodes, *spec.clients), names.services)
+    meanings = (each for each in _meanings(situation, line, refusal, names) if keeps_meaning(line, each, names.nodes))
+    if meant := next(filter(works, meanings), None):
+        return f"{problem}; did you mean: {meant}"
+    examples = dict.fromkeys(filter(works, (*_related(line, names), *_examples(line.lower()))))
+    lines = [*examples] or [*filter(works, FIRST_LINES)]
+    return f"{problem}; lines that work: " + ", ".join(f'"{each}"' for each in lines[:MOST_EXAMPLES])
+
+
+def _meanings(situation: Situation, line: str, problem: Problem, names: Names) -> Iterator[str]:
+    hinted, line = as_hinted(line, problem), tidied(situation, line)
+    if CONDITION.match(line):
+        yield reduce(lambda text, pattern: re.sub(pattern, BARE_WORDS[pattern], text), BARE_WORDS, line)
+        yield re.sub(r"\b([\w-]+)\(\)", lambda call: _with_subject(situation.session.spec, call[1]), line)
+    for service in situation.services:  # As in `put raft x 1`, for which the parser's hint would write the key "raft".
+        if (request := re.sub(rf"(?: on| in| to| from)? {re.escape(service)}(?= |$)", "", line, count=1)) != line:
+            yield f"{service}: {request}"
+    yield from (hinted, line)
+    intent = intent_of(situation, line)
+    for _, offer in intent.offers if intent else ():
+        for parts in parts_of(situation, line):
+            with suppress(KeyError):
+                yield offer.format_map(parts).replace(f"{KEY}grow", "add node").replace("go +", "wait ")
+    yield from from_the_table(line, names.nodes)
+
+
+def _with_subject(spec: Spec, name: str) -> str:
+    """The question about the cluster's first consumer group or topic, if it needs one."""
+    consumers = [each.settings for service in spec.services for each in service.special]
+    subjects = {
+        "GROUP": [group for each in consumers if (group := getattr(each, "group_id", ""))],
+        "TOPIC": [topic for each in consumers for topic in getattr(each, "subscribe", ())],
+    }
+    question = question_for(name, ())
+    needed = re.match(r"[\w-]+\((\w+)", question.form) if question else None
+    return f"{name}({next(iter(subjects.get(needed[1], ())), '') if needed else ''})"
+
+
+def _related(line: str, names: Names) -> list[str]:
+    """Expectations with the questions that share the most words with a condition."""
+
+    def stems(text: str) -> set[str]:
+        return {word[:4] for word in re.findall(r"[a-z]{4,}", text.lower()) if word not in names.services}
+
+    typed = stems(line.partition(" ")[2]) if CONDITION.match(line) and not line.startswith("wait") else set()
+    scores = Counter[str]()
+    for question in language().questions:
+        scores[question.example] = 2 * len(typed & stems(question.name)) + len(typed & stems(question.help))
+    return [f"expect {example}" for example, score in scores.most_common(MOST_EXAMPLES - 1) if score]
+
+
+def _examples(line: str) -> tuple[str, ...]:
+    return next((examples for start, examples in EXAMPLES if re.match(start, line)), ()) or tuple(topic(line))

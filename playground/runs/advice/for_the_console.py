@@ -1,0 +1,391 @@
+"""Says why a typed line is refused, and what to type instead.
+
+A mended spelling keeps the verb and the things that the line names, so it keeps the intent. A word that only looks like
+another is never taken for it: `unpartition` is close to `partition`, and means the opposite.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from playground.io.errors import BadInput
+from playground.io.escaping import brief
+from playground.io.problems import Problem, problem_of
+from playground.runs.advice.help_command import nowhere, synonym_of, usage
+from playground.runs.advice.intents import INTENTS, KEY, Intent
+from playground.runs.advice.meaning import about_load, from_the_table, keeps_meaning
+from playground.runs.advice.situation import Situation, capital, sentence
+from playground.runs.commands.implied_targets import read
+from playground.session.language import Ask, concerned, parse, write, write_who
+from playground.session.language.faults import undoing
+from playground.session.language.names import typo_of
+from playground.session.language.sockets import is_socket_line
+from playground.session.language.table import STEPS, language
+from playground.session.language.values import OnNodes
+from playground.status.words import listed
+
+LONGEST = 200
+"""A longer line gets the parser's message as it is."""
+MOST_MENDED = 3
+MOST_OFFERS = 2
+MOST_LISTED = 20
+NOT_SO = "Nothing was done."
+HELP = "`help` shows what you can type."
+
+OF_DATA = r"(?:[\w-]+:\s*)?(put|get|set|cas|append|write|read|store|produce|propose|create|enqueue|topic|seek|weight)\b"
+"""In these commands, any word may be a key or a value."""
+OF_TIME = r"(go|wait|sleep|run|advance|skip|tick|forward|back|rewind|speed|load)\b"
+NUMBERS = ("one", "two", "three", "four", "five")
+ROLES = {"master": "leader", "boss": "leader", "slave": "follower"}
+
+
+def advise(situation: Situation, typed: str, mistake: BadInput) -> str:
+    """`mistake` is what the line has raised."""
+    told, verb = problem_of(mistake), typed.partition(" ")[0]
+    if len(typed) > LONGEST or verb == "help" or told.kind == "comma":
+        return sentence(str(told))
+    usual_load, load = about_load(typed, situation.session.spec)
+    if usual_load:
+        return sentence(usual_load) + (f" Did you mean `{load}`?" if situation.accepts(load) else "")
+    if verb == "load":
+        return _by_intent(situation, typed, told) or sentence(str(told))
+    if verb == "follow" and (rest := typed[len(verb) :].strip()) and not intent_of(situation, typed):
+        return sentence(str(told)) if situation.accepts(rest) else _followed(advise(situation, rest, mistake))
+    if situation.is_the_screens(typed) and told.noun != "command":
+        return _by_intent(situation, typed, told) or sentence(str(told))
+    if not (problem := _problem(situation, typed)):  # It was refused for a reason outside the language.
+        return sentence(str(told))
+    if said := _one_at_a_time(situation, typed):
+        return said
+    said, nodes = _after_mending(situation, typed, problem), situation.machines
+    offered = re.findall("`([^`]*)`", said.replace(HELP, ""))
+    if offered and any(keeps_meaning(typed, line, nodes) for line in offered):
+        return said
+    meant = next(filter(situation.accepts, from_the_table(tidied(situation, typed), nodes)), "")
+    return _meant(situation, meant) if meant else said
+
+
+def _after_mending(situation: Situation, typed: str, problem: Problem) -> str:
+    """Takes one mistake after the other away, until the line is right or the next mistake has advice of its own."""
+    line, verb = tidied(situation, typed), ""
+    for _ in range(MOST_MENDED):
+        if line != typed:
+            if situation.is_the_screens(line):
+                return _meant_the_screens(situation, line)
+            if (left := _problem(situation, line)) is None:
+                return _meant(situation, line)
+            problem = left
+        if said := _unknown_machine(situation, problem) or _by_intent(situation, line, problem):
+            return said
+        if mended := _with_known_verb(situation, line):
+            verb = verb or _verb(line)
+        elif not (mended := as_hinted(line, problem)):
+            break
+        line = tidied(situation, mended)
+    if verb and not synonym_of(verb) and line != _verb(line):  # Nothing shows that it was a slip for that verb.
+        return f"{_no_command(verb)} {HELP}"
+    return _explained(situation, line, problem)
+
+
+def _verb(line: str) -> str:
+    return re.split(r"^(?:[\w-]+:\s*)?(\S*)", line)[1].lower()
+
+
+def _followed(advice: str) -> str:
+    return re.sub(r"`((?:\w+: )?(?:put|get|cas|append|delete|produce|create|set) [^`]*)`", r"`follow \1`", advice)
+
+
+def _problem(situation: Situation, line: str) -> Problem | None:
+    """Why the cluster refuses the line; None if it does not."""
+    try:
+        situation.resolved(line)
+    except BadInput as mistake:
+        return problem_of(mistake)
+    return None
+
+
+def _meant(situation: Situation, line: str) -> str:
+    why = situation.why_pointless(situation.resolved(line))
+    return f"{NOT_SO} Did you mean `{line}`?{f' ({sentence(why)})' if why else ''}"
+
+
+def _meant_the_screens(situation: Situation, line: str) -> str:
+    """The arguments of the screen's commands cannot be tried, so only a verb that always works is suggested."""
+    verb = line.partition(" ")[0]
+    if line == verb and verb in ("status", "help", "break", "share", "quit", "exit"):
+        return f"{NOT_SO} Did you mean `{verb}`?"
+    return _by_intent(situation, line, Problem("")) or f'{NOT_SO} If you mean "{verb}": {usage(situation, verb)}'
+
+
+def _with_known_verb(situation: Situation, line: str) -> str:
+    """Empty if the verb is known already, or is neither another word nor a slip for a known one."""
+    verb, verbs = _verb(line), dict.fromkeys(each.verb for each in (*language().commands, *situation.forms))
+    meant = "" if verb in verbs else synonym_of(verb) or typo_of(verb, verbs)
+    return meant and re.sub(rf"(?i)(?<!\S){re.escape(verb)}", meant, line, count=1)
+
+
+def as_hinted(line: str, problem: Problem) -> str:
+    """The line as the parser's hint would have it; empty if there is none that keeps the intent."""
+    if meant := problem.meant_line:
+        return "" if re.search(r"\badd node [a-z]{2,}$", meant) else meant  # `add partition` names no machine.
+    word, meant = problem.word, problem.meant_word
+    if meant and (typo_of(word, [meant]) or (word in meant and problem.is_unknown("message"))):
+        return re.sub(rf"(?<![\w-]){re.escape(word)}(?![\w-])", lambda _: meant, line, count=1)
+    return ""
+
+
+# ---------------------------------------------------------------- kinds of mistakes
+
+
+def _one_at_a_time(situation: Situation, line: str) -> str:
+    """For the parts of a scenario's step: several commands, a duration, or a time at which to begin."""
+    verbs = "|".join(re.escape(each.verb) for each in language().commands)
+    parts = re.split(rf"\s*(?:,?\s(?:and )?then\s|;|&&|(?:,|\sand)\s+(?=(?:{verbs})\b))\s*", line, flags=re.I)
+    time = r"(\d+(?:\.\d+)?) ?(ms|s|min)(?:ec(?:ond)?s?)?"
+    if len(parts) > 1 and not line.startswith("multi"):
+        why = 'The console takes one command at a time; "then" is for the steps of a scenario.'
+    elif (found := re.fullmatch(rf"(.+) for {time}", line)) and (ends := _with_its_end(situation, found[1])):
+        why, parts = "A fault lasts until you end it.", [ends[0], f"go +{found[2]}{found[3]}", ends[1]]
+    elif found := re.fullmatch(rf"(?:(at|after|in) {time},? )?(.+?)(?: (at|after|in) {time})?", line):
+        word, number, unit = found.group(1, 2, 3) if found[1] else found.group(5, 6, 7)
+        if not word or not situation.accepts(found[4]):
+            return ""
+        why, parts = "A command takes effect at once.", [f"go {'' if word == 'at' else '+'}{number}{unit}", found[4]]
+    else:
+        return ""
+    first, *later = (_without_commas(tidied(situation, each)) for each in parts if each)
+    if not situation.accepts(first):
+        return why
+    # What comes later may need the first command, so it cannot be tried now.
+    return f"{why}\nType `{first}` first{''.join(f', then {each}' for each in later)}."
+
+
+def _with_its_end(situation: Situation, line: str) -> tuple[str, str] | None:
+    """A fault and the command that ends it. Nodes are named, since `leader` would be another one by then."""
+    line = tidied(situation, line)
+    if _problem(situation, line):
+        return None
+    fault = situation.resolved(line)
+    if (end := undoing(fault)) is None:
+        return None
+    return (write(fault), write(end)) if isinstance(fault, OnNodes) else (line, "heal")
+
+
+def _without_commas(line: str) -> str:
+    return line if '"' in line else " ".join(line.replace(",", " ").split())
+
+
+def _unknown_machine(situation: Situation, problem: Problem) -> str:
+    """A name like those of the machines. No other machine can be what was meant."""
+    is_numbered = problem.is_unknown("node") and re.fullmatch(r"[a-zA-Z]+\d+", problem.word)
+    return _no_machine(situation, problem.word) if is_numbered else ""
+
+
+def _no_machine(situation: Situation, word: str) -> str:
+    return f'There is no node "{word}". The nodes are {listed(situation.machines, MOST_LISTED)}.'
+
+
+def _explained(situation: Situation, line: str, problem: Problem) -> str:
+    """The reason, without what the parser only guesses."""
+    verb, word = _verb(line), problem.word
+    if problem.is_unknown("node"):
+        return _no_machine(situation, word)
+    if problem.is_unknown("service"):
+        return f'There is no system "{word}". The systems are {listed(situation.services, MOST_LISTED)}.'
+    if problem.is_unknown("client"):
+        clients = listed([name for name in situation.machines if name not in situation.servers], MOST_LISTED)
+        return f'"on" names the client that sends the request, and {word} is none. The clients: {clients}.'
+    if problem.kind == "unsupported" and problem.service in situation.services:
+        is_command, bare = problem.noun == "command", re.sub(r"^[\w-]+:\s*", "", line)
+        if is_command and bare == line and situation.forms_of(verb) and situation.services[1:]:
+            return nowhere(word)
+        purpose = "To ask" if is_command else f"For the {word} of"
+        lines = {
+            each: f"{each}: {bare}" if is_command else re.sub(rf"\b{word}(\(\w+\))?", f"{word}({each})", line)
+            for each in situation.services
+        }
+        ways = (
+            f"\n{purpose} {situation.title(each)}: `{new}`" for each, new in lines.items() if situation.accepts(new)
+        )
+        return sentence(situation.title(problem.service) + problem.fact.removeprefix(problem.service)) + next(ways, "")
+    if problem.kind == "syntax" and situation.forms_of(verb):
+        why, how = f'"{word}" does not fit here.' if word else "Something is missing.", usage(situation, verb, line)
+        return how if how == nowhere(verb) else f"{why} {how}"
+    if problem.is_unknown("command") or not re.match("[a-z]", verb):
+        return f"{_no_command(verb)} {HELP}"
+    return sentence(problem.fact)
+
+
+def _no_command(verb: str) -> str:
+    if any(each.verb == verb for each in STEPS):
+        return f'"{verb}" is for the steps of a scenario, not for the console.'
+    return f'There is no command "{brief(verb)}".'
+
+
+# ---------------------------------------------------------------- what the user wants
+
+
+def intent_of(situation: Situation, line: str) -> Intent | None:
+    def any_of(names: list[str]) -> str:
+        return f"(?:{'|'.join(re.escape(name.lower()) for name in names)})"
+
+    nodes, services = any_of(list(situation.session.world.names)), any_of(situation.services)
+    for intent in INTENTS:
+        if re.search(intent.pattern.replace("NODE", nodes).replace("SERVICE", services), line.lower()):
+            return intent
+    return None
+
+
+def _by_intent(situation: Situation, line: str, problem: Problem) -> str:
+    if (intent := intent_of(situation, line)) is None:
+        return ""
+    choices = parts_of(situation, line)
+    obstacles: list[str] = []
+    offers = dict.fromkeys(each for offer in intent.offers for each in _offer(situation, offer, choices, obstacles))
+    if not offers and not obstacles and intent.offers:
+        return ""
+    why = f"{intent.why.format_map(choices[0])}." if intent.why else _why(situation, choices[0]["verb"], problem)
+    if not intent.why and isinstance(read(situation.session, line), Ask):  # Its words are right.
+        why = sentence(str(problem))
+        obstacles = [each for each in obstacles if each not in why]
+    return "\n".join((why, *([*offers][:MOST_OFFERS] or map(sentence, obstacles[:1]))))
+
+
+def _offer(
+    situation: Situation, offer: tuple[str, str], choices: list[dict[str, str]], obstacles: list[str]
+) -> Iterator[str]:
+    """The offer for the first of the `choices` with which it works, if any. Why it is pointless goes to `obstacles`."""
+    for parts in choices:
+        try:
+            purpose, line = (each.format_map(parts) for each in offer)
+        except KeyError:
+            continue
+        if line.startswith(KEY):
+            if key := situation.keys.get(line.removeprefix(KEY)):
+                name = key if key.isalnum() else f'the key "{key}"'
+                yield f"To {purpose}: close the console with Esc, and press {name}"
+            return
+        if situation.accepts(line):
+            yield f"To {purpose}: `{line}`"
+            return
+        if not _problem(situation, line):
+            obstacles.append(situation.why_pointless(situation.resolved(line)))
+            return
+
+
+def _why(situation: Situation, verb: str, problem: Problem) -> str:
+    if not (forms := situation.forms_of(verb)):
+        return _no_command(verb) if problem.is_unknown("command") or problem.kind == "unreadable" else NOT_SO
+    if owners := situation.owners(forms):
+        return f'"{verb}" is a command of {listed([situation.title(each) for each in owners])}, and takes other words.'
+    return NOT_SO
+
+
+def tidied(situation: Situation, line: str) -> str:
+    """The line with machines, roles and services in the language's own words. Its verb stays."""
+    line = re.sub(r"(?i)^(please|sudo)\s+|,?\s+(please|now)$|(?<=\w)\s*([?!.]+|\(\))$", "", line.strip())
+    line = _with_service_first(situation, line)
+    line = re.sub(r"(?i)^((?:[\w-]+: )?(?:set|put|write) \S+) (?:to|as) (?=\S)", r"\1 ", line)
+    if re.match(OF_DATA, line, re.I) and not re.search(r"(?i)\b(leader|node|server)\b", line):
+        return line
+    if assignment := re.fullmatch(r"(\w+)\s*:?=\s*(\S+)", line):
+        return f"put {assignment[1]} {assignment[2]}"
+    verb, space, rest = line.partition(" ")
+    if verb.rstrip(":") in situation.machines and situation.forms_of(rest):  # `n1 kill`
+        verb, rest = rest, verb.rstrip(":")
+    if not re.match(OF_TIME, verb):
+        rest = _with_machines(situation, rest)
+    if not (verb.endswith(":") or verb in ("add", "remove")):
+        rest = re.sub(r"(?i)\b(?:the )?(?:nodes?|servers?|machines?) (?=[a-z]+\d)", "", rest)
+    rest = re.sub(r"^(?:server|machine) (?=[a-z]+\d)", "node ", rest)
+    names = {*situation.session.world.names, *situation.services}
+    rest = re.sub(r"\b[A-Za-z]+\b", lambda word: _word(situation, word[0]) if word[0] not in names else word[0], rest)
+    roles, services = "|".join(language().roles), "|".join(map(re.escape, situation.services))
+    rest = re.sub(rf"\b(?:the |a )?({roles}) (?:of|in) (?:the )?({services})\b", r"\1(\2)", rest)
+    rest = re.sub(rf"\b(?:the |a )?({services})(?:'s)? ({roles})\b", r"\2(\1)", rest)
+    rest = re.sub(rf"\b(?:a |the current |current )({roles}|random)(?: node| server| machine)?\b", r"\1", rest)
+    rest = re.sub(rf"\b({'|'.join(language().places)}) of (\S+)", r"\1(\2)", rest)
+    rest = re.sub(rf"(?<!any )\b(\d|{'|'.join(NUMBERS)}) (?:random )?(?:node|server|machine)s?$", _some, rest)
+    if verb in ("isolate", "disconnect", "partition"):
+        rest = re.sub(r" from (?:the |all )?(?:rest|others?|cluster|network|all|other \w+)$", "", rest)
+    return (verb + space + re.sub(r"\bthe ", "", rest)).strip()
+
+
+def _some(found: re.Match[str]) -> str:
+    number = NUMBERS.index(found[1]) + 1 if found[1] in NUMBERS else int(found[1])
+    return "random" if number == 1 else f"any {number} of random"
+
+
+def _with_service_first(situation: Situation, line: str) -> str:
+    """`kafka produce ...` and `put x 1 in the ring`."""
+    if (found := re.fullmatch(r"([\w-]+):?\s+(.+)", line)) and (service := situation.service_called(found[1])):
+        return f"{service}: {found[2]}"
+    found = re.fullmatch(r"(.+)\s+(?:in|into|on|to|from|at)\s+(?:the\s+)?([\w-]+)", line)
+    if found and (service := situation.service_called(found[2])) and situation.accepts(f"{service}: {found[1]}"):
+        return f"{service}: {found[1]}"
+    return line
+
+
+def _with_machines(situation: Situation, words: str) -> str:
+    """`node 3`, `server3` and `3` become `n3`, and `it` the machines of the last command."""
+    stem = re.sub(r"\d+$", "", situation.servers[0])
+    names = situation.session.world.names
+
+    def machine(found: re.Match[str]) -> str:
+        return found[0] if found[0] in names else stem + found[1]
+
+    if stem != situation.servers[0]:
+        words = re.sub(r"(?i)\b(?:node|server|machine|broker|n)[ -]?(\d+)\b", machine, words)
+        if re.fullmatch(r"\d{1,2}(?:(?:[\s,|]+|\s*(?:--|->|and)\s*)\d{1,2})*", words):
+            words = re.sub(r"(\d+)", machine, words)
+    commands = (parse(each.text) for each in situation.session.interventions[-1:] if not is_socket_line(each.text))
+    if last := " ".join(write_who(who) for each in commands for who in concerned(each)):
+        words = re.sub(r"^(it|them)\b", last, words)
+    return words
+
+
+def _word(situation: Situation, word: str) -> str:
+    if word.lower() in ("everything", "everyone", "everybody"):
+        return "all"
+    return ROLES.get(word.lower()) or situation.service_called(word) or word
+
+
+def parts_of(situation: Situation, line: str) -> list[dict[str, str]]:
+    """The values of the placeholders of `intents`: one table for each service that the line may be about."""
+    session, words = situation.session, re.findall(r"[\w/]+", line)
+    spelt = {name.lower(): name for name in session.world.names}
+    nodes = list(dict.fromkeys(spelt[each.lower()] for each in words if each.lower() in spelt))
+    time = re.search(r"(?<![\w.])(\d+(?:\.\d+)?) ?(ms|s|min|h)?[a-z]*(?![\w%])", line)
+    share = re.search(r"\d+(\.\d+)?%", line)
+    running = [name for name in situation.servers if session.world.node(name).up]
+    parts = {
+        "verb": line.partition(" ")[0].lower(),
+        "last": line.rpartition(" ")[2],
+        "node": (nodes or running or situation.servers)[0],
+        "time": f"{time[1]}{time[2] or 's'}" if time else "1s",
+        "delay": f"{time[1]}{time[2] or 'ms'}" if time else "200ms",
+        "share": share[0] if share else "20%",
+    }
+    parts |= dict(zip(("one", "other"), nodes if len(nodes) < 3 else nodes[:1], strict=False))
+    parts |= {"nodes": " ".join(nodes)} if nodes else {}
+    parts |= {"down": " ".join(down)} if (down := nodes or [n for n in situation.servers if n not in running]) else {}
+    clients = [name for name in situation.machines if name not in situation.servers]
+    parts |= {"client": max(clients, key=lambda name: situation.accepts(f"{parts['verb']} {name}"))} if clients else {}
+    services = [name for name in situation.services if name in words] or situation.services
+    return [parts | _of_service(situation, name, line) for name in services]
+
+
+def _of_service(situation: Situation, service: str, line: str) -> dict[str, str]:
+    session, title = situation.session, situation.title(service)
+    inspection, spec = session.system(service).inspection, next(s for s in session.spec.services if s.name == service)
+    parts = {"service": service, "title": title, "Title": capital(title)}
+    if consumers := [each.name for each in inspection.consumers(session.world, spec) if each.up]:
+        parts["consumer"] = consumers[-1]
+    if topics := list(inspection.completions(session.world, service, "TOPIC")):
+        given, dashes, flags = line.partition(" --")
+        words = given.split()[2 if ":" in given else 1 :]
+        topic = words.pop(0) if words and words[0] in topics else topics[0]
+        value = words[-1] if words else "1"
+        parts["record"] = f"produce {topic} k {value}{dashes}{flags}"
+    return parts

@@ -1,0 +1,100 @@
+"""The command `help`, and how a command is written, with an example that works now."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from playground.io.errors import BadInput
+from playground.io.escaping import brief
+from playground.runs.advice.situation import Situation, example_of, sentence
+from playground.session.language import Ask, Form, verb_of, wire
+from playground.session.language.names import typo_of
+from playground.session.language.spellings import VERBS
+from playground.session.language.table import language
+
+FIRST = (
+    ("Nodes", ("kill {node}", "restart {down}", "pause {node}", "add consumer")),
+    ("Network", ("isolate {node}", "cut {node} {other}", "partition minority", "heal")),
+    ("Requests", ("put x 1", "get x", "produce orders k v", "create /a 1")),
+    ("Screen", ("status", "go +1s", "go -1s", "quit")),
+)
+"""What `help` begins with, as far as it works now."""
+MOST_FORMS = 2
+
+
+def explain(situation: Situation, word: str) -> str:
+    """The answer to `help WORD`. Raises BadInput."""
+    forms = (*language().commands, *situation.forms)
+    verbs = list(dict.fromkeys(each.verb for each in forms))
+    if word in ("", "me"):
+        return "\n".join((*_first_lines(situation), "`help all` lists every command, and `help kill` explains one."))
+    if word == "all":
+        return f"help COMMAND explains one of these: {' '.join(sorted(verbs))}"
+    if word not in verbs and (service := situation.service_called(word)):
+        asks = (example_of(each) for each in forms if each not in wire.FORMS and service in situation.owners([each]))
+        own = dict.fromkeys(verb_of(each.request).removesuffix(" PATH") for each in asks if isinstance(each, Ask))
+        return sentence(f"{situation.title(service)} takes these requests: {', '.join(own) or 'none'}")
+    first = word.split()[0].lower()
+    if not (verb := first if first in verbs else synonym_of(first).partition(" ")[0]):
+        meant = typo_of(first, verbs)
+        advice = f"Did you mean `help {meant}`?" if meant else "`help all` lists the commands."
+        raise BadInput(f'There is no command "{brief(word)}". {advice}')
+    lines = [f'"{first}" is another word for "{verb}".'] if verb != first else []
+    return "\n".join(
+        (*lines, *(f"{each.form}: {each.help}{_as_in(situation, each)}" for each in situation.forms_of(verb)))
+    )
+
+
+def synonym_of(word: str) -> str:
+    """The command for which the language also takes this word; empty if there is none."""
+    verbs = {each.verb for each in language().commands}
+    return next((verb for verb, words in VERBS.items() if word in words.split("|") and verb.split()[0] in verbs), "")
+
+
+def _first_lines(situation: Situation) -> Iterator[str]:
+    up = {name: situation.session.world.node(name).up for name in situation.servers}
+    running = sorted(up, key=lambda name: not up[name])
+    for heading, examples in FIRST:
+        lines = (each.format(node=running[0], other=running[1 % len(running)], down=running[-1]) for each in examples)
+        if accepted := [f"`{each}`" for each in lines if situation.accepts(each)]:
+            yield f"{heading:<9} {'  '.join(accepted)}"
+
+
+def usage(situation: Situation, verb: str, line: str = "") -> str:
+    """`Write put KEY VALUE, as in put x 1.` Forms that have more of the line's words come first."""
+    forms, words = situation.forms_of(verb), set(line.split()) - {verb}
+    usable = [each for each in forms if not isinstance(example_of(each), Ask) or situation.owners([each])]
+    if not usable:
+        return nowhere(verb)
+    fitting = [each for each in usable if words & set(each.form.replace("|", " ").split())] or usable
+    if len(fitting) > MOST_FORMS + 1:
+        return f"`help {verb}` shows the ways to write it."
+    told = [f"{_short(each)}{_as_in(situation, each)}" for each in fitting[:MOST_FORMS]]
+    return f"Write {'; or '.join(told)}."
+
+
+def nowhere(verb: str) -> str:
+    """What to say of a request that no service takes."""
+    return f'No system of this cluster has the command "{verb}".'
+
+
+def _short(form: Form) -> str:
+    """The form without what is optional."""
+    text = form.form
+    while (shorter := re.sub(r"\[[^\[\]]*\]", "", text)) != text:
+        text = shorter
+    return " ".join(text.split())
+
+
+def _as_in(situation: Situation, form: Form) -> str:
+    """The form's example, with this cluster's machines and services if its own are not here."""
+    if form in situation.forms:  # The arguments of the screen's commands cannot be tried.
+        return f', as in "{form.example}"'
+    servers = situation.servers
+    plain = re.sub(r" on c\d+$| --[a-z].*", "", form.example)
+    local = re.sub(r"\bn(\d)\b", lambda found: servers[(int(found[1]) - 1) % len(servers)], plain)
+    lines = [re.sub(r"\braft\b", each, local) for each in situation.services]
+    lines += [re.sub(r"\bn\d\b|\bleader\(raft\)", name, plain, count=1) for name in servers]
+    lines.append(form.example)
+    return next((f", as in `{each}`" for each in dict.fromkeys(lines) if situation.accepts(each)), "")

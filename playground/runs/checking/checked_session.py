@@ -1,0 +1,209 @@
+"""A session with its histories, its checkers and its meters. `Run` adds the steps and the verdict.
+
+What clients got is measured up to the final healing, so the requests of the settle phase do not flatter a service that
+was down. Lost writes, stale reads and recovery include that phase, because much of them shows only there.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from weakref import WeakValueDictionary
+
+from msgspec.structs import replace
+
+from nodes.observation import Observer, Watch
+from playground.checks.histories.history import Operation
+from playground.checks.search import never
+from playground.checks.verdict import CheckResult
+from playground.figures.experience import Experience, Measurement
+from playground.figures.meter import ServiceMeter
+from playground.figures.record import ServiceFigures
+from playground.figures.recovery import RecoveryWork
+from playground.io.deadline import check_time
+from playground.runs.checking.checked_service import checked_service
+from playground.runs.commands.fault_spans import FaultSpan, fault_spans, removal_spans
+from playground.session.language.validity import checks_of
+from playground.session.plugin.registry import system_of
+from playground.session.recording import Intervention
+from playground.session.session import Session
+from playground.session.spec import Spec
+from playground.status.patience import SILENCE
+
+LOOK = 100_000
+"""Virtual time between two inspections of the world by the checkers, microseconds."""
+
+_CHECKED: WeakValueDictionary[int, CheckedSession] = WeakValueDictionary()
+"""By the identity of its session, which it keeps alive. A session is pickled, so it cannot refer to its checkers."""
+
+
+class CheckedSession:
+    """One cluster with one seed, checked and measured. All times are microseconds.
+
+    `given` is the path of the file that commands call `input`. `observers` see everything, from the first boot on.
+    """
+
+    def __init__(
+        self, spec: Spec, seed: int | str, given: str = "", observers: Sequence[Observer | Watch] = ()
+    ) -> None:
+        self._services = [checked_service(spec, service.name, system_of(service.kind)) for service in spec.services]
+        clients = frozenset(spec.clients)
+        histories = (Watch(service.history.observe, service.name, clients) for service in self._services)
+        self.session = session = Session(spec, seed, (*histories, *observers), given)
+        self._attach_checkers()
+        self.recovery = {name: RecoveryWork(session, name) for name in session.timelines}
+        self.measurements = {
+            name: Measurement(ServiceMeter(timeline, spec.work(name))) for name, timeline in session.timelines.items()
+        }
+        for name, measurement in self.measurements.items():
+            session.world.add_observer(Watch(measurement.observe, name, clients))
+        _CHECKED[id(session)] = self
+        self._looked_at = 0
+        self._last_step: tuple[int, int] | None = None
+        """The number of interventions and the time when the settle phase began."""
+
+    def _attach_checkers(self) -> None:
+        """Create the checkers of each service. They observe everything after the boot."""
+        world, spec = self.session.world, self.session.spec
+        for service, checked in zip(spec.services, self._services, strict=True):
+            checked.checkers = checked.kind.checking.all_checkers(world, service, spec.clients, checked.history)
+            for checker in checked.checkers:
+                if checker.observe is not None:
+                    self.session.watch(service.name, checker.observe, getattr(checker, "sees_only_servers", False))
+
+    @staticmethod
+    def around(session: Session) -> CheckedSession | None:
+        """The one whose session this is; None for a bare session, such as the screen's."""
+        return _CHECKED.get(id(session))
+
+    @property
+    def operations(self) -> tuple[Operation, ...]:
+        """The operations of all clients so far, service by service."""
+        return tuple(operation for service in self._services for operation in service.history.operations)
+
+    @property
+    def histories(self) -> dict[str, tuple[Operation, ...]]:
+        """The operations of all clients so far, by service."""
+        return {service.name: service.history.operations for service in self._services}
+
+    # ------------------------------------------------------------ playing
+
+    def replay(self, interventions: Iterable[Intervention], until: int) -> None:
+        """Instead of any steps, repeat these commands and run to the instant `until`."""
+        for _ in self.follow(interventions, until):
+            pass
+
+    def follow(self, interventions: Iterable[Intervention], until: int) -> Iterator[int]:
+        """Repeat commands like `replay`, and yield the virtual time at intervals."""
+        for command in interventions:
+            yield from self._go_to(command.at)
+            self.session.repeat(command, "the recording")
+        yield from self._go_to(until)
+
+    def _go_to(self, at: int) -> Iterator[int]:
+        """Run until `at`, and let the checkers look at the world on the way."""
+        while self._now + LOOK < at:
+            self.session.run_until(self._now + LOOK)
+            self.look()
+            yield self._now
+        self.session.run_until(at)
+        if self._now >= self._looked_at + LOOK:
+            self.look()
+
+    @property
+    def _now(self) -> int:
+        return self.session.world.now
+
+    def _end_steps(self) -> None:
+        """The settle phase begins, so the figures of what clients got end here."""
+        self._last_step = len(self.session.interventions), self._now
+        for measurement in self.measurements.values():
+            measurement.hold(self._now)
+
+    @property
+    def _healed_at(self) -> int:
+        """When the settle phase began; the present time until then."""
+        return self._last_step[1] if self._last_step else self._now
+
+    def _before_settling(self) -> list[Intervention]:
+        return self.session.interventions[: self._last_step[0] if self._last_step else None]
+
+    # ------------------------------------------------------------ checking
+
+    def look(self) -> None:
+        """Let the checkers inspect the world. Whoever drives the session itself calls this every `LOOK`."""
+        check_time()
+        self._looked_at = self._now
+        for service in self._services:
+            for checker in service.checkers:
+                checker.look(self.session.world)
+
+    def is_broken(self, check: str) -> bool:
+        """Whether a check of `checks_of` fails on what has happened so far. Only its own checker is asked."""
+        owner, _, name = check.rpartition(":")
+        services = (service for service in self._services if owner in ("", service.name))
+        checkers = (checker for service in services for checker in service.checkers if name in checker.names)
+        results = (result for checker in checkers for result in checker.results(self.session.world, never))
+        return any(result.name == name and result.verdict == "fail" for result in results)
+
+    def checks(self) -> list[CheckResult]:
+        """The results of all services' checks so far."""
+        return list(self._named(self._results(never)))
+
+    def _results(self, expired: Callable[[], bool], names: Sequence[str] = ()) -> dict[str, list[CheckResult]]:
+        """By service, for those with these `names` or for all."""
+        chosen = (service for service in self._services if service.name in names or not names)
+        return {service.name: service.results(self.session.world, expired) for service in chosen}
+
+    def _named(self, results: Mapping[str, Sequence[CheckResult]]) -> Iterator[CheckResult]:
+        """The results of all services, under the names in `checks_of`."""
+        kinds = {service.name: service.kind.name for service in self._services}
+        found = ((name, check) for name, checks in results.items() for check in checks)
+        for name, (service, check) in zip(checks_of(self.session.spec), found, strict=False):
+            assert name.endswith(check.name), f"The checker of {name} has reported {check.name}."
+            yield replace(check, name=name, service=service, rule=f"{kinds[service]}.{check.name}")
+
+    # ------------------------------------------------------------ figures
+
+    def figures(self, *services: str) -> dict[str, ServiceFigures]:
+        """The figures so far, for these services or for all."""
+        results = self._results(never, services)
+        return self._figures(self.experiences(*results), results)
+
+    def experiences(self, *services: str) -> dict[str, Experience]:
+        """What the clients of these services, or of all, have got. This asks no checker, so it costs little."""
+        spans = self._spans_of_commands()
+        return {name: self._experience(name, spans) for name in services or self.measurements}
+
+    def fault_spans(self) -> tuple[FaultSpan, ...]:
+        """When each fault was in force up to the final healing, and when a service had removed a node by itself."""
+        end = self._healed_at
+        removals = (span for name, work in self.recovery.items() for span in removal_spans(name, work.removals, end))
+        return tuple(sorted((*self._spans_of_commands(), *removals), key=lambda span: span.since))
+
+    def _spans_of_commands(self) -> tuple[FaultSpan, ...]:
+        return fault_spans(self._before_settling(), self._healed_at, self.session.world.names)
+
+    def _experience(self, name: str, spans: Sequence[FaultSpan]) -> Experience:
+        """A service that nobody has asked under the faults has no figure for outages."""
+        experience = self.measurements[name].experience(self._now)
+        # A short fault may fall between two requests of a workload, so that does not make the service idle.
+        shortest = SILENCE if self.session.spec.work(name) else 0
+        lasting = [span for span in spans if span.until - span.since > shortest]
+        requests = experience.requests
+        was_asked = any(one.began < span.until and one.ended > span.since for span in lasting for one in requests)
+        if was_asked or not lasting:
+            return experience
+        untested = replace(
+            experience.figures, longest_outage=None, longest_full_outage=None, outage=None, wider_outage=None
+        )
+        return experience._replace(figures=untested)
+
+    def _figures(
+        self, experiences: Mapping[str, Experience], results: Mapping[str, Sequence[CheckResult]]
+    ) -> dict[str, ServiceFigures]:
+        found = {}
+        for service in (service for service in self._services if service.name in results):
+            name, checking = service.name, service.kind.checking
+            figures = self.measurements[name].with_harm(experiences[name], checking, service.checkers, results[name])
+            found[name] = replace(figures, recovery=self.recovery[name].counts())
+        return found

@@ -1,0 +1,12 @@
+"""What a command does to a running cluster beyond what the session does, and what it leaves undone.
+
+    implied_targets        fills in the service and the client that a line leaves to the screen
+    add_and_remove_nodes   adds, removes and shuts down a node for all its services at once
+    topology               who can reach whom under the partitions and cuts in force
+    standing_faults        which faults are in force, and how one is ended without the others
+    fault_spans            from when to when each fault was in force
+    no_effect              whether a fault changes nothing, and why
+    shortfalls             the commands that have done less than they seem to
+
+Scripts and the console share all of this. Start with `add_and_remove_nodes`, whose `carry_out` is the way in.
+"""

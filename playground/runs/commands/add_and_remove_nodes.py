@@ -1,0 +1,124 @@
+"""Adding, removing and shutting down a node as one machine, as scripts and the dashboard do.
+
+One service creates or removes the node. Further commands keep a new one from bridging a partition, and give it a share
+of the other services or take that away. Each is recorded by itself, so a recording does not depend on their choice.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from algorithms.machine import Failed
+from playground.runs.commands.implied_targets import in_view
+from playground.runs.commands.topology import arrange, topology_of
+from playground.session.language import Ask, Command, parse, write
+from playground.session.language.names import next_name
+from playground.session.language.requests import nodes_of, request_of, verb_of, whole_shutdown
+from playground.session.language.values import Group, OnNodes, name_of, names_in
+from playground.session.plugin.inspection import Farewell, Welcome
+from playground.session.plugin.running import Done
+from playground.session.session import Session
+
+REMOVE = "remove node"
+
+
+def carry_out(session: Session, command: str | Command, where: str, names: Mapping[str, Group]) -> Done:
+    """As `Session.do`, but under the rules of scripts a command about a node concerns all its services."""
+    if not (session.spec.script_rules and isinstance(command, Ask) and command.service is None):
+        return session.do(command, where, names)
+    if adds_node(command):
+        return add_everywhere(session, command, where, names)
+    done = session.do(whole_shutdown(command) or command, where, names)
+    for line in after_removal(session, done) if removes_node(command) else ():
+        session.do(line, where)
+    return done
+
+
+def add_everywhere(session: Session, command: Ask, where: str, names: Mapping[str, Group]) -> Done:
+    """Carry out an `add node`, and give the node its side of a partition and its share of every service."""
+    session.run_until(session.world.now)  # The plan must see what earlier commands of this instant have done.
+    name, first = name_of(nodes_of(command.request)[0]) or free_name(session), session.spec.services[0].name
+    further = [] if name in names or name in session.world.names else _further_commands(session, name)
+    done = session.do(in_view(session, write(command), first), where, names)
+    for line in further:
+        session.do(in_view(session, line, first), where)
+    return done
+
+
+def _further_commands(session: Session, name: str) -> list[str]:
+    shares = (line for each in welcomes(session, name)[1:] for line in each.commands)
+    return [*behind_the_wall(session, name), *shares]
+
+
+def adds_node(ask: Ask) -> bool:
+    row = request_of(type(ask.request))
+    return row is not None and row.makes_node
+
+
+def is_shutting_down(session: Session, done: Done) -> bool:
+    """Whether the command has shut down whole nodes, and one of them has not ended yet."""
+    nodes = (session.world.nodes.get(name) for name in names_in(done.nodes))
+    if not any(node and node.is_shutting_down for node in nodes):
+        return False
+    return isinstance(command := parse(done.text), OnNodes) and command.fault == "shut down"
+
+
+def removes_node(command: Command | None) -> bool:
+    """Whether the command is a `remove node` for all services."""
+    return isinstance(command, Ask) and command.service is None and verb_of(command.request) == REMOVE
+
+
+def after_removal(session: Session, done: Done) -> list[str]:
+    """The commands that take the node from the other services, after one of them has been asked to remove it."""
+    first = session.spec.services[0].name
+    lines = (line for node in names_in(done.nodes) for each in farewells(session, node) for line in each.commands)
+    return [in_view(session, line, first) for line in lines]
+
+
+def removed_nodes(session: Session) -> list[str]:
+    """The nodes that commands have removed, and not added again."""
+    removed: dict[str, None] = {}
+    for number, ask in session.answers.requests.items():
+        for name in names_in(nodes_of(ask.request)):
+            if adds_node(ask):
+                removed.pop(name, None)
+            elif verb_of(ask.request) == REMOVE and not isinstance(session.answers.outcome(number), Failed):
+                removed[name] = None
+    return list(removed)
+
+
+def farewells(session: Session, node: str) -> list[Farewell]:
+    """How the services do without a node that has been removed."""
+    removed, services = removed_nodes(session), (each.name for each in session.spec.services)
+    found = (session.system(each).inspection.farewell(session.world, each, node, removed) for each in services)
+    return list(filter(None, found))
+
+
+def free_name(session: Session) -> str:
+    """The name of the next new server."""
+    world, spec = session.world, session.spec
+    servers = [name for name in world.names if name not in spec.clients]
+    return next_name(servers[-1], (*world.names, *(each.name for each in spec.services)))
+
+
+def welcomes(session: Session, name: str) -> list[Welcome]:
+    """How the services take in a new node. One that can create the node comes first."""
+    services = (each.name for each in session.spec.services)
+    found = (session.system(each).inspection.welcome(session.world, each, name) for each in services)
+    return sorted(filter(None, found), key=lambda each: not each.creates_node)
+
+
+def behind_the_wall(session: Session, new: str, beside: str = "") -> Iterator[str]:
+    """The commands that put a new node, whose links are open, on the side of `beside` or else on the largest."""
+    world, clients = session.world, session.spec.clients
+    servers = tuple(name for name in world.names if name not in clients)
+    sides = topology_of(world, servers, clients).sides
+    if len(sides) < 2:
+        return
+    anchor = next((side for side in sides if beside in (*side.servers, *side.clients)), sides[0]).servers[0]
+    if parted := frozenset((link.source, link.target) for link in world.network.links() if link.parted):
+        topology = arrange(servers, clients, parted)
+        groups = [(*side.servers, *[new] * (anchor in side.servers), *side.clients) for side in topology.sides]
+        yield "partition " + " | ".join(" ".join(group) for group in (*groups, topology.stranded) if group)
+    if cut := [link.target for link in world.network.links_from[anchor].values() if link.cut]:
+        yield f"cut {new} -- {' '.join(cut)}"

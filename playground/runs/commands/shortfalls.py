@@ -1,0 +1,200 @@
+"""Finds the commands that have done less than they seem to, from what the run did. Nothing here changes a run.
+
+A script's report and the console both get their remarks from here, each with the command that would do the rest.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from algorithms.machine import Record
+from nodes.node import Node
+from nodes.observation import Injected, Observation
+from nodes.world import World
+from playground.runs.advice.situation import Situation
+from playground.runs.commands.add_and_remove_nodes import farewells, removed_nodes, removes_node
+from playground.runs.commands.standing_faults import Standing, StandingFaults
+from playground.runs.narration.story.actions import ends_partition, is_void
+from playground.session.language import Ask, Command, faults_of, parse, write
+from playground.session.language.requests import nodes_of
+from playground.session.language.values import Choice, HealAll, OnLinks, Partition, Some, names_in
+from playground.session.session import Session
+from playground.status.servers import hindrance
+from playground.status.words import listed, they
+
+MOST_NAMED = 12
+DOWN, PAUSED = "is still down", "is still paused"
+
+
+class Shortfall(Record, frozen=True):
+    """What a step in this `line` has left undone `at` this instant (us). The line is 0 if no one step is concerned."""
+
+    line: int
+    at: int
+    kind: str
+    text: str
+    purpose: str = ""
+    remedy: str = ""
+    """The command that would serve the `purpose`."""
+
+    def __str__(self) -> str:
+        place = f"line {self.line}: " if self.line else ""
+        return f"{place}{self.text}.{f' To {self.purpose}: {self.remedy}' if self.remedy else ''}"
+
+
+def trouble_of(node: Node) -> str:
+    """The fault of a node that healing the network does not end, as a clause without its subject; empty if none."""
+    if not node.up or node.paused:
+        return PAUSED if node.up else DOWN
+    words = {"disk full": "still has a full disk", "slow": "is still slow", "slow disk": "still has a slow disk"}
+    others = {
+        "still has a stopped service": len(node.machines) < len(node.factories),
+        "still has a lying disk": node.disk.lying,
+        "still has a drifting clock": bool(node.clock.ppm),
+    }
+    return words.get(hindrance(node)) or next((text for text, is_so in others.items() if is_so), "")
+
+
+class Shortfalls:
+    """Carry out each command inside `watching`, and add it to the `standing` faults there."""
+
+    def __init__(self, session: Session, standing: StandingFaults) -> None:
+        self.session, self.standing = session, standing
+        self._found: dict[tuple[int, str], Shortfall] = {}
+        """By line and kind, so that a loop is told of once."""
+        self._unmet: list[Standing] = []
+        """The faults of links that no packet has met yet."""
+        self._has_met: set[int] = set()
+        """The lines of which some fault of links has met a packet."""
+        self._removed: set[str] = set()
+        """The nodes that were to be removed from all services."""
+        self._healed: tuple[int, int, dict[str, str]] = (0, 0, {})
+        """The line and the instant of the last `heal`, and by node the trouble that it left."""
+
+    @classmethod
+    def after(cls, session: Session) -> Shortfalls:
+        """For the next command in a session that has kept no account."""
+        found = cls(session, StandingFaults.of(session))
+        found._unmet = list(filter(_awaits_packets, found.standing))
+        return found
+
+    def note(self, line: int, kind: str, text: str, purpose: str = "", remedy: str = "") -> None:
+        self._found.setdefault((line, kind), Shortfall(line, self.session.world.now, kind, text, purpose, remedy))
+
+    @contextmanager
+    def watching(self, line: int) -> Iterator[None]:
+        """Selectors choose their nodes only when a command is carried out, so this sees each fault as it strikes."""
+        session, void, replaced = self.session, list[bool](), list[bool]()
+        session.run_until(session.world.now)
+        count = len(session.interventions)
+        self.look()
+
+        def observe(seen: Observation) -> None:
+            if type(seen) is Injected:
+                void.append(is_void(seen.fault, session.world))
+                replaced.append(ends_partition(seen.fault, session.world))
+
+        session.world.add_observer(observe)
+        try:
+            yield
+        finally:
+            session.world.remove_observer(observe)
+        for given in session.interventions[count : count + 1]:
+            command = parse(given.text)
+            if not isinstance(command, Ask):
+                self._examine(command, line, bool(void) and all(void), any(replaced))
+            elif removes_node(parse(given.typed or given.text)):
+                self._removed.update(names_in(nodes_of(command.request)))
+
+    def _examine(self, command: Command, line: int, is_void: bool, has_replaced: bool) -> None:
+        world = self.session.world
+        if isinstance(command, HealAll):
+            left = {name: trouble for name, node in world.nodes.items() if (trouble := trouble_of(node))}
+            self._healed = line, world.now, left
+        if is_void and not (isinstance(command, HealAll) and self._healed[2]):
+            why = Situation(self.session, self.session.spec.services[0].name, (), ()).why_void(faults_of(command)[0])
+            self.note(line, "no effect", f'"{_brief(command)}" changed nothing at {world.now / 1e6:.1f} s: {why}')
+        if has_replaced:
+            self.note(line, "replaced partition", "this partition ends the earlier one, since they do not add up")
+        if isinstance(command, Partition):
+            self._look_for_bridges(command, line)
+        self._unmet += [each for each in [*self.standing][-1:] if each.command == command and _awaits_packets(each)]
+
+    def _look_for_bridges(self, partition: Partition, line: int) -> None:
+        world, clients = self.session.world, self.session.spec.clients
+        named = {name for group in partition.groups for name in names_in(group)}
+        bridges = [name for name in world.names if name not in (*named, *clients) and world.node(name).up]
+        if bridges and named - {*clients}:
+            *first, last = partition.groups
+            others = tuple(who for who in last if names_in((who,))[0] in clients)
+            whole = Partition((*first, (Some(Choice.REST), *others)))
+            text = f"{they(bridges, 'is', 'are', MOST_NAMED)} in no group, and can still reach every side"
+            self.note(line, "bridge", text, "leave no server out", write(whole))
+
+    def look(self) -> None:
+        """See which faults of links have met a packet. Call it before faults end, which removes the evidence."""
+        met = [each for each in self._unmet if each.parts and _has_met(each, self.session.world)]
+        self._has_met |= {each.line for each in met}
+        self._unmet = [each for each in self._unmet if each not in met]
+
+    def so_far(self, with_standing: bool = False) -> list[Shortfall]:
+        """In the order of their lines. A fault that is in force may yet meet a packet, unless this is the end."""
+        self.look()
+        idle = (each for each in self._unmet if with_standing or not each.parts)
+        untouched = {each.line: _untouched(each) for each in idle if not (each.line and each.line in self._has_met)}
+        found = [each for each in self._found.values() if each.kind != "no effect" or each.line not in untouched]
+        return sorted((*found, *untouched.values(), *self._left_by_heal()), key=lambda each: each.line)
+
+    def _left_by_heal(self) -> Iterator[Shortfall]:
+        """A trouble that a later command has ended was left on purpose."""
+        line, at, troubles = self._healed
+        left = {name: text for name, text in troubles.items() if trouble_of(self.session.world.node(name)) == text}
+        down = [name for name, text in left.items() if text == DOWN]
+        others = [f"{name} {text}" for name, text in left.items() if text != DOWN]
+        clauses = [f"{they(down, 'is', 'are', MOST_NAMED)} still down"] * bool(down) + others
+        way = (f"start {'them' if down[1:] else 'it'}", f"restart {' '.join(down)}")
+        if left:
+            text = f"healing mends only links: {listed(clauses, MOST_NAMED)}"
+            yield Shortfall(line, at, "left by heal", text, *(("end all faults", "calm") if others else way))
+
+    def at_last_step(self) -> list[Shortfall]:
+        """All of `so_far`, and the changes of members that are incomplete."""
+        session, now = self.session, self.session.world.now
+        blocked = ((name, text) for name in session.timelines for text in session.state(name).blocked_moves())
+        moves = (Shortfall(0, now, "blocked move", f"{name}, at the last step: {text}") for name, text in blocked)
+        kept = (found for node in removed_nodes(session) if node in self._removed for found in kept_by(session, node))
+        return [*self.so_far(with_standing=True), *moves, *dict.fromkeys(kept)]
+
+
+def kept_by(session: Session, node: str) -> Iterator[Shortfall]:
+    """What a node still is to the services from which `remove node` cannot take it."""
+    for farewell in farewells(session, node):
+        if farewell.remains:
+            yield Shortfall(0, session.world.now, "not removed", farewell.remains, "change that", farewell.remedy)
+
+
+def _awaits_packets(standing: Standing) -> bool:
+    """Another latency keeps a link on the fast path, where no packet is counted."""
+    return isinstance(standing.command, OnLinks) and standing.command.fault != "delay"
+
+
+def _has_met(standing: Standing, world: World) -> bool:
+    for _, (source, target, *kind) in standing.parts:
+        link = world.network.link(source, target)
+        if (link.kinds.get(kind[0], link) if kind else link).met_at >= standing.at:
+            return True
+    return False
+
+
+def _untouched(standing: Standing) -> Shortfall:
+    command = standing.command
+    assert isinstance(command, OnLinks), "Only faults of links await packets."
+    why = f"no {command.message or 'packet'} was sent there while it was in force"
+    return Shortfall(standing.line, standing.at, "untouched", f'"{_brief(command)}" touched nothing: {why}')
+
+
+def _brief(command: Command) -> str:
+    """The command, or only its verb if a selector has made it long."""
+    text = write(command)
+    return text if len(text) <= 4 * MOST_NAMED else f"{text.partition(' ')[0]} ..."

@@ -1,0 +1,232 @@
+"""Answers questions about the run so far: its traffic, its operations, its faults and its verdicts.
+
+Nobody knows in advance whether such a question will come, from a step or a lesson, and to measure and check every
+session would slow all of them down. So the first question starts a second run of the same spec, seed and interventions,
+with all instruments attached, and each later one lets that run catch up. It has the same history. The figures of the
+report come from the session's own meters, if it has them.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Callable
+from functools import partial
+from typing import NamedTuple
+from weakref import WeakKeyDictionary
+
+from algorithms.kv import Value
+from algorithms.machine import Received
+from algorithms.units import MS
+from nodes.observation import Observation, Turn
+from playground.figures.record import GroupFigures, ServiceFigures
+from playground.io.errors import BadInput
+from playground.runs.checking.checked_session import LOOK, CheckedSession
+from playground.runs.checking.traffic import Traffic
+from playground.runs.conditions.subjects import Subjects
+from playground.session.events.faults import fault_line
+from playground.session.events.happening import Sort
+from playground.session.language import faults_of, parse
+from playground.session.language.names import no_such
+from playground.session.language.validity import checks_of
+from playground.session.session import Session
+
+POLLING = 20_000
+"""A question that is repeated within this time (us) is taken to come from a waiting step."""
+PERCENTILE = re.compile(r"p(100|\d\d?(\.\d{1,6})?)", re.ASCII)
+
+Answer = Callable[..., Value]
+
+
+class Meter:
+    """The second run of a session."""
+
+    def __init__(self, session: Session) -> None:
+        self._clients = session.spec.clients
+        self.traffic = Traffic(session.spec.services)
+        self.requests: Counter[tuple[str, str]] = Counter()
+        """By node and service: the messages from clients, without bare acknowledgements of a channel."""
+        self.faults = 0
+        self.run = CheckedSession(session.spec, session.seed, observers=(self.traffic.observe, self._observe))
+        self.run.session.given, self.run.session.kept = session.given, session.kept
+
+    def catch_up(self, session: Session) -> None:
+        """Repeat what has happened in `session` since the last time."""
+        new = session.interventions[len(self.run.session.interventions) :]
+        self.run.replay(new, session.world.now)
+        self.faults += sum(breaks_something(each.text) for each in new)
+
+    def _observe(self, seen: Observation) -> None:
+        if type(seen) is Turn and type(seen.event) is Received and seen.event.source in self._clients:
+            carried = self.run.session.system(seen.service).messaging.payload(seen.event.message)
+            self.requests[seen.node, seen.service] += carried is not None
+
+
+_METERS: WeakKeyDictionary[Session, Meter] = WeakKeyDictionary()
+
+
+def breaks_something(command: str) -> bool:
+    """Whether a resolved command counts in `faults()`: requests and repairs do not."""
+    return any(fault_line(each)[0] in (Sort.DOWN, Sort.TROUBLE) for each in faults_of(parse(command)))
+
+
+def second_run(session: Session) -> CheckedSession:
+    """A run with the history of `session` so far, with its operations and its checkers."""
+    return _meter(Subjects(session)).run
+
+
+def _meter(inquiry: Subjects) -> Meter:
+    session = inquiry.session
+    if session not in _METERS:
+        _METERS[session] = Meter(session)
+    _METERS[session].catch_up(session)
+    return _METERS[session]
+
+
+def _sent(column: int, inquiry: Subjects, service: str, message: str = "") -> int:
+    """`column` is 0 for the number of messages and 1 for their bytes."""
+    sent = _meter(inquiry).traffic.sent[inquiry.service(service)]
+    known = sorted(each.__name__ for each in inquiry.system(service).messaging.types)
+    if message and known and message not in known:
+        raise BadInput(no_such(f"message of {service}", message, known, known))
+    return sum(counts[column] for name, counts in sent.items() if message in ("", name))
+
+
+def _requests(inquiry: Subjects, node: str, service: str = "") -> int:
+    meter, services = _meter(inquiry), inquiry.services(service)
+    if inquiry.node(node) not in inquiry.session.spec.clients:
+        return sum(meter.requests[node, each] for each in services)
+    operations = (operation for each in services for operation in meter.run.histories[each])
+    return sum(each.client == node for each in operations)
+
+
+def _run(inquiry: Subjects) -> CheckedSession:
+    return CheckedSession.around(inquiry.session) or _meter(inquiry).run
+
+
+def _rate(inquiry: Subjects, service: str) -> int:
+    return _run(inquiry).measurements[inquiry.service(service)].meter.rate(inquiry.world.now)
+
+
+def _latency(inquiry: Subjects, service: str, which: str) -> float | None:
+    """In milliseconds; None while no request has a latency."""
+    percent = PERCENTILE.fullmatch(which)
+    if percent is None:
+        raise BadInput(f'"{which}" is not a percentile; write p50, p99, p99.9 or p100')
+    meter = _run(inquiry).measurements[inquiry.service(service)].meter
+    found = meter.percentiles(inquiry.world.now, float(percent[1]))
+    return found[0].value / MS if found else None
+
+
+def _figures(inquiry: Subjects, service: str) -> list[ServiceFigures]:
+    """What the clients of one service, or of each, have got."""
+    return [experience.figures for experience in _run(inquiry).experiences(*inquiry.services(service)).values()]
+
+
+def _availability(inquiry: Subjects, service: str = "") -> float | None:
+    shares = (figures.availability for figures in _figures(inquiry, service))
+    return min((share for share in shares if share is not None), default=None)
+
+
+def _longest(times: list[int | None]) -> float | None:
+    """In milliseconds."""
+    return max((time / MS for time in times if time is not None), default=None)
+
+
+def _outage(inquiry: Subjects, service: str = "", client: str = "") -> float | None:
+    found = _figures(inquiry, service)
+    if not client:
+        return _longest([figures.longest_outage for figures in found])
+    clients = inquiry.session.spec.clients
+    if client not in clients:
+        raise BadInput(no_such("client", client, clients, clients))
+    if found[0].longest_outage is None or client not in found[0].client_outages:
+        return None
+    outage = found[0].client_outages[client]
+    return outage.length / MS if outage else 0.0
+
+
+def _full_outage(inquiry: Subjects, service: str = "") -> float | None:
+    return _longest([figures.longest_full_outage for figures in _figures(inquiry, service)])
+
+
+def _groups(inquiry: Subjects, name: str) -> list[GroupFigures]:
+    """The consumer groups of a service, those with this name, or all."""
+    is_service = name in inquiry.services()
+    services = _figures(inquiry, name if is_service else "")
+    return [own for found in services for group, own in found.groups.items() if is_service or name in ("", group)]
+
+
+def _unread_for(inquiry: Subjects, name: str = "") -> float | None:
+    return _longest([group.unread_for for group in _groups(inquiry, name)])
+
+
+def _peak_lag(inquiry: Subjects, name: str = "") -> int | None:
+    return max((group.peak_lag for group in _groups(inquiry, name)), default=None)
+
+
+def _lost_writes(inquiry: Subjects, service: str = "") -> int | None:
+    """A sum is unknown as soon as one service that was asked may have lost something."""
+    services = _run(inquiry).figures(*inquiry.services(service)).values()
+    counts = [figures.lost_writes for figures in services if figures.requests or figures.lost_writes]
+    return sum(filter(None, counts)) or (0 if counts and None not in counts else None)
+
+
+def _stale_reads(inquiry: Subjects, service: str = "") -> int | None:
+    services = _run(inquiry).figures(*inquiry.services(service)).values()
+    counts = [figures.stale_reads for figures in services if figures.stale_reads is not None]
+    return sum(counts) if counts else None
+
+
+def _recovery(inquiry: Subjects, service: str, work: str) -> int:
+    counts = _run(inquiry).recovery[inquiry.service(service)].counts()
+    if work not in counts:
+        raise BadInput(f'{service} counts no "{work}"; it counts {", ".join(counts) or "no work of recovery"}')
+    return counts[work]
+
+
+def _broken(inquiry: Subjects, check: str) -> bool:
+    known = checks_of(inquiry.session.spec)
+    if check not in known:
+        raise BadInput(no_such("check", check, known, known))
+    return _meter(inquiry).run.is_broken(check)
+
+
+class _Count(NamedTuple):
+    value: Value
+    commands: int
+    counted_at: int
+    asked_at: int
+
+
+_COUNTS: WeakKeyDictionary[Session, dict[tuple[Answer, tuple[str, ...]], _Count]] = WeakKeyDictionary()
+
+
+def _sampled(answer: Answer, inquiry: Subjects, *arguments: str) -> Value:
+    """A figure takes a pass over the whole history. For a step that keeps asking, it is counted once per `LOOK`."""
+    counts = _COUNTS.setdefault(inquiry.session, {})
+    last, now, commands = counts.get((answer, arguments)), inquiry.world.now, len(inquiry.session.interventions)
+    if last is None or last.commands != commands or now - last.counted_at >= LOOK or now - last.asked_at >= POLLING:
+        last = _Count(answer(inquiry, *arguments), commands, now, now)
+    counts[answer, arguments] = last._replace(asked_at=now)
+    return last.value
+
+
+ANSWERS: dict[str, Answer] = {
+    "messages": partial(_sent, 0),
+    "bytes": partial(_sent, 1),
+    "lost": lambda inquiry, cause: _meter(inquiry).traffic.lost[cause],
+    "requests": _requests,
+    "rate": _rate,
+    "latency": _latency,
+    "availability": partial(_sampled, _availability),
+    "outage": partial(_sampled, _outage),
+    "full-outage": partial(_sampled, _full_outage),
+    "unread-for": partial(_sampled, _unread_for),
+    "peak-lag": partial(_sampled, _peak_lag),
+    "lost-writes": partial(_sampled, _lost_writes),
+    "stale-reads": partial(_sampled, _stale_reads),
+    "recovery": _recovery,
+    "faults": lambda inquiry: _meter(inquiry).faults,
+    "broken": _broken,
+}

@@ -1,0 +1,232 @@
+"""Finds the parts of a condition whose outcome no state of the cluster can change.
+
+`role(n1) != Leader` is true for ever, since the role is called `leader`. Such a condition still parses, because files
+that contain one must keep opening, and because a node that it names may be added later.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from difflib import get_close_matches
+from itertools import combinations
+
+from playground.io.errors import LONGEST, nearest
+from playground.io.escaping import brief
+from playground.runs.conditions.inquiry import Inquiry
+from playground.runs.conditions.unit_mistakes import misread
+from playground.session.language.conditions import (
+    Both,
+    Call,
+    Condition,
+    Constant,
+    Either,
+    Negation,
+    Sum,
+    Term,
+    ValueComparison,
+    Word,
+)
+from playground.session.language.names import IT, Names
+from playground.session.language.steps import Expect, ExpectFor, Step, WaitUntil
+from playground.session.language.table import language, question_for
+from playground.session.language.write import write_term
+from playground.session.plugin.catalogue import BUILT_IN, OWN_CODE
+from playground.session.plugin.forms import ANYTHING, NODE, NUMBER, TRUTH, Gives
+from playground.session.plugin.system import System
+from playground.session.session import Session
+
+KINDS = {"number": "a number", "truth": "true or false", "node": "a node", "role": "a role", "word": "a word"}
+
+NUMERALS = ("zero", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten")
+SYNONYMS = {
+    "number": {word: str(number) for number, word in enumerate(NUMERALS)} | {"none": "0"},
+    "truth": dict.fromkeys(("true", "yes", "on", "1"), "true") | dict.fromkeys(("false", "no", "off", "0"), "false"),
+}
+"""By kind: what people write, and the value that they mean."""
+
+
+def impossible(condition: Condition, session: Session, names: Collection[str] = ()) -> str:
+    """Why the condition is a mistake, with a suggestion; empty if it is none.
+
+    `names` denote nodes, besides those that exist now.
+    """
+    mistakes = (*misread(condition, session.spec), *_Examination(session, names).of_condition(condition))
+    return "; ".join(dict.fromkeys(mistakes))
+
+
+def asks_nothing(step: Step, names: Names) -> bool:
+    """Whether the step's condition has neither a question nor two nodes to compare, as in `expect healthy`.
+
+    Unlike `impossible`, this needs no running cluster.
+    """
+    if not isinstance(step, Expect | ExpectFor | WaitUntil):
+        return False
+    match step.condition:
+        case ValueComparison(_, Word(left), Word(right)):
+            return not {left, right} <= {*names.nodes, IT}
+        case Word() | Negation(Word()):
+            return True
+        case ValueComparison(_, Word(left), Constant()):
+            return left not in (*names.nodes, IT)
+    return False
+
+
+class _Examination:
+    """Its methods yield a clause for each mistake."""
+
+    def __init__(self, session: Session, names: Collection[str]) -> None:
+        self._session, self._nodes = session, (*session.world.names, *names)
+
+    def of_condition(self, condition: Condition) -> Iterator[str]:
+        match condition:
+            case Either(parts) | Both(parts):
+                for part in parts:
+                    yield from self.of_condition(part)
+            case Negation(part):
+                yield from self.of_condition(part)
+            case ValueComparison():
+                yield from self._of_comparison(condition)
+            case Word(text) | Constant(str(text)):
+                yield f'"{brief(text)}" by itself is always true{self._as_question(text)}'
+            case Call("count"):
+                yield f'{write_term(condition)} by itself is true even for 0; write "{write_term(condition)} > 0"'
+            case _:
+                yield from self._of_term(condition)
+
+    def _of_comparison(self, comparison: ValueComparison) -> Iterator[str]:
+        sides = comparison.left, comparison.right
+        for side in sides:
+            yield from self._of_term(side)
+        if comparison.operator not in ("==", "!="):
+            for side in sides:
+                yield from self._needs(NUMBER, side, f'"{comparison.operator}" compares numbers')
+            return
+        asked, other = sorted(sides, key=self._rank)
+        if isinstance(asked, Word) and asked.text not in self._nodes:
+            yield f'"{brief(asked.text)}" is neither a question nor a node{self._as_question(asked.text)}'
+        elif isinstance(other, Word | Constant):
+            yield from self._of_value(asked, other)
+        elif (gives := self._gives(asked)).kind != "anything":
+            yield from self._needs(gives, other, f"{write_term(asked)} is {KINDS[gives.kind]}")
+
+    def _rank(self, term: Term) -> int:
+        """The side with the lower rank decides what the other may be."""
+        if isinstance(term, Word):
+            return 1 if term.text in self._nodes else 2
+        return 3 if isinstance(term, Constant) else 0
+
+    def _of_term(self, term: Term) -> Iterator[str]:
+        match term:
+            case Sum(left, _, right):
+                parts, wanted, rule = [left, right], NUMBER, "a sum needs numbers"
+            case Call("max" | "min", arguments):
+                parts, wanted, rule = list(arguments), NUMBER, f"{term.function} takes numbers"
+            case Call("count", (Word() | Constant() as counted,)):
+                yield f"count takes a question about nodes{self._as_question(write_term(counted))}"
+                return
+            case Call("count", arguments):
+                parts, wanted, rule = list(arguments), NODE, "count takes a question about nodes"
+            case _:
+                return
+        for part in parts:
+            yield from self._of_term(part)
+            yield from self._needs(wanted, part, rule)
+
+    def _needs(self, wanted: Gives, term: Term, rule: str) -> Iterator[str]:
+        found = self._gives(term).kind
+        if found not in (wanted.kind, "anything"):
+            yield f"{rule}, but {write_term(term)} is {KINDS[found]}{_meant(wanted, term)}"
+
+    def _of_value(self, asked: Term, value: Word | Constant) -> Iterator[str]:
+        gives, text = self._gives(asked), _text(value)
+        if gives.kind in ("number", "truth"):
+            yield from self._needs(gives, value, f"{write_term(asked)} is {KINDS[gives.kind]}")
+            return
+        known, is_complete = self._words(gives, asked)
+        if text in known:
+            return
+        if is_complete:
+            there = f"; it can be {', '.join(known)}" if known else ""
+            hint = self._as_question(text) if gives is NODE and text not in self._nodes else ""
+            yield f"{write_term(asked)} is never {brief(text)}{hint or _suggestion(text, known) or there}"
+        elif (meant := _misspelt(text, known)) and not self._was_written(text):
+            yield f'{write_term(asked)} is never {brief(text)}; did you mean "{meant}"?'
+
+    def _words(self, gives: Gives, asked: Term) -> tuple[tuple[str, ...], bool]:
+        """The words that the answer can be, and whether there are no others."""
+        if gives.kind == "node":
+            return self._nodes, True
+        if gives.kind != "role":
+            return gives.words, gives.kind == "word"
+        assert isinstance(asked, Call), "Only a question gives a role."
+        named = [each.text for each in asked.arguments[1:] if isinstance(each, Word)]
+        inquiry, world = Inquiry(self._session), self._session.world
+        systems = {each: inquiry.system(each) for each in inquiry.services() if not named or each in named}
+        reported = (
+            system.inspection.current_role(world, service, node)
+            for service, system in systems.items()
+            for node in world.names
+            if system.inspection.roles
+        )
+        declared = (role for system in systems.values() for role in _roles_of(system))
+        # People's own code may report any role.
+        is_complete = all(each.name in BUILT_IN and each.name != OWN_CODE for each in systems.values())
+        return tuple(dict.fromkeys(filter(None, (*declared, *reported)))), is_complete
+
+    def _was_written(self, text: str) -> bool:
+        return any(f'"{text}"' in each.text for each in self._session.interventions)
+
+    def _gives(self, term: Term) -> Gives:
+        match term:
+            case Call(function, arguments):
+                question = question_for(function, [each.text for each in arguments if isinstance(each, Word)])
+                if question is None:
+                    return NODE if function in language().roles else ANYTHING
+                return question.gives
+            case Word(text) | Constant(str(text)):
+                return NODE if text in self._nodes else Gives("word")
+            case Constant(bool()):
+                return TRUTH
+            case _:
+                return NUMBER
+
+    def _as_question(self, word: str) -> str:
+        """A suggestion, if the word is a question that lacks its arguments, or a node."""
+        if word in language().roles:
+            services = self._session.spec.services
+            having = (each for each in services if word in self._session.system(each.name).inspection.roles)
+            return f'; did you mean "{word}({next(having, services[0]).name})"?'
+        if word in self._nodes:
+            return f'; did you mean "up({word})"?'
+        return next((f"; write {each.form}" for each in language().questions if each.name == word), "")
+
+
+def _roles_of(system: System) -> tuple[str, ...]:
+    """The roles that `role` can give, without the other names that selectors accept for them."""
+    return tuple(each for each in system.inspection.roles if each not in system.inspection.role_aliases)
+
+
+def _text(value: Word | Constant) -> str:
+    if isinstance(value, Word):
+        return value.text
+    return value.value if isinstance(value.value, str) else write_term(value)
+
+
+def _meant(wanted: Gives, term: Term) -> str:
+    text = _text(term).lower() if isinstance(term, Word | Constant) else ""
+    meant = text if wanted.kind == "number" and text.isdecimal() else SYNONYMS.get(wanted.kind, {}).get(text)
+    return f"; did you mean {meant}?" if meant else ""
+
+
+def _suggestion(text: str, known: tuple[str, ...]) -> str:
+    if meant := _misspelt(text, known):
+        return f'; did you mean "{meant}"?'
+    # Of n1 to n5, none is nearer to n9 than the others.
+    return "" if any(a[:-1] == b[:-1] for a, b in combinations(known, 2)) else nearest(text, known)
+
+
+def _misspelt(text: str, known: tuple[str, ...]) -> str:
+    """The known word that differs only in case or in about one letter; empty if there is none."""
+    similar = {each.lower(): each for each in known if abs(len(each) - len(text)) <= 1}
+    close = get_close_matches(text.lower()[:LONGEST], list(similar), n=1, cutoff=0.8)
+    return similar[close[0]] if close else ""

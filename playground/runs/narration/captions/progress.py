@@ -1,0 +1,71 @@
+"""The captions of a script that is running, with the nodes that it has chosen so far."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from functools import lru_cache
+
+from playground.runs.narration.captions.conditions import condition_clause
+from playground.runs.narration.captions.naming import Naming
+from playground.runs.narration.captions.steps import Caption, captions
+from playground.runs.steps.script import Claim, Line, Script, named
+from playground.session.language import parse, write
+from playground.session.language.names import IT
+from playground.session.language.steps import After, At, Expect, ExpectFor, Let, Now, WaitUntil
+from playground.session.session import Session
+from playground.status.words import listed
+
+
+def captions_so_far(
+    lines: tuple[Line, ...], script: Script, session: Session, foreseen: Mapping[str, Sequence[str]]
+) -> list[Caption]:
+    """As of the session's moment, which may be earlier than the script's. `foreseen` has nodes of names yet to come."""
+    ended = [at for at in script.ended_at if at <= session.world.now]
+    lets = [(place, each.step.name) for place, each in enumerate(lines) if isinstance(each.step, Let)]
+    given, names = named(dict(script.names)), [name for _, name in lets]
+    nodes = {
+        name: tuple(given[name] if place < len(ended) else foreseen.get(name, ()))
+        for place, name in lets
+        if names.count(name) == 1 and name != IT and (name in given or place >= len(ended))
+    }
+    instants = set(ended)
+    resolved = {
+        (each.at, each.typed): each.text for each in session.interventions if each.typed and each.at in instants
+    }
+    done, failed, skipped = [], {each.line for each in script.claims if not each.held}, set()
+    for place, (at, line) in enumerate(zip(ended, lines, strict=False)):
+        actions = line.step.actions if isinstance(line.step, Now | At | After) else ()
+        if len(actions) == 1 and (text := resolved.get((at, write(actions[0].command)))):
+            done.append((place, text))
+        if len(actions) == 1 and line.number in failed and not actions[0].refused:
+            skipped.add(place)
+    told = _captions(lines, tuple(each.name for each in session.spec.services), tuple(nodes.items()), tuple(done))
+    return [each._replace(is_skipped=True) if each.place in skipped else each for each in told]
+
+
+def unmet_caption(claim: Claim, lines: tuple[Line, ...], script: Script) -> str:
+    """The sentence for a step that did not come true. It has a time, since it may have come true by the end."""
+    naming = Naming([each.name for each in script.session.spec.services])
+    naming.meanings = {name: listed(nodes) for name, nodes in named(dict(script.names)).items()}
+    place = next((place for place, each in enumerate(lines) if claim.line and each.number == claim.line), None)
+    when = f"At {claim.at / 1e6:.2f} s"
+    match None if place is None else lines[place].step:
+        case WaitUntil(condition) | Expect(condition) | ExpectFor(condition):
+            return f"{when}, the scenario expected that {condition_clause(condition, naming)}."
+        case Let(_, who):
+            return f"{when}, the scenario could not find {naming.who(who)}."
+        case _:
+            told = (each.text for each in captions_so_far(lines, script, script.session, {}) if each.place == place)
+            return f"This step did not go as expected: {next(told, claim.text)}"
+
+
+@lru_cache(maxsize=2)
+def _captions(
+    lines: tuple[Line, ...],
+    services: tuple[str, ...],
+    nodes: tuple[tuple[str, tuple[str, ...]], ...],
+    done: tuple[tuple[int, str], ...],
+) -> list[Caption]:
+    """The screen asks for every frame."""
+    known = {name: group for name, group in nodes if group}
+    return captions([each.step for each in lines], services, known, {place: parse(text) for place, text in done})

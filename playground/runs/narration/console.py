@@ -1,0 +1,214 @@
+"""Carries out a typed line, and says in English what happened.
+
+Some words mean something else here than people expect. Files depend on their meaning, so they keep it, and the answer
+adds how to get the other one.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
+
+from algorithms.machine import counted
+from nodes.faults import Fault
+from nodes.observation import Crashed, Injected, Observation
+from playground.runs.advice.situation import Situation, capital, sentence
+from playground.runs.commands.add_and_remove_nodes import after_removal, removes_node
+from playground.runs.commands.implied_targets import in_view, read
+from playground.runs.commands.shortfalls import Shortfall, Shortfalls, kept_by
+from playground.runs.narration.captions.commands import command_clause
+from playground.runs.narration.captions.naming import Naming
+from playground.runs.narration.story.actions import action_lines, ends_partition, worth_telling
+from playground.session.events.sentences import in_all
+from playground.session.language import Ask, Command, concerned, faults_of, parse, write
+from playground.session.language.requests import done as no_value
+from playground.session.language.requests import nodes_of, request_of, verb_of, whole_shutdown
+from playground.session.language.values import (
+    Choice,
+    InRole,
+    Named,
+    OnLinks,
+    OnNodes,
+    OnPoint,
+    Partition,
+    SetLoad,
+    Some,
+    names_in,
+)
+from playground.session.plugin.running import Done
+from playground.session.session import Session
+from playground.session.timelines import title_of
+from playground.status.words import listed, they
+
+UNCHANGED = "Nothing changed"
+ANSWERED = ("no effect", "replaced partition")
+"""The kinds of shortfall that the first sentence of an answer tells."""
+ALL = 12
+"""The most names in one list."""
+OF_STORES = ("put", "get", "cas", "append", "delete", "get PATH", "set", "delete PATH")
+"""Requests whose words do not tell which system takes them."""
+
+
+def carry_out(situation: Situation, line: str, do: Callable[[str], Done]) -> str:
+    """`do` gives a line to the cluster. Raises its BadInput."""
+    session, given = situation.session, read(situation.session, line)
+    if given and session.spec.services[1:] and (whole := whole_shutdown(given)):
+        line = write(whole)
+    aimed, shortfalls = in_view(session, line, situation.service), Shortfalls.after(session)
+    before = {name: situation.condition(name) for name in session.world.names}
+    void: dict[Fault, str] = {}
+    results: list[str] = []
+
+    def watch(seen: Observation) -> None:
+        """Selectors choose their machines only when the line is carried out."""
+        if isinstance(seen, Injected):
+            void.setdefault(seen.fault, situation.why_void(seen.fault))
+            if ends_partition(seen.fault, session.world):
+                results.append("This ends the earlier partition.")
+        elif isinstance(seen, Crashed):
+            results.append(f"{seen.node} crashed at once: {seen.reason}.")
+
+    session.world.add_observer(watch)
+    try:
+        with shortfalls.watching(0):
+            result = do(aimed)
+            done = parse(result.text)
+            shortfalls.standing.add(done, session.world.names, session.world.now)
+    finally:
+        session.world.remove_observer(watch)
+    typed = read(session, aimed) or done
+    if isinstance(done, Ask) and removes_node(given) and session.spec.services[1:]:
+        return "\n".join((_request(situation, done), *_removal(situation, result, do)))
+    if isinstance(done, Ask):
+        return "\n".join((_request(situation, done), *_about_request(situation, typed, done, before)))
+    text = " ".join((_fault(situation, typed, done, before, void), *results))
+    remarks = (_remark(situation, each) for each in shortfalls.so_far() if each.kind not in ANSWERED)
+    return "\n".join((text, *_about_fault(situation, typed, done), *remarks))
+
+
+def _remark(situation: Situation, shortfall: Shortfall) -> str:
+    return sentence(shortfall.text) + (shortfall.remedy and offer(situation, shortfall.purpose, shortfall.remedy))
+
+
+def answered(session: Session, text: str, is_good: bool) -> str:
+    """Turns `raft: get x on c1: 5` into `Raft answers "get x": 5`. Any other text stays as it is."""
+    for ask in reversed(session.answers.requests.values()):
+        if ask.service and text.startswith(start := f"{write(ask)}: "):
+            title, request = title_of(session.spec, ask.service), write(Ask(ask.request, reach=ask.reach))
+            result, row = in_all(text.removeprefix(start)), request_of(type(ask.request))
+            if result == "0" and row is not None and row.answer is no_value:  # Such a request has no value to tell.
+                result = "ok"
+            request = '"{}"'.format(request.replace('"', "'"))
+            is_answer = is_good and not result.endswith("(acks 0)")  # Such a producer hears from no broker.
+            return f"{capital(title)} answers {request}: {result}" if is_answer else f"{request} in {title}: {result}"
+    return text
+
+
+def offer(situation: Situation, purpose: str, line: str) -> str:
+    """`To heal the network: heal`, with a space before it; empty if the line would not work now."""
+    return f" To {purpose}: `{line}`" if situation.accepts(line) else ""
+
+
+# ---------------------------------------------------------------- faults
+
+
+def _fault(situation: Situation, typed: Command, done: Command, before: dict[str, str], void: dict[Fault, str]) -> str:
+    faults = worth_telling({each: void.get(each) for each in faults_of(done)})
+    if faults_of(done) and not faults:
+        names = names_in(done.nodes) if isinstance(done, OnNodes) else ()
+        way = offer(situation, f"start {'them' if names[1:] else 'it'} again", f"restart {' '.join(names)}")
+        return f"{UNCHANGED}: {listed(list(dict.fromkeys(void[each] for each in faults_of(done))), ALL)}.{way}"
+    if isinstance(done, OnLinks):
+        names = names_in(done.sources)
+        is_whole = {*names, *names_in(done.targets)} == set(situation.session.world.names)
+        if done.fault == "heal" and done.both and not done.message and is_whole and {*names} <= {*situation.servers}:
+            return f"Healed all links of {listed(names, ALL)}." if names[1:] else f"Healed all of {names[0]}'s links."
+        if not {*names, *names_in(done.targets)} <= set(situation.machines):  # `*` includes spare clients.
+            return f"Done: {command_clause(typed, Naming(situation.services))}."
+    if isinstance(done, OnPoint | SetLoad):
+        return f"Done: {command_clause(done, Naming(situation.services))}."
+    text = " ".join(each.text for each in action_lines(0, faults, situation.servers))
+    is_restart = isinstance(done, OnNodes) and done.fault == "restart"
+    if is_restart and (up := [name for name in names_in(concerned(done)) if before[name] != "down"]):
+        text += f" That killed {listed(up, ALL)} first, which {'were' if up[1:] else 'was'} up."
+    return text + _role(situation, typed, done)
+
+
+def _role(situation: Situation, typed: Command, done: Command) -> str:
+    """Which service's leader it was, if the line has asked for one."""
+    if not (isinstance(typed, OnNodes) and isinstance(done, OnNodes) and len(done.nodes) == 1):
+        return ""
+    who = next((each for each in typed.nodes if isinstance(each, InRole)), None)
+    if who is None and Named("leader") in typed.nodes and "leader" not in situation.machines:
+        having = (each.name for each in situation.session.spec.services)
+        service = next((each for each in having if "leader" in situation.session.system(each).inspection.roles), "")
+        who = InRole("leader", service) if service else None
+    return f" It was {Naming([who.service]).who(who)} of {situation.title(who.service)}." if who else ""
+
+
+def _about_fault(situation: Situation, typed: Command, done: Command) -> Iterator[str]:
+    world, names = situation.session.world, names_in(concerned(done))
+    fault = typed.fault if isinstance(typed, OnNodes) else ""
+    is_cut_off = fault == "isolate" or (isinstance(typed, Partition) and typed.groups[1:] == ((Some(Choice.REST),),))
+    is_a_pair = len(names) == 2 and set(names) == set(names_in(concerned(typed)))
+    if is_cut_off and is_a_pair and not (world.network.blocked(*names) or world.network.blocked(*names[::-1])):
+        way = offer(situation, "cut it", f"cut {' '.join(names)}")
+        yield f"The link between {listed(names)} is not cut.{way}"
+    down = [name for name in names if not world.node(name).up]
+    if down and fault == "heal":
+        way = offer(situation, f"start {'them' if down[1:] else 'it'}", f"restart {' '.join(down)}")
+        yield f"Healing mends only links: {they(down, 'is', 'are', ALL)} still down.{way}"
+
+
+# ---------------------------------------------------------------- requests
+
+
+def _request(situation: Situation, done: Ask) -> str:
+    service = done.service or situation.service
+    clause = command_clause(done, Naming([service]))
+    is_able = not done.client or situation.condition(done.client) == "running"
+    return f"{'Sent to' if is_able else 'Meant for'} {situation.title(service)}: {clause}."
+
+
+def _removal(situation: Situation, removed: Done, do: Callable[[str], Done]) -> Iterator[str]:
+    """Take the node from the other services too, and say what it still is to them."""
+    session, (node,) = situation.session, names_in(removed.nodes)
+    asked = [parse(do(line).text) for line in after_removal(session, removed)]
+    for service, count in Counter(each.service for each in asked if isinstance(each, Ask)).items():
+        yield f"Sent to {situation.title(service or '')}: {counted(count, 'request')} to move data away from {node}."
+    yield from (_remark(situation, each) for each in kept_by(session, node))
+
+
+def _about_request(situation: Situation, typed: Command, done: Ask, before: dict[str, str]) -> Iterator[str]:
+    service, verb = done.service or situation.service, verb_of(done.request)
+    title, nodes = situation.title(service), names_in(nodes_of(done.request))
+    others = [situation.title(each) for each in situation.services if each != service]
+    where = "" if service in situation.tiles else ", whose tile is not on the screen"
+    is_diverted = service != situation.service and not (isinstance(typed, Ask) and typed.service)
+    is_refused = situation.session.system(situation.service).refuses(done, situation.service)
+    if verb == "reconnect":
+        yield f"This is a command of {title}{where}; it mends no link.{offer(situation, 'restore all links', 'heal')}"
+    elif nodes and others and verb in ("add node", "remove node", "members", "shut down"):
+        yield _only_there(situation, verb, nodes[0], title + where, others, before)
+    elif is_diverted and is_refused and (where or verb in OF_STORES):
+        yield sentence(f"{situation.title(situation.service)} takes no such request, so it went to {title}{where}")
+    elif where:
+        yield f"The tile of {title} is not on the screen."
+    key = getattr(done.request, "key", "")
+    if verb == "delete" and key in situation.servers:
+        yield f'"{key}" is taken for a key here.{offer(situation, "stop the node", f"kill {key}")}'
+    if before.get(client := done.client or "") in ("down", "paused"):
+        yield f"{client} is {before[client]}, so it cannot send the request now."
+
+
+def _only_there(
+    situation: Situation, verb: str, node: str, title: str, others: Sequence[str], before: dict[str, str]
+) -> str:
+    """A change of members concerns one service, although the machine runs all of them."""
+    if verb == "add node":
+        new = "" if node in before else f"{node} is a new node, and runs every service. "
+        key = situation.keys.get("grow")
+        way = f" The key {key} adds a node to every system that can give it a share." if key else ""
+        return f"{new}This asks only {title}. No data of {listed(others, ALL)} moves to {node} by this request.{way}"
+    way = offer(situation, "ask all of them", f"{verb} {node}") if verb in ("remove node", "shut down") else ""
+    return f"This asks only {title}; {listed(others, ALL)} {'get' if others[1:] else 'gets'} no such request.{way}"

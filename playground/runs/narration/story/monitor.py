@@ -1,0 +1,445 @@
+"""Observes a run, and says how each service is doing and what has happened.
+
+What it records depends on the observations alone, never on when somebody asks. So a replay has the same story and the
+same lanes, however fast it runs.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterator, Sequence
+from itertools import groupby
+
+from msgspec.structs import replace
+
+from algorithms.machine import Note, SetTimer, TimerFired
+from nodes.agenda import Arrival
+from nodes.faults import Fault, Kill, LinkFault, Pause, PowerLoss, Restart, StopService, When
+from nodes.observation import Booted, Crashed, Injected, Observation, Turn, Watch
+from nodes.world import World
+from playground.checks.harm import Harm
+from playground.figures.meter import ServiceMeter
+from playground.figures.recent import RecentRequests
+from playground.figures.record import Outage
+from playground.figures.trend import Trend
+from playground.figures.wording import what_is_down
+from playground.runs.narration.story.actions import (
+    action_line,
+    continues,
+    ends_partition,
+    fired,
+    is_void,
+    worth_telling,
+)
+from playground.runs.narration.story.losses import Losses
+from playground.session.load import load_of
+from playground.session.plugin.registry import system_of
+from playground.session.spec import Spec
+from playground.session.timelines import narrator_of
+from playground.session.workload import WorkloadSpec
+from playground.status.patience import LONG, SILENCE, VERY_LONG
+from playground.status.state import ServiceState
+from playground.status.timeline import Timeline
+from playground.status.values import HEADLINE, RECOVERING, SENTENCE, Health, Line, LineKind, RequestCounts, Status
+from playground.status.words import fitted, lasting, listed, they
+
+MAX_LINES = 1_000
+
+OUTAGE = "outage"
+
+TALLIED = 1_000_000
+"""Beside a weak link, the requests of at most so much time are counted (us)."""
+
+START = 3_000_000
+"""A service that has not become healthy by then has failed to start (us)."""
+
+CALM_LOOK, CLOSE_LOOK = 100_000, 20_000
+"""The time between two routine looks at a service (us), and that during an episode or soon after a fault."""
+
+
+class Monitor:
+    """Watches the world of a session from now on. After unpickling, call `attach` again."""
+
+    def __init__(self, world: World, spec: Spec, watchers: Sequence[object] = ()) -> None:
+        """`watchers` are those of the spec's services, if any observe the world. Only they notice lost writes."""
+        self._world, self._spec = world, spec
+        self._load = load_of(world, spec)
+        self._clients = list(spec.clients)
+        self._lines: deque[Line] = deque(maxlen=MAX_LINES)
+        self.told = 0
+        """How many lines the story has had, including those that it has dropped."""
+        self._links: dict[Fault, bool] = {}
+        """What the present command has done to links, each with `is_void`."""
+        self._faults: list[Fault] = []
+        self._trigger: When | None = None
+        """The faults of the story's last line, and what has fired them."""
+        harms = {
+            each.name: getattr(watcher, "harm", None) for each, watcher in zip(spec.services, watchers, strict=False)
+        }
+        self.services = {
+            each.name: ServiceMonitor(
+                self, Timeline.of(world, each.name), spec.work(each.name), harms.get(each.name) or Harm()
+            )
+            for each in spec.services
+        }
+        self.attach()
+
+    def attach(self) -> None:
+        """Become the world's last observer, so as to tell of losses in the turn in which a watcher finds them."""
+        for observer in (self._notice, *(each.observe for each in self.services.values())):
+            self._world.remove_observer(observer)
+        self._world.add_observer(Watch(self._notice, nodes=(), after_faults=self._end_command))
+        for name, service in self.services.items():
+            self._world.add_observer(Watch(service.observe, name, after_faults=service.look))
+
+    def status(self, service: str) -> Status:
+        """How the service is doing at this instant."""
+        return self.services[service].status()
+
+    def served(self, service: str, slices: int, width_us: int) -> tuple[RequestCounts, ...]:
+        """The clients' requests in the last `slices` slices of time, oldest first.
+
+        Slices begin at multiples of `width_us`, which is best a multiple of 10 ms. The last one contains the present.
+        """
+        return self.services[service].requests.served(self._world.now, slices, width_us)
+
+    def lane(self, service: str) -> Sequence[tuple[int, Health]]:
+        """The instants at which the service's health changed, each with the health from then on."""
+        watched = self.services[service]
+        lane, health = watched.timeline.healths, watched.status().health
+        if lane and lane[-1][1] is health:
+            return tuple(lane)
+        changes = (*lane, *watched.while_idle(), (self._world.now, health))
+        return tuple(next(same) for _, same in groupby(changes, key=lambda change: change[1]))
+
+    @property
+    def story(self) -> Sequence[Line]:
+        """The latest lines of what happened, in the order of time."""
+        return self._lines
+
+    def title(self, service: str) -> str:
+        """What sentences call the service: "Raft", "the ring", or the name that the user gave it."""
+        watched = self.services[service]
+        title = watched.timeline.kind.title_with(watched.timeline.spec.settings)
+        return (title if service == watched.system.name else "") or service
+
+    def episode_of(self, packet: Arrival, with_details: bool = True) -> str:
+        """What a message under way is part of, such as "election"; empty for routine, or if it will be lost."""
+        watched = self.services[packet.service]
+        if not with_details and isinstance(packet.message, watched.narrator.details):
+            return ""
+        noun = watched.narrator.episode_of(packet, watched.system.messaging.payload(packet.message) or packet.message)
+        return noun if noun and watched.timeline.servers.hears(packet.target, packet.source) else ""
+
+    def is_ready(self, service: str, has_workload: bool) -> bool:
+        """Whether a new service has started: it is healthy, and has served its workload's first request."""
+        watched = self.services[service]
+        is_serving = watched.requests.succeeded > 0 or not has_workload
+        return is_serving and watched.status().health is Health.OK and watched.narrator.is_ready(watched.state())
+
+    def tell(self, line: Line) -> None:
+        """Add a line to the story, unless its service has just said the same. A loop would push out all else."""
+        last = self._lines[-1] if self._lines else None
+        if last is not None and line.service and (last.service, last.text) == (line.service, line.text):
+            return
+        self._lines.append(line)
+        self._faults = []
+        self.told += 1
+
+    def _notice(self, seen: Observation) -> None:
+        if type(seen) is Injected and self._world.is_exiting:
+            if type(seen.fault) is Kill:
+                self.tell(Line(seen.at, "", f"{seen.fault.node} has shut down.", (seen.fault.node,), actor="node"))
+        elif type(seen) is Injected and isinstance(seen.fault, LinkFault) and not self._world.firing:
+            self._links.setdefault(seen.fault, is_void(seen.fault, self._world))
+        elif type(seen) is Injected and (isinstance(seen.fault, LinkFault) or not is_void(seen.fault, self._world)):
+            if ends_partition(seen.fault, self._world):
+                self.tell(fired(Line(seen.at, "", "Ended the earlier partition."), self._world.firing))
+            self._tell_of(seen.at, seen.fault)
+        elif type(seen) is Crashed:
+            text = f"{seen.node} crashed: {seen.reason}."
+            self.tell(Line(seen.at, "", text, (seen.node,), Health.DOWN, actor="node"))
+        elif type(seen) is Booted and seen.life == 1 and seen.at == self._world.node(seen.node).booted_at > 0:
+            is_cut = any(link.blocked for link in self._world.network.links())
+            text = f"Added the node {seen.node}{', with links to all' * is_cut}."
+            self.tell(Line(seen.at, "", text, (seen.node,), kind=LineKind.MACHINE_ADDED))
+
+    def _end_command(self) -> None:
+        links, self._links = worth_telling(self._links), {}
+        if links:
+            self.tell(action_line(self._world.now, links, self._servers()))
+        before, self._load = self._load, load_of(self._world, self._spec)
+        if self._load != before:
+            level = "the usual level" if self._load == 1 else f"{self._load:g} times the usual"
+            verb = "Raised" if self._load > before else "Lowered"
+            self.tell(Line(self._world.now, "", f"{verb} the load to {level}."))
+
+    def _servers(self) -> list[str]:
+        return [name for name in self._world.names if name not in self._clients]
+
+    def _tell_of(self, at: int, fault: Fault) -> None:
+        done, trigger = self._faults, self._world.firing
+        if done and (self._lines[-1].at, self._trigger) == (at, trigger) and continues(done[-1], fault):
+            self._lines.pop()
+            self.told -= 1
+        else:
+            done = []
+        self.tell(fired(action_line(at, [*done, fault], self._servers()), trigger))
+        self._faults, self._trigger = [*done, fault], trigger
+
+
+class ServiceMonitor:
+    """Combines a service's state with what its clients get."""
+
+    def __init__(self, monitor: Monitor, timeline: Timeline, workload: WorkloadSpec | None, harm: Harm) -> None:
+        servers = timeline.servers
+        self._world, self._name, self._clients = servers.world, servers.service, servers.clients
+        self.timeline, self.system = timeline, system_of(timeline.spec.kind)
+        self.narrator = narrator_of(self.system, timeline, monitor.tell)
+        self.meter = ServiceMeter(timeline, workload)
+        self.requests, self.trend = RecentRequests(self.meter), Trend(self.meter)
+        self.harm, self.losses = harm, Losses(harm, self.narrator)
+        self.latest = Status(Health.DOWN, "starting", "The servers are starting.", is_starting=True)
+        """The status at the last look, which costs nothing to read."""
+        self._cues = frozenset(rule.id for rule in self.narrator.cues)
+        self._timer = self.narrator.timer
+        self._next_look, self._last_seen = 0, self._world.now
+        self._disturbed_at: int | None = None
+        """The instant of a fault that no look has followed yet."""
+        self._outage: int | None = None
+        """During an outage that has been told: how many requests had succeeded before it."""
+        self._faults = self._last_fault = 0
+        self._has_started = False
+        self._leader = ""
+        """At the last look. After a leader has stepped down, the next turn may be a whole timeout away."""
+        self._remembered = (-1, -1, -1), self.latest
+
+    def observe(self, seen: Observation) -> None:
+        """Take a turn of the service, or something that happened to a node or a link."""
+        if seen.at - self._last_seen > CALM_LOOK and (
+            type(seen) is Injected or (type(seen) is Turn and seen.node in self._clients)
+        ):  # Neither has changed a server yet.
+            for at, health in self.while_idle():
+                self.timeline.note_health(at, health)
+        self._last_seen = seen.at
+        if type(seen) is not Turn:
+            self._disturb(seen)
+            return
+        succeeded = self.requests.succeeded
+        if seen.node in self._clients:
+            self._measure(seen)
+        if self.losses.has_news:  # The header shows it at once. At the next look, a later command might get the blame.
+            self.losses.tell(seen.at)
+        for effect in seen.effects:
+            if type(effect) is Note and effect.rule in self._cues:
+                self.look(seen)
+                return
+            if type(effect) is SetTimer and effect.name == self._timer and type(seen.event) is not TimerFired:
+                self.narrator.timer_set[seen.node] = seen.at
+        is_down = self._outage is not None or self.latest.health is Health.DOWN
+        is_served_again = is_down and self.requests.succeeded > succeeded
+        if seen.at >= self._next_look or is_served_again or self.timeline.leader != self._leader:
+            self.look()
+
+    def _measure(self, seen: Observation) -> None:
+        stale = self.meter.stale_reads
+        for request in self.meter.observe(seen):
+            self.requests.add(request)
+            self.trend.add(request)
+        if type(seen) is Turn and not self.harm.counts_reads:
+            for _ in range(self.meter.stale_reads - stale):
+                self.harm.read_stale(seen.node)
+
+    def while_idle(self) -> Iterator[tuple[int, Health]]:
+        """The health at the looks that a pause in the turns has left out. Only the clients' waits change in one."""
+        if self._disturbed_at is None:
+            state, begin = self.state(), self._last_seen
+            status, longest = self.narrator.status(state), max(SILENCE, self.meter.patience)
+            for at in range(begin, min(self._world.now, begin + longest + 2 * CALM_LOOK), CALM_LOOK):
+                yield at, self._with_clients(state, status, at).health
+
+    def _disturb(self, seen: Observation) -> None:
+        """A fault is reported before it has an effect. The look comes after the command, or with the next turn."""
+        self._faults, self._last_fault = self._faults + 1, seen.at
+        self._next_look = seen.at + 1
+        if self._disturbed_at is None:
+            self._disturbed_at = seen.at
+        self._measure(seen)
+        match seen:
+            case Injected(_, Kill(node) | PowerLoss(node) | Restart(node) | Pause(node)) | Crashed(_, node):
+                self.requests.forget(node)
+            case Injected(_, StopService(node, self._name)):
+                self.requests.forget(node)
+
+    def look(self, turn: Turn | None = None) -> None:
+        """Bring the story and the lane up to date. `turn` is the cue, if there is one."""
+        now, state = self._world.now, self.state()
+        self.narrator.is_expecting, self._leader = False, self.timeline.leader
+        self.narrator.narrate(state, turn)
+        status = self.latest = self._assess(state)
+        self._has_started = not status.is_starting
+        self._tell_outage(status)
+        self.losses.tell(now)
+        self.timeline.sample(state)
+        since = now if self._disturbed_at is None else self._disturbed_at
+        self.timeline.note_health(since, status.health)
+        self.timeline.note_episode(since, bool(status.episode))
+        self._disturbed_at = None
+        # A turn is observed before its timers are set, so the look after a cue comes soon.
+        is_soon = turn is not None or self.narrator.is_expecting
+        is_unsettled = status.episode or (self._last_fault and now - self._last_fault < SILENCE)
+        self._next_look = now + (1 if is_soon else CLOSE_LOOK if is_unsettled else CALM_LOOK)
+
+    def _tell_outage(self, status: Status) -> None:
+        """A long outage has lines of its own, unless the state names its cause.
+
+        It is not told right after a command, which would seem to be its cause and may well be its cure.
+        """
+        requests, patience = self.requests, self.meter.patience
+        is_long = status.stalled >= LONG * patience and self._world.now - self._last_fault >= patience
+        if self._outage is None and status.headline == OUTAGE and is_long:
+            self._outage = requests.succeeded
+            self.narrator.say(status.sentence, list(requests.waiting(self._world.now)), Health.DOWN)
+        elif self._outage is not None and requests.succeeded > self._outage:
+            after = f", after an outage of {lasting(requests.last_outage)}" if requests.last_outage else ""
+            # A first request may have waited for the service to be set up, which is no fault's outcome.
+            self.narrator.say(f"A request of {requests.last_client} succeeds{after}.", is_outcome=self._outage > 0)
+            self._outage = None
+
+    def status(self) -> Status:
+        """See `Monitor.status`."""
+        moment = self._world.now, self._world.turns, self._faults
+        if self._remembered[0] != moment:
+            self._remembered = moment, self._assess(self.state())
+        return self._remembered[1]
+
+    def told(self) -> Status:
+        """The `status` for people. Beside a lossy or slow link any diagnosis is a guess, so it has a count instead."""
+        status, servers, now = self.status(), self.timeline.servers, self._world.now
+        is_certain = status.health is Health.DOWN and not status.episode and servers.missing(servers.names)
+        if outage := self.meter.outages.present(now):
+            status = _with_outage(status, outage, self.meter.shard_noun)
+        if is_certain or not (fault := servers.weak_links()):
+            return status
+        sentence = self.requests.tally(now, max(now - TALLIED, self._last_fault))
+        health = Health.DOWN if status.health is Health.DOWN else Health.DEGRADED
+        return Status(health, fault, sentence, stalled=status.stalled, is_uncertain=True)
+
+    def state(self) -> ServiceState:
+        """The service's state at this instant."""
+        return self.timeline.state()
+
+    def _assess(self, state: ServiceState) -> Status:
+        now = self._world.now
+        status = self._with_clients(state, self.narrator.status(state), now)
+        if not (self._has_started or self._last_fault) and status.health is not Health.OK and now < START:
+            status = replace(status, is_starting=self._is_whole())
+            if status.is_starting and status.headline == RECOVERING:
+                status = replace(status, headline="starting")
+        if len(status.headline) > HEADLINE or len(status.sentence) > SENTENCE:
+            headline, sentence = fitted(status.headline, HEADLINE), fitted(status.sentence, SENTENCE)
+            return replace(status, headline=headline, sentence=sentence)
+        return status
+
+    def _is_whole(self) -> bool:
+        """Faults at time 0 come before the first look."""
+        servers = self.timeline.servers
+        return not servers.missing(servers.names)
+
+    def _with_clients(self, state: ServiceState, status: Status, now: int) -> Status:
+        """A service is as well as what its clients get. The state's words stay if they name a cause."""
+        requests, outages, patience = self.requests, self.meter.outages.full, self.meter.patience
+        if status.health is Health.DOWN and requests.last_served > max(self._last_fault, now - patience):
+            return replace(status, health=Health.DEGRADED)  # Such as a cut-off leader that acknowledges alone.
+        if status.health is Health.DOWN or (status.health is not Health.OK and state.has_stuck_shards):
+            stalled = outages.unserved_for(now)
+            # If other shards have served since the fault, a short time without any success is only chance.
+            has_working_shards = self.meter.shard_noun and requests.last_served > self._last_fault
+            least = (VERY_LONG if has_working_shards else LONG) * patience
+            if status.health is Health.DOWN or len(outages.present(now)) >= least:
+                return replace(status, health=Health.DOWN, stalled=stalled)
+            return replace(status, stalled=stalled if stalled >= patience else 0)
+        # Requests that were given up before the latest change say nothing about the service as it is now.
+        # Nor does one that has only just begun.
+        changed_at = max(self.narrator.last_outcome, self._last_fault)
+        is_tried = bool(requests.waiting(now)) or requests.last_failed >= changed_at
+        stalled = len(outages.present(now)) if is_tried else 0
+        # Without a leader, a few requests can wait for one dead server while any other would answer at once.
+        if stalled and (state.has_leaders or stalled >= SILENCE or _are_cut_off(state, requests.unserved(now))):
+            if client := self._stray(state, now):
+                sentence = _cut_off(state, [client])
+                return replace(
+                    status, health=Health.DEGRADED, headline=f"{client} is not served", sentence=sentence, offer=None
+                )
+            return replace(self._unserved(state, status, stalled), health=Health.DOWN, stalled=stalled)
+        if status.health is not Health.OK:
+            return status
+        if waiting := requests.waiting(now):
+            oldest = max(waiting, key=waiting.__getitem__)  # Its later requests may well get answers.
+            sentence = f"A request of {oldest} has waited {lasting(waiting[oldest])} for its answer."
+            who = f"{oldest} is" if len(waiting) == 1 else f"{len(waiting)} clients are"
+            return replace(status, health=Health.DEGRADED, headline=f"{who} waiting", sentence=sentence, offer=None)
+        if failing := requests.failing(now):
+            sentence = f"Requests of {listed(failing)} have just failed or timed out."
+            return replace(status, health=Health.DEGRADED, headline="errors or timeouts", sentence=sentence, offer=None)
+        return status
+
+    def _stray(self, state: ServiceState, now: int) -> str:
+        """The only client that has asked, if it is cut off from servers that others reach. It speaks for one side."""
+        unserved = self.requests.unserved(now)
+        is_stray = len(unserved) == 1 and _are_cut_off(state, unserved) and not _are_cut_off(state, self._clients)
+        return unserved[0] if is_stray else ""
+
+    def _unserved(self, state: ServiceState, status: Status, stalled: int) -> Status:
+        """The words for an outage of a service whose servers work. They admit a leader that the picture shows, and
+        name the clients, since others may be served by requests that do not count, such as a consumer's polls."""
+        leads = f"{state.leader} leads" if state.leader and not state.has_shards else ""
+        is_new = self._world.now - self.narrator.last_outcome < min(stalled, LONG * self.meter.patience)
+        if is_new and (state.leader or status.health is Health.OK):
+            sentence = f"{leads} now, but the clients are still unserved." if leads else status.sentence
+            return replace(status, headline=RECOVERING, sentence=sentence, offer=None)
+        # Requests wait neither for a follower's repair nor for hints, so those are not the cause.
+        is_aside = status.episode == "hand-off" or (leads and status.episode == "repair")
+        if status.health is not Health.OK and status.episode and not is_aside:
+            return status
+        unserved = self.requests.unserved(self._world.now)
+        if not unserved:
+            sentence = f"The clients' requests have failed for {lasting(stalled)}."
+        elif _are_cut_off(state, unserved):
+            sentence = _cut_off(state, unserved)
+        else:
+            who = they(unserved, "has", "have", 3)
+            sentence = f"{f'{leads}, but ' if leads else ''}{who} not been served for {lasting(stalled)}."
+        return replace(status, headline=OUTAGE, sentence=sentence, offer=None)
+
+
+def _with_outage(status: Status, outage: Outage, noun: str) -> Status:
+    """The status with the time and the extent that a report would give a partial outage."""
+    if not outage.is_partial or status.health is Health.OK:
+        return status
+    brief = f"{len(outage.shards)} of {outage.shard_count}" if outage.shards else outage.only
+    words = (what_is_down(outage, noun), f"{brief} down") if status.health is Health.DEGRADED else ()
+    return replace(status, stalled=outage.length, extent=words)
+
+
+def is_unserved(world: World, service: str) -> bool:
+    """Whether the service is down, or has served nobody since an outage began, even if the clients have given up."""
+    owners = (getattr(each, "__self__", None) for each in world.observers)
+    return any(
+        each.status().health is Health.DOWN or each.meter.outages.full.unfinished(world.now)
+        for each in owners
+        if isinstance(each, ServiceMonitor) and each.timeline.servers.service == service
+    )
+
+
+def _are_cut_off(state: ServiceState, clients: Sequence[str]) -> bool:
+    needed = [state.leader] if state.leader and not state.has_shards else state.servers.names
+    return not any(state.servers.reached(each, needed) for each in clients)
+
+
+def _cut_off(state: ServiceState, clients: Sequence[str]) -> str:
+    """If only the answers are lost, the requests are carried out, and the sentence must not deny that."""
+    if state.has_shards or not state.leader:
+        return f"{they(clients, 'is', 'are')} cut off from every server that runs."
+    verb = "hear" if all(state.servers.hears(state.leader, each) for each in clients) else "reach"
+    return f"{state.leader} leads, but {listed(clients)} cannot {verb} it."

@@ -1,0 +1,14 @@
+"""Plays a scenario, and gives its result as a value.
+
+    run             ties the steps, the random faults and the checkers together
+    settling        the last phase: all faults are healed, and every service must make progress
+    evidence        whether a run has seen enough for a pass
+    result          what a run comes to, with the checks as its scenario expects them
+    overview        the part of the result that puts the services side by side
+    scoreboard      the part with their traffic, and the table of "compare = true"
+    real_clients    the part about clients that have connected from outside
+    weaknesses      tells a design's documented weaknesses from bugs
+    async_cluster   offers the same steps to tests under Trio
+
+Start with `run`.
+"""

@@ -1,0 +1,260 @@
+"""A cluster for your own tests, under Trio and in virtual time.
+
+    async def main():
+        async with open_cluster(Spec(), seed=7) as cluster:
+            leader = await cluster.until("leader(raft)", within=2.0)
+            await cluster.kill(leader)
+            assert await cluster.call("raft", Put("x", 1)) == Ok(None)
+
+    run(main)
+
+Times are virtual seconds, as in Trio. Everything that a test does is recorded in the session, so a failing test can be
+saved and replayed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
+from contextlib import asynccontextmanager, nullcontext
+from contextvars import ContextVar
+from functools import partial, wraps
+from typing import Any, TypeVar, TypeVarTuple
+
+import trio
+
+from algorithms.machine import Machine, Ok, Record
+from algorithms.units import SECOND
+from nodes.faults import GRACE
+from nodes.host import Host, Pace, SteppingClock, open_host
+from nodes.observation import Observer
+from nodes.world import World
+from playground.io.errors import BadInput
+from playground.runs.commands.add_and_remove_nodes import carry_out, is_shutting_down
+from playground.runs.conditions.asked_by_tests import TextQuestion, names_now
+from playground.runs.scenarios.chaos_script import read_steps, without_comments
+from playground.runs.steps.script import Script, failed_steps, until_elected
+from playground.session.language import STEPS, Ask, Command, bind, parse, parse_step
+from playground.session.language.names import IT, no_such
+from playground.session.language.steps import is_one_command
+from playground.session.language.values import Group, Reach
+from playground.session.session import Session
+from playground.session.spec import Spec
+
+T = TypeVar("T")
+Ts = TypeVarTuple("Ts")
+
+
+_NODE: ContextVar[str] = ContextVar("node")
+"""The node on which the calling task was spawned."""
+
+
+class Cluster:
+    """A running cluster, as tests use it. Nodes are named as in the spec (`n1`.., `c1`..)."""
+
+    host: Host
+
+    def __init__(self, session: Session) -> None:
+        self.session = session
+        self._names: dict[str, Group] = {}
+        """The names given by `let`, and `it`."""
+
+    @asynccontextmanager
+    async def opened(self) -> AsyncIterator[None]:
+        """Inside the block the cluster uses Trio's time, and tasks use its network if a service offers sockets."""
+        offers = ((self.session.system(each.name).user_code, each.name) for each in self.session.spec.services)
+        async with open_host(self.world) as self.host:
+            sockets = (code.sockets(self.host, name, lambda: self.here) for code, name in offers if code.has_sockets)
+            with next(sockets, nullcontext()):
+                yield
+
+    @property
+    def nodes(self) -> tuple[str, ...]:
+        """The names of the servers that the cluster began with."""
+        return self.session.spec.nodes
+
+    @property
+    def here(self) -> str:
+        """The node of the calling task. The test itself is on the first client."""
+        return _NODE.get(self.session.spec.clients[0])
+
+    @property
+    def world(self) -> World:
+        """The world, for inspection."""
+        return self.session.world
+
+    @property
+    def now(self) -> float:
+        """True virtual time in seconds."""
+        return self.world.now / SECOND
+
+    async def do(self, line: str) -> Record | None:
+        """Carry out a command, or any lines of a script. Returns the outcome of a single request, and otherwise None.
+
+        Raises BadInput for a mistake, and AssertionError if an `expect`, a `wait until` or another step fails.
+        """
+        __tracebackhide__ = True
+        if self._is_script(line):
+            await self._play(line)
+            return None
+        command: str | Command = line
+        if self.session.spec.script_rules:
+            command = parse(line, "do", names=names_now(self.session, self._names))
+            for at in until_elected(self.session, bind(command, self._names)):
+                await self.host.sleep(at - self.world.now)
+        done = carry_out(self.session, command, "do", self._names)
+        if done.nodes:
+            self._names[IT] = done.nodes
+        if is_shutting_down(self.session, done):
+            await self.host.until(lambda: not is_shutting_down(self.session, done), 2 * GRACE, "the shutdown")
+            return Ok()
+        if done.request_id is None:
+            await trio.lowlevel.checkpoint()
+            return None
+        return await self._answer(done.request_id)
+
+    def _is_script(self, text: str) -> bool:
+        """Whether the text is more than one plain command. A mistake counts if a script's advice can help with it."""
+        if len(text.strip().split("\n")) > 1:
+            return True
+        try:
+            step = parse_step(text, names=names_now(self.session, self._names))
+        except BadInput:
+            return self.session.spec.script_rules or any(text.split()[:1] == [each.verb] for each in STEPS)
+        return not is_one_command(step)
+
+    async def _play(self, text: str) -> None:
+        """Return when the steps have ended, and also what they began with `every`. `at` counts from this call."""
+        __tracebackhide__ = True
+        names = names_now(self.session, self._names)
+        lines = tuple(read_steps(without_comments(text.splitlines()), self.session.spec, "do", names))
+        if not lines:
+            raise BadInput('do: the command is empty; write one such as "kill n1"')
+        script = Script(self.session, lines, "do", names=self._names)
+        while (at := script.next_at()) is not None and all(claim.held for claim in script.claims):
+            await self.host.sleep(at - self.world.now)
+            script.advance()
+        if wrong := [claim for claim in script.checked_claims() if not claim.held]:
+            raise AssertionError(failed_steps(wrong, "do")[0])
+
+    def ask(self, question: str) -> Any:
+        """The answer to a question such as `leader(raft)`: a name, a number, a truth value, a list or None."""
+        return TextQuestion(question, self.session, self._names).answer()[0]
+
+    async def kill(self, *nodes: str) -> None:
+        """Kill the processes of these nodes."""
+        await self.do(f"kill {_listed(nodes)}")
+
+    async def restart(self, *nodes: str) -> None:
+        """Boot these nodes."""
+        await self.do(f"restart {_listed(nodes)}")
+
+    async def partition(self, *groups: tuple[str, ...]) -> None:
+        """Separate these groups; a node in two of them is a bridge."""
+        await self.do("partition " + " | ".join(_listed(group) for group in groups))
+
+    async def cut(self, source: str, target: str) -> None:
+        """Drop all packets from `source` to `target`; the other direction is not affected."""
+        await self.do(f"cut {_listed([source])} -> {_listed([target])}")
+
+    async def heal(self) -> None:
+        """Restore every link to its initial state."""
+        await self.do("heal")
+
+    async def call(
+        self, service: str, command: Record, client: str | None = None, n: int = 0, r: int = 0, w: int = 0
+    ) -> Record:
+        """Send `command` through the client machine of `service` on `client` (the first client node if None).
+
+        `n`, `r` and `w` set the quorums of a request to a ring; 0 uses its settings. The result is `Ok`, `Failed` or
+        `Unknown`, and `Found` for reads from a ring. Raises BadInput if there is no such client or service.
+        """
+        done = self.session.do(Ask(command, client or self.session.spec.clients[0], service, Reach(n, r, w)))
+        assert done.request_id is not None, "A request has an id."
+        return await self._answer(done.request_id)
+
+    async def _answer(self, request_id: int) -> Record:
+        outcome = await self.host.answer(request_id)
+        self.session.answers.ended(request_id, outcome)
+        return outcome
+
+    async def sleep(self, seconds: float) -> None:
+        """Let virtual time pass."""
+        await self.host.sleep(round(seconds * SECOND))
+
+    async def until(
+        self, condition: str | Callable[[], bool], within: float = 10.0, what: str = "the condition"
+    ) -> Any:
+        """Wait until a condition holds, checking it every virtual millisecond. It is a function, or a text such as
+        `leader(raft)`, whose answer is returned. Raises TimeoutError after `within` seconds."""
+        if isinstance(within, str):
+            raise BadInput("within is a number of seconds, as in within=2")
+        if callable(condition):
+            return await self.host.until(condition, round(within * SECOND), what)
+        if not isinstance(condition, str):
+            raise BadInput(f'until takes a function, or a text such as "leader(raft)", not the value {condition!r}')
+        question = TextQuestion(condition, self.session, self._names)
+        try:
+            await self.host.until(question.holds, round(within * SECOND))
+        except TimeoutError:
+            raise question.timeout(within) from None
+        question.refuse_if_impossible()
+        return question.answer()[0]
+
+    async def spawn(self, node: str, task: Callable[[*Ts], Awaitable[object]], *args: *Ts) -> None:
+        """Start a task on `node`. A crash of the node cancels it."""
+        await self.host.spawn(node, self._on(node, partial(task, *args)))
+
+    async def install(self, node: str, task: Callable[[*Ts], Awaitable[object]], *args: *Ts) -> None:
+        """Start a task on `node` at every boot, like a server."""
+        self.host.spawn_at_boot(node, self._on(node, partial(task, *args)))
+        await trio.lowlevel.checkpoint()
+
+    def _on(self, node: str, task: partial[Awaitable[object]]) -> Callable[[], Awaitable[None]]:
+        if node not in self.world.names:
+            raise BadInput(no_such("node", node, self.world.names, self.world.names))
+
+        @wraps(task.func)  # Trio names a task after its function.
+        async def placed() -> None:
+            _NODE.set(node)
+            await task()
+
+        return placed
+
+    def machine(self, node: str, service: str) -> Machine | None:
+        """The machine of `service` on `node`; None while the node is down."""
+        return self.world.machine(node, service)
+
+    def leader(self, service: str) -> str | None:
+        """The running leader with the highest term; None if there is none."""
+        return self.session.leader(service)
+
+
+def _listed(nodes: Iterable[str]) -> str:
+    """The names as a command has them. Raises BadInput for the None of a service without a leader."""
+    names = [nodes] if isinstance(nodes, str) else list(nodes)
+    for name in names:
+        if not isinstance(name, str):
+            wait = '; if there is no leader yet, use leader = await cluster.until("leader(raft)")'
+            raise BadInput(f'a node has a name such as "n1", not {name!r}{wait if name is None else ""}')
+    return " ".join(names)
+
+
+@asynccontextmanager
+async def open_cluster(
+    spec: Spec | None = None, seed: int | str = 1, observers: tuple[Observer, ...] = ()
+) -> AsyncIterator[Cluster]:
+    """Start a cluster that uses Trio's time until the end of the block.
+
+    This requires a `SteppingClock`: use `run` below, or a pytest-trio fixture that returns one.
+    """
+    if not isinstance(trio.lowlevel.current_clock(), SteppingClock):
+        ways = "use the fixture `cluster` in pytest, without autojump_clock, or else playground.run_simulated(main)"
+        raise BadInput(f"a cluster needs its own virtual clock; {ways}")
+    cluster = Cluster(Session(spec or Spec(), seed, observers))
+    async with cluster.opened():
+        yield cluster
+
+
+def run(main: Callable[[*Ts], Awaitable[T]], *args: *Ts, pace: Pace | None = None) -> T:
+    """`trio.run` in virtual time, at full speed or at a `pace`."""
+    return trio.run(main, *args, clock=SteppingClock(pace=pace))

@@ -1,0 +1,428 @@
+"""`Run` plays a scenario, a recording or a bare cluster, and checks it.
+
+    result = played(scenario_or_recording).result()
+
+After a scenario's steps, all faults are healed and the cluster must make progress; then the checkers give their
+verdicts. A scenario that demonstrates a weakness lists the checks that must fail; it fails if they pass.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
+from itertools import filterfalse, takewhile
+
+from msgspec.structs import replace
+
+from nodes.observation import Observer, Watch
+from playground.checks.invariants import INVARIANTS
+from playground.checks.search import never
+from playground.checks.verdict import CheckResult
+from playground.figures.experience import Experience
+from playground.figures.record import ServiceFigures
+from playground.io.errors import BadInput, nearest
+from playground.runs.chaos.drawing import AT_THE_BUDGET
+from playground.runs.checking.checked_service import CheckedService
+from playground.runs.checking.checked_session import LOOK as LOOK
+from playground.runs.checking.checked_session import CheckedSession
+from playground.runs.checking.statistics import LeaderTerm, Statistics, Stats, unserved
+from playground.runs.commands.shortfalls import Shortfall
+from playground.runs.conditions.evaluation import calls_in
+from playground.runs.playing.overview import Overview
+from playground.runs.playing.real_clients import client_warnings
+from playground.runs.playing.result import EXERCISED, LIVENESS, STEPS, RunResult, expected
+from playground.runs.playing.scoreboard import Tally, scoreboard
+from playground.runs.playing.settling import wait_until_settled, with_core
+from playground.runs.playing.weaknesses import DesignFinding, design_findings, weaknesses_of
+from playground.runs.scenarios.scenario import Scenario
+from playground.runs.steps.script import Line, Script, failed_steps
+from playground.runs.steps.show import GAP, ReportBlock
+from playground.session.digest import Digest
+from playground.session.failure import crash_handler
+from playground.session.language import parse
+from playground.session.language.conditions import Both
+from playground.session.language.steps import Expect, ExpectFor, Show, commands_in, readers_of_input
+from playground.session.language.table import FIGURES
+from playground.session.language.validity import checks_of
+from playground.session.language.values import Command
+from playground.session.language.wire import is_wire_line
+from playground.session.plugin.catalogue import HOSTS
+from playground.session.plugin.registry import system_of
+from playground.session.plugin.system import Section
+from playground.session.recording import Intervention, Recording
+from playground.session.spec import Spec
+from playground.session.timings import short_timeouts
+
+Source = Scenario | Recording | Spec
+"""What a run can be made of."""
+
+
+class Run(CheckedSession):
+    """One cluster with one seed, and its checkers.
+
+    Make one with `of` or `guarded`, drive it with `play` or `play_to`, then call `result`. `go_on`, `follow` and
+    `settle` are for callers that show progress or may stop early: they yield the virtual time at intervals. All times
+    are microseconds. Whatever a machine or a checker raises passes through, unless a `guard` makes it a `Crash`.
+
+    `given` is the path of the file that steps call `input`. If it is empty, the file is generated from the seed.
+    `observers` see everything, from the first boot on.
+    """
+
+    def __init__(
+        self,
+        scenario: Scenario,
+        seed: int | str | None = None,
+        given: str = "",
+        observers: tuple[Observer | Watch, ...] = (),
+    ) -> None:
+        refuse_unknown_checks(scenario)
+        if given:
+            _refuse_useless_input(scenario, given)
+        self.seed = scenario.seed if seed is None else seed
+        self.scenario = scenario = scenario.under(self.seed)
+        self.given = given
+        self._digest = Digest()
+        spec = scenario.spec
+        self._statistics = Statistics()
+        compared = spec.services if scenario.compare else ()
+        self._tallies = tuple(Tally(service.name, system_of(service.kind), spec.clients) for service in compared)
+        tallies = (Watch(tally.observe, tally.service) for tally in self._tallies)
+        watching = (self._digest.observe, *self._statistics.watches(), *tallies, *observers)
+        super().__init__(spec, self.seed, given, watching)
+        self._script = Script(self.session, scenario.lines, scenario.where, scenario.fault_schedule(self.seed))
+        self._recorded: Recording | None = None
+        """The recording that takes the place of steps."""
+        self._repeated = 0
+        self._shortfalls: tuple[Shortfall, ...] = ()
+        self._liveness: CheckResult | None = None
+
+    @classmethod
+    def of(
+        cls,
+        source: Source,
+        seed: int | str | None = None,
+        *,
+        observers: Iterable[Observer | Watch] = (),
+        given: str = "",
+        settle: int | None = None,
+    ) -> Run:
+        """A run at time 0, by default with the source's own `seed` and time to `settle`.
+
+        The run of a recording repeats its commands and ends where it ends, without a settle phase; the caller plants
+        its bug. The run of a spec has no steps: the caller gives commands to `session`.
+        """
+        if isinstance(source, Scenario):
+            scenario = source
+        else:
+            scenario = Scenario.of_spec(source.spec if isinstance(source, Recording) else source)
+        if settle is not None:
+            scenario = replace(scenario, expect=replace(scenario.expect, settle=settle))
+        running = cls(scenario, _seed_of(source, seed), given, tuple(observers))
+        if isinstance(source, Recording):
+            running._recorded = source
+        return running
+
+    @classmethod
+    @contextmanager
+    def guarded(
+        cls,
+        source: Source,
+        seed: int | str | None = None,
+        *,
+        observers: Iterable[Observer | Watch] = (),
+        given: str = "",
+        settle: int | None = None,
+    ) -> Iterator[Run]:
+        """Like `of`, with a `guard` around the boot and the block."""
+        with crash_handler(source if isinstance(source, Spec) else source.spec, _seed_of(source, seed)):
+            running = cls.of(source, seed, observers=observers, given=given, settle=settle)
+        with running.guard():
+            yield running
+
+    @contextmanager
+    def guard(self) -> Iterator[None]:
+        """Turn every exception in the block except `BadInput` into a `Crash` that has the run up to that moment."""
+        with crash_handler(self.scenario.spec, self.seed) as handler:
+            handler.recording = self.session.recording
+            yield
+
+    @property
+    def recording(self) -> Recording:
+        """The run as spec, seed and interventions."""
+        return self.session.recording()
+
+    @property
+    def recording_before_settling(self) -> Recording:
+        """The recording of a run that has ended, without its settle phase."""
+        (count, until), whole = self._last_step or (0, 0), self.recording
+        return replace(whole, interventions=whole.interventions[:count], until=until)
+
+    story = recording_before_settling  # The released name.
+
+    @property
+    def script(self) -> Script:
+        """What carries out the steps and the random faults."""
+        return self._script
+
+    @property
+    def digest(self) -> str:
+        """The digest of everything that has happened so far."""
+        return self._digest.hexdigest()
+
+    # ------------------------------------------------------------ playing
+
+    def play(self) -> Run:
+        """Run to the end. Returns the run itself."""
+        _exhaust(self.go_on())
+        return self
+
+    def play_to(self, until: int) -> None:
+        """Carry out the steps or the recorded commands up to and including the instant `until`."""
+        self._script.play_to(until, lambda at: _exhaust(self._go_to(at)))
+        self.replay(self._recorded_until(until), until)
+
+    def finish(self) -> None:
+        """End the run here: heal all faults, and wait until the cluster has settled."""
+        _exhaust(self.settle())
+
+    def continue_with(self, lines: tuple[Line, ...], schedule: Iterable[Line]) -> None:
+        """Replace what is left to play by these steps and the timed faults in `schedule`. Times count from now."""
+        self._script, self._recorded = Script(self.session, lines, self.scenario.where, schedule), None
+
+    def go_on(self) -> Iterator[int]:
+        """Run to the end like `play`, and yield the virtual time at intervals."""
+        if self._recorded is not None:
+            until = max(self._now, self._recorded.until)
+            yield from self.follow(self._recorded_until(until), until)
+            return
+        while (at := self._script.next_at()) is not None:
+            yield from self._go_to(at)
+            self._script.advance()
+            yield self._now
+        self._script.miss()
+        yield from self.settle()
+        for line in _closing_expectations(self.scenario.lines):
+            self._script.reconsider(line)
+
+    def settle(self) -> Iterator[int]:
+        """End the run like `finish`, and yield the virtual time at intervals."""
+        self._end_steps()
+        if self.scenario.spec.script_rules and self.scenario.chaos is None:  # Random faults would get the blame.
+            self._shortfalls = tuple(self._script.shortfalls.at_last_step())
+        self.session.do("calm", "the settle phase")
+        liveness = yield from wait_until_settled(self.session, self.scenario.expect.settle, self.look)
+        self._liveness = with_core(liveness, self._script.schedule, self.histories)
+
+    def _recorded_until(self, until: int) -> Iterator[Intervention]:
+        """The recorded commands that are due by `until`.
+
+        One counts as repeated only when the next is asked for, because a caller may stop `follow` while it is still on
+        its way to the command.
+        """
+        commands = self._recorded.interventions if self._recorded else ()
+        while self._repeated < len(commands) and commands[self._repeated].at <= until:
+            yield commands[self._repeated]
+            self._repeated += 1
+
+    # ------------------------------------------------------------ the result
+
+    def result(self, expired: Callable[[], bool] = never, interrupted: bool = False) -> RunResult:
+        """The verdict on the run so far; `expired` can end the search for a linearization."""
+        world, expect = self.session.world, self.scenario.expect
+        results, experiences = self._results(expired), self.experiences()
+        figures = self._figures(experiences, results)
+        found = [
+            *self._named(results),
+            self._liveness or CheckResult(LIVENESS, "unknown", "the run did not come to its end"),
+            self._steps(),
+        ]
+        overview = self._overview(experiences, figures) if _is_side_by_side(self.scenario) else None
+        by_design = self._by_design(found, overview.figures if overview else {})
+        excused = (name for finding in by_design if finding.is_accepted for name in finding.checks)
+        allowed = (*_stated_allowances(self.scenario), *excused)
+        checks = tuple(expected(check, expect.fails, allowed) for check in found)
+        return RunResult(
+            scenario=self.scenario.name,
+            title=self.scenario.title,
+            seed=self.seed,
+            verdict="pass" if all(check.verdict == "pass" for check in checks) else "fail",
+            digest=self.digest,
+            turns=world.turns,
+            messages=world.messages,
+            virtual_time=world.now,
+            checks=checks,
+            stats=self._stats(),
+            leaders=self._leaders(),
+            because=expect.because,
+            interrupted=interrupted,
+            typed=self.scenario.typed,
+            given=self.given,
+            sections=tuple(filter(None, map(self._section, self._services))),
+            shown=(*(block for block in self._script.shown if GAP not in block.label), *self._compared(figures)),
+            files=self.session.remarks(),
+            not_done=self._script.not_done(),
+            warnings=(*self.session.remarks(warnings=True), *client_warnings(self.session)),
+            drawn=tuple(self.scenario.swarm_draw.lines()) if self.scenario.swarm_draw else (),
+            sometimes=self._sometimes(),
+            faults=tuple(filter(_is_fault, self._before_settling())),
+            requests=tuple(filterfalse(_is_fault, self._before_settling())),
+            has_random_faults=self.scenario.chaos is not None,
+            unserved=unserved(figures.values(), self.operations, self._healed_at),
+            overview=overview,
+            by_design=by_design,
+            is_idle=all((operation.invoked_at or 0) >= self._healed_at for operation in self.operations),
+            figures=figures if _is_simulated(self.scenario.spec) or overview else {},
+            shortfalls=self._shortfalls,
+            short_timeouts=short_timeouts(self.scenario.spec),
+        )
+
+    def _by_design(self, checks: list[CheckResult], figures: dict[str, ServiceFigures]) -> tuple[DesignFinding, ...]:
+        """Random faults excuse nothing, since they are chosen from those that the systems should survive."""
+        scenario = self.scenario
+        stated = (*scenario.expect.fails, *_stated_allowances(scenario))
+        failed = [check for check in checks if check.holds is False and check.name not in stated]
+        is_harmed = any(service.lost_writes or service.stale_reads for service in figures.values())
+        if not (failed or is_harmed) or not (scenario.spec.script_rules or _is_simulated(scenario.spec)):
+            return ()
+        commands = _scripted(scenario) if scenario.chaos else [parse(given.text) for given in self._before_settling()]
+        return tuple(design_findings(scenario.spec, commands, failed, figures))
+
+    def _overview(self, experiences: dict[str, Experience], figures: dict[str, ServiceFigures]) -> Overview:
+        quiet = (service for service in self._services if self.scenario.spec.work(service.name) is None)
+        unloaded = {service.name: service.kind.workloads.prerequisite for service in quiet}
+        return Overview(self._healed_at, self.fault_spans(), experiences, figures, unloaded)
+
+    def _sometimes(self) -> tuple[tuple[str, bool], ...]:
+        """What the steps, the checkers and the random faults hope to see in some runs, and whether this one had it."""
+        hopes = list(self._script.sometimes.items())
+        for service in self._services:
+            for checker in service.checkers:
+                hopes += getattr(checker, "sometimes", {}).items()
+        if (used := self._script.schedule.used_its_budget) is not None:
+            hopes.append((AT_THE_BUDGET, used))
+        return tuple(hopes)
+
+    def _section(self, service: CheckedService) -> Section | None:
+        return service.kind.inspection.section(self.session.world, service.name, self.session.ledgers.get(service.name))
+
+    def _leaders(self) -> tuple[LeaderTerm, ...]:
+        """The leaders of the first service whose servers have roles."""
+        service = next((service for service in self._services if service.kind.inspection.roles), None)
+        if service is None:
+            return ()
+        timeline = self.session.timelines[service.name]
+        elected = timeline.elected if timeline.kind.lists_leaders else ()
+        return tuple(LeaderTerm(leadership.since, leadership.term, leadership.node) for leadership in elected)
+
+    def _compared(self, figures: dict[str, ServiceFigures]) -> tuple[ReportBlock, ...]:
+        return (scoreboard(self._tallies, figures, self._now, self.session.timelines),) if self._tallies else ()
+
+    def _stats(self) -> Stats:
+        meters = [measurement.meter for measurement in self.measurements.values()]
+        outages = (outage for meter in meters for outage in meter.outages.all(self._now))
+        # One that begins with the probes of the settle phase would only measure how long the servers take to boot.
+        outage = max((outage.length for outage in outages if outage.since < self._healed_at), default=0)
+        wait = max(meter.longest_plain_wait(self._now) for meter in meters)
+        return self._statistics.stats(self.session.world.messages, self.operations, outage, self._leaders(), wait)
+
+    def _steps(self) -> CheckResult:
+        claims = self._script.checked_claims()
+        wrong = [claim for claim in claims if not claim.held]
+        if wrong:
+            detail, findings = failed_steps(wrong, self.scenario.where)
+            return CheckResult(STEPS, "fail", detail, findings, rule=STEPS, promise="all expected conditions come true")
+        return CheckResult(STEPS, "pass", f"{len(claims)} of {len(claims)} expectations came true")
+
+
+def _is_simulated(spec: Spec) -> bool:
+    """Programs and real clients have their own reports and remedies, and a history lacks many of their requests."""
+    return not spec.gateways and not any(service.kind in HOSTS for service in spec.services)
+
+
+def _is_side_by_side(scenario: Scenario) -> bool:
+    spec = scenario.spec
+    return scenario.compare or (_is_simulated(spec) and (len(spec.services) > 1 or spec.script_rules))
+
+
+def _closing_expectations(lines: tuple[Line, ...]) -> Iterator[Line]:
+    """The expectations of figures at the end. A write may turn out to be lost only when the faults are healed."""
+    for line in takewhile(
+        lambda line: isinstance(line.step, Expect | ExpectFor | Show) or not line.number, reversed(lines)
+    ):
+        if isinstance(line.step, Expect | ExpectFor):
+            condition = line.step.condition
+            parts = condition.conditions if isinstance(condition, Both) else (condition,)
+            for part in parts:
+                if all(call.function in FIGURES for call in calls_in(part)):
+                    yield replace(line, step=Expect(part))
+
+
+def _scripted(scenario: Scenario) -> list[Command]:
+    return [command for line in scenario.lines for command in commands_in(line.step)]
+
+
+def _is_fault(command: Intervention) -> bool:
+    return not command.is_request or is_wire_line(command.text)
+
+
+def _exhaust(instants: Iterator[int]) -> None:
+    for _ in instants:
+        pass
+
+
+def _seed_of(source: Source, seed: int | str | None) -> int | str:
+    if seed is not None:
+        return seed
+    return 1 if isinstance(source, Spec) else source.seed
+
+
+def played(scenario: Scenario | Recording, observers: Iterable[Observer | Watch] = ()) -> Run:
+    """The run of a scenario or a recording, at its end. Raises BadInput and Crash."""
+    with Run.guarded(scenario, observers=observers) as running:
+        return running.play()
+
+
+def played_by_itself(spec: Spec, seed: int | str, observers: tuple[Observer, ...] = ()) -> Run:
+    """The released spelling of `Run.of(spec, seed, observers=observers)`."""
+    return Run.of(spec, seed, observers=observers)
+
+
+def check_names(spec: Spec) -> tuple[str, ...]:
+    """The names of the checks of a run, in the order of the report."""
+    return (*checks_of(spec), LIVENESS, STEPS)
+
+
+def allowed_to_fail(scenario: Scenario) -> tuple[str, ...]:
+    """The checks that may fail in a scenario. In a script, they include those that a documented weakness can break."""
+    weaknesses = weaknesses_of(scenario.spec, _scripted(scenario)) if scenario.spec.script_rules else ()
+    return (*_stated_allowances(scenario), *(name for _, weakness in weaknesses for name in weakness.checks))
+
+
+def _stated_allowances(scenario: Scenario) -> tuple[str, ...]:
+    """The scenario's `may_fail`, and what follows from it.
+
+    Where a guarantee is shown to fail, so may the steps of its proof. Under unfair faults, so may liveness.
+    """
+    expect, chaos = scenario.expect, scenario.chaos
+    invariants = [check for check in checks_of(scenario.spec) if check.endswith(INVARIANTS) and expect.fails]
+    return (*expect.may_fail, *invariants, *([LIVENESS] if chaos and chaos.unfair else []))
+
+
+def refuse_unknown_checks(scenario: Scenario) -> None:
+    """Raise BadInput if `fails` or `may_fail` contains an unknown check."""
+    known = check_names(scenario.spec)
+    allowed = (name for name in scenario.expect.may_fail if name != EXERCISED)
+    for name in (*scenario.expect.fails, *allowed):
+        if name not in known:
+            hint = nearest(name, known) or f"; there are {', '.join(known)}"
+            raise BadInput(f'{scenario.where}: there is no check "{name}"{hint}')
+
+
+def _refuse_useless_input(scenario: Scenario, given: str) -> None:
+    """Raise BadInput if the scenario uses no input file, or if this file cannot be used."""
+    readers = [reader for line in scenario.lines for reader in readers_of_input(line.step)]
+    if not readers:
+        raise BadInput(f'{scenario.name} puts no file anywhere; --input is for scenarios with "file put input"')
+    for reader in readers:
+        if reader.check_input is not None:
+            reader.check_input(given)

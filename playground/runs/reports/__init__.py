@@ -1,0 +1,12 @@
+"""A run's result in the forms that people and programs read.
+
+    terminal       prints the report of "playground run"
+    sentences      the sentences of that report
+    figure_table   its table, with a column for each service
+    strips         its picture of faults and outages over time
+    json_report    the report for programs
+    on_screen      what the screen says when a scenario ends
+
+Start with `terminal`. Nothing here measures: all figures come from playground/figures. The HTML and JUnit reports are
+in playground/debug/reports.
+"""

@@ -1,0 +1,186 @@
+"""The figures of several services as a table, for one run and for the runs of a sweep."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter, defaultdict
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from itertools import zip_longest
+from textwrap import wrap
+from typing import Any
+
+from algorithms.machine import counted
+from playground.figures.record import ServiceFigures
+from playground.figures.wording import MEASURES, extent_of, measure_of, numbers_of, value_of, written
+from playground.runs.playing.overview import Overview
+from playground.status.backlog import LONG_UNREAD
+
+Row = tuple[str, ...]
+OUTAGE, UNREAD = MEASURES["longest_outage"].label, MEASURES["unread_for"].label
+ROWS = ("served", OUTAGE, "latency p50/p99", UNREAD, "lost writes", "stale reads")
+MOST_CLIENTS = 2
+GLUE = "\N{NO-BREAK SPACE}"
+LAYOUTS = (("   ", 40), ("  ", 40), ("  ", 22), ("  ", 18), ("  ", 11), ("│", 11))
+"""From roomy to tight: what separates two cells, and the width at which a cell is wrapped."""
+
+
+def run_rows(
+    overview: Overview, with_recovery: bool = True, with_quiet_rows: bool = True, detailed: Collection[str] = ROWS
+) -> list[Row]:
+    """The headings, and a row for each figure. Recovery takes as many rows as it needs.
+
+    The row of the consumers is quiet while they keep up. Only the `detailed` rows keep what follows a comma.
+    """
+    columns = [
+        {
+            label: cell if label in detailed else cell.partition(", ")[0]
+            for label, cell in _cells(overview, name).items()
+        }
+        for name in overview.figures
+    ]
+    unread = [figures.unread_for for figures in overview.figures.values() if figures.unread_for is not None]
+    shows_unread = any(with_quiet_rows or time >= LONG_UNREAD for time in unread)
+    labels = [label for label in ROWS if shows_unread or label != UNREAD]
+    rows = [("", *overview.figures), *((label, *(column[label] for column in columns)) for label in labels)]
+    if with_recovery:
+        works = (_work(figures) or ["no work" if figures.recovery else "-"] for figures in overview.figures.values())
+        rows += zip_longest(["recovery"], *works, fillvalue="")
+    return rows
+
+
+def recovery_sentence(overview: Overview) -> str:
+    """The last rows of the table in less room."""
+    works = ((name, ", ".join(_work(figures))) for name, figures in overview.figures.items())
+    return f"recovery: {'; '.join(f'{name} {work}' for name, work in works if work) or 'no work'}"
+
+
+def _work(figures: ServiceFigures) -> list[str]:
+    return [
+        counted(count, kind.replace("-", " ").removesuffix("s")) for kind, count in figures.recovery.items() if count
+    ]
+
+
+def _cells(overview: Overview, service: str) -> dict[str, str]:
+    """A service's column, by the label of each row."""
+    figures = overview.figures[service]
+    latency = f"{value_of(figures, 'latency_p50')}/{value_of(figures, 'latency_p99')}"
+    unread = f"{value_of(figures, 'unread_for')}, peak lag {value_of(figures, 'peak_lag')}"
+    lost = "unknown" if figures.lost_writes is None and figures.requests else value_of(figures, "lost_writes")
+    cells = (
+        _served(figures),
+        _outage(overview, service),
+        "-" if figures.latency_p50 is None else latency,
+        unread if figures.groups else "-",
+        lost,
+        value_of(figures, "stale_reads"),
+    )
+    return dict(zip(ROWS, cells, strict=True))
+
+
+def _served(figures: ServiceFigures) -> str:
+    if not figures.requests:
+        return "no requests"
+    counts = {"failed": figures.failed, "wait": figures.waiting}
+    if figures.outage and figures.served == figures.requests:  # Otherwise 100% would seem to deny the outage.
+        counts["late"] = figures.slow
+    others = (f"{count:,} {what}" for what, count in counts.items() if count)
+    return ", ".join((f"{value_of(figures, 'availability')} of {figures.requests:,}", *others))
+
+
+def _outage(overview: Overview, service: str) -> str:
+    figures = overview.figures[service]
+    if figures.longest_outage is None:
+        return "nobody asked"
+    parts = [value_of(figures, "longest_outage")]
+    if outage := figures.outage:
+        parts[0] += " at start" * overview.is_down_at_start(service)
+        parts.append(extent_of(outage, figures.shard_noun))
+    apart = sorted(figures.cut_off.items(), key=lambda pair: -pair[1].length)[:MOST_CLIENTS]
+    parts += (f"{client}: {written('longest_outage', own.length, own.is_open)}" for client, own in apart)
+    return ", ".join(filter(None, parts))
+
+
+def table_lines(rows: Sequence[Row], width: int) -> list[str]:
+    """The rows as text, in the roomiest layout that fits. If none does, half of the services continue below."""
+    for separator, widest in LAYOUTS:
+        wrapped = [line for row in rows for line in _wrapped(row, widest)]
+        widths = [max(map(len, column)) for column in zip(*wrapped, strict=True)]
+        lines = [separator.join(map(str.ljust, row, widths)).rstrip() for row in wrapped if any(row)]
+        if max(map(len, lines)) <= width or len(widths) <= 2:
+            return lines
+    half = len(rows[0]) // 2 + 1
+    first, second = [row[:half] for row in rows], [(row[0], *row[half:]) for row in rows]
+    return table_lines(first, width) + table_lines(second, width)
+
+
+def _wrapped(row: Row, widest: int) -> Iterator[Row]:
+    label, *cells = row
+    return zip_longest([label], *(_wrapped_cell(cell, widest) for cell in cells), fillvalue="")
+
+
+def _wrapped_cell(cell: str, widest: int) -> list[str]:
+    """A cell is broken at its commas, and if that is not enough, after a slash or between words. A time stays whole."""
+    lines: list[str] = []
+    for part in cell.split(", "):
+        if lines and len(f"{lines[-1]}, {part}") <= widest:
+            lines[-1] += f", {part}"
+        else:
+            glued = re.sub(r"(?<=≥) | (?=m?s\b|~|of \d+\b)|(?<=\d of) ", GLUE, part)
+            pieces = [glued] if len(glued) <= widest else glued.replace("/", "/\n").split("\n")
+            lines += (
+                line.replace(GLUE, " ") for piece in pieces for line in wrap(piece, widest, break_long_words=False)
+            )
+    return lines
+
+
+class Spread:
+    """The values that the figures have had in the runs of a sweep."""
+
+    def __init__(self) -> None:
+        self._values: dict[str, dict[str, Counter[float]]] = {}
+        self._worst: dict[tuple[str, str], tuple[float, int, float, str]] = {}
+        """By service and figure: a rank that is lowest for the worst run, its seed, its value and its command."""
+        self._lower_bounds: dict[tuple[str, str], set[float]] = defaultdict(set)
+        """By service and figure: the values that were only lower bounds."""
+
+    def add(self, services: Mapping[str, ServiceFigures], seed: int, repeat: str) -> None:
+        for service, figures in services.items():
+            counts = self._values.setdefault(service, defaultdict(Counter))
+            for figure, value in numbers_of(figures).items():
+                counts[figure][value] += 1
+                run = value if measure_of(figure).is_more_better else -value, seed, value, repeat
+                self._worst[service, figure] = min(run, self._worst.get((service, figure), run))
+                if figure in figures.at_least:
+                    self._lower_bounds[service, figure].add(value)
+
+    def facts(self) -> dict[str, dict[str, dict[str, Any]]]:
+        """For JSON, by service and figure. Of two values in the middle, the median is the worse one."""
+        found: dict[str, dict[str, dict[str, Any]]] = {service: {} for service in self._values}
+        for (service, figure), (_, seed, worst, repeat) in self._worst.items():
+            values = sorted(self._values[service][figure].elements(), reverse=measure_of(figure).is_more_better)
+            median = values[len(values) // 2]
+            bounds = self._lower_bounds[service, figure]
+            at_least = [name for name, value in (("median", median), ("worst", worst)) if value in bounds]
+            facts = {"median": median, "worst": worst, "worst_seed": seed, "repeat": repeat}
+            found[service][figure] = facts | {"at_least": at_least}
+        return found
+
+
+def sweep_rows(facts: Mapping[str, Mapping[str, Mapping[str, Any]]]) -> list[Row]:
+    """The table of `Spread.facts`, without the kinds of recovery that no run has needed."""
+    needed = (figure for figures in facts.values() for figure, spread in figures.items() if spread["worst"])
+    rows = [("", *(service if "longest_outage" in facts[service] else f"{service} (idle)" for service in facts))]
+    has_consumers = any("unread_for" in figures for figures in facts.values())
+    always = (figure for figure in MEASURES if has_consumers or figure not in ("unread_for", "peak_lag"))
+    for figure in dict.fromkeys((*always, *needed)):
+        cells = (_spread_cell(figure, figures.get(figure)) for figures in facts.values())
+        rows.append((measure_of(figure).label, *cells))
+    return rows
+
+
+def _spread_cell(figure: str, spread: Mapping[str, Any] | None) -> str:
+    if spread is None:
+        return "-"
+    median, worst = (written(figure, spread[name], name in spread["at_least"]) for name in ("median", "worst"))
+    is_flawless = spread["worst"] == (100 if figure == "availability" else 0)
+    return median if is_flawless else f"{median}/{worst} #{spread['worst_seed']}"

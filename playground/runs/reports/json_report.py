@@ -1,0 +1,87 @@
+"""A run's report as JSON, for `playground run --json` and the control API. Its fields are released."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+import msgspec
+
+from algorithms.machine import Record
+from algorithms.units import SECOND
+from playground.checks.verdict import CheckResult
+from playground.runs.playing.result import RunResult
+
+
+def as_json(result: RunResult, wall_seconds: float, counted: Mapping[str, Any] | None = None) -> bytes:
+    """The report as one JSON object. Optional fields come last; `counted` is added to the statistics."""
+    return msgspec.json.encode(
+        {
+            "scenario": result.scenario,
+            "seed": result.seed,
+            "verdict": result.outcome,
+            "held": result.held,
+            "digest": result.digest,
+            "turns": result.turns,
+            "messages": result.messages,
+            "virtual_seconds": result.virtual_time / SECOND,
+            "wall_seconds": round(wall_seconds, 6),
+            "checks": [_check(check) for check in result.checks],
+            "stats": {
+                **msgspec.structs.asdict(result.stats),
+                "operations_failed": result.stats.operations_failed,
+                **(counted or {}),
+            },
+            **_further(result),
+        }
+    )
+
+
+def _check(check: CheckResult) -> dict[str, Any]:
+    """One check with its findings, if it has any, and when, where and on what evidence the first one was made."""
+    told: dict[str, Any] = {"name": check.name, "verdict": check.verdict, "detail": check.detail}
+    told |= {"held": check.held, "expected": check.expected}
+    if not check.findings:
+        return told | {"saw_nothing": True} if check.saw_nothing else told
+    first = check.findings[0]
+    found = [
+        {"sentence": finding.sentence, "at": finding.at, "nodes": finding.nodes, "cause": finding.cause}
+        for finding in check.findings
+    ]
+    facts = {"at": first.at, "nodes": first.nodes, "rule": check.rule, "promise": check.promise}
+    return told | facts | {"evidence": plain(first.evidence), "findings": found}
+
+
+def _further(result: RunResult) -> dict[str, Any]:
+    """The optional fields: details of services, shown values, files, and commands that did not succeed."""
+    found: dict[str, Any] = {}
+    if result.overview or any(figures.requests for figures in result.figures.values()):
+        found["figures"] = plain(result.figures)
+    if result.shortfalls:
+        found["shortfalls"] = plain(result.shortfalls)
+    if overview := result.overview:
+        found |= {"figures_until": overview.until, "fault_spans": plain(overview.faults), "idle": overview.idle}
+    found |= {
+        "services": {section.service: plain(section.facts) for section in result.sections},
+        "shown": [plain(block) for block in result.shown],
+        "clients": [plain(client) for client in result.clients],
+        "files": list(result.files),
+        "unserved": result.unserved,
+        "warnings": list(result.warnings),
+        "drawn": list(result.drawn),
+        "tried": result.effort and result.effort.facts(),
+        "missing": [gap.facts() for gap in result.gaps],
+        "sometimes": dict(result.sometimes),
+        "not_done": [plain(command) for command in result.not_done],
+        "by_design": plain(result.by_design),
+    }
+    return {key: value for key, value in found.items() if value}
+
+
+def plain(value: Any) -> Any:
+    """A record as a JSON object, without its type's name."""
+    if isinstance(value, Record):
+        return {key: plain(part) for key, part in msgspec.structs.asdict(value).items()}
+    if isinstance(value, dict):
+        return {key: plain(part) for key, part in value.items()}
+    return [plain(part) for part in value] if isinstance(value, tuple) else value

@@ -1,0 +1,370 @@
+"""The sentences of a run's report: the verdict, what a failed check found, what was done and what clients saw."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterator, Sequence
+
+from algorithms.machine import counted
+from algorithms.units import MS, SECOND
+from playground.checks.verdict import CheckResult, in_total
+from playground.figures.record import ServiceFigures
+from playground.figures.wording import sentences_of, value_of
+from playground.io.escaping import visible
+from playground.io.wording import listed
+from playground.runs.chaos.drawing import AT_THE_BUDGET
+from playground.runs.playing.overview import Overview
+from playground.runs.playing.result import LIVENESS, STEPS, RunResult
+from playground.session.language import write_duration
+from playground.session.recording import Intervention
+from playground.status.words import lasting
+from playground.status.words import listed as few_listed
+
+MOST_LEADERS = 6
+FEW = 3
+"""How many leaders, and how many commands that did not succeed, a report names without -v."""
+MOST_KINDS = 6
+"""How many kinds of faults are counted by name."""
+LONGEST_FAULTS = 130
+"""Characters up to which faults are listed one by one. More of them are counted by kind."""
+MOST_SHARDS, MOST_SHORTFALLS = 12, 5
+NOT_MEASURED = "nobody asked before the final healing, so no outage was measured"
+LONG_WAIT = SECOND
+"""A report names a wait of this length even if other clients were served meanwhile."""
+
+_REQUEST = re.compile(r"(\S+): (.+) on (c\d+)")
+_OUTCOMES = {
+    "pass": "this check fails",
+    "fail": "this check fails, as the scenario expects",
+    "either": "this check fails, which the scenario allows",
+}
+"""By what the scenario expects."""
+
+
+def seconds(at: int) -> str:
+    """An instant in microseconds, as `1.204 s`."""
+    return f"{at / SECOND:.3f} s"
+
+
+# ---------------------------------------------------------------- the verdict
+
+
+def verdict_line(result: RunResult, verbose: bool = False) -> str:
+    """How many checks fail, are undecided, fail as the scenario expects, pass, and saw nothing."""
+    kinds = Counter(
+        "expected" if check.verdict == "pass" and check.is_expected_failure else check.sign for check in result.checks
+    )
+    kinds.update({"expected": -len(result.excused), "design": len(result.excused)})
+    verbs = {
+        "fail": ("fails", "fail"),
+        "unknown": ("is undecided", "are undecided"),
+        "pass": ("passes", "pass"),
+        "nothing": ("saw nothing", "saw nothing"),
+        "expected": ("fails as expected", "fail as expected"),
+        "design": ("fails by design", "fail by design"),
+    }
+    parts: list[str] = []
+    for kind, (one, many) in verbs.items():
+        if number := kinds[kind]:
+            parts.append(f"{number if parts else counted(number, 'check')} {one if number == 1 else many}")
+    every = "All " if kinds["pass"] == len(result.checks) > 1 else ""
+    more = "" if verbose else f" ({seconds(result.virtual_time)} simulated; -v shows details)"
+    return f"{every}{listed(parts)}{more}."
+
+
+def unserved_line(result: RunResult) -> str:
+    """The warning for a run in which no request was served, so that its checks have little to go on."""
+    made = "the only request" if result.unserved == 1 else f"all {result.unserved:,} requests"
+    return f"No request succeeded before the final healing: {made} failed or waited in vain."
+
+
+def caveat(result: RunResult) -> str:
+    """What follows the title if the run shows less than its verdict suggests."""
+    if result.unserved:
+        return " (nothing was served)"
+    if overview := result.overview:
+        is_untested = bool(overview.faults) and len(overview.idle) == len(overview.figures)
+    else:
+        is_untested = result.is_idle and result.has_random_faults and result.effort is None and not result.clients
+    return " (nothing was sent under the faults; add a [workload])" if is_untested else ""
+
+
+def idle_lines(overview: Overview) -> Iterator[str]:
+    if idle := overview.idle:
+        when = "under the faults" if overview.faults else "before the last step"
+        yield f"idle: no client was sending to {listed(idle)} {when}."
+        if unloaded := [f"[workload.{name}]" for name in idle if name in overview.unloaded]:
+            yield f"  For load, add {listed(unloaded)}."
+        for name in filter(overview.unloaded.get, idle):
+            yield f"  Under [cluster.{name}], also add {overview.unloaded[name]}."
+
+
+def why_lines(result: RunResult, with_fail_overs: bool = True) -> Iterator[str]:
+    """For each service that has suffered: what was down, from when, and why. Then the nodes that a service removed."""
+    for service, figures in result.figures.items():
+        if with_fail_overs or not _has_only_failed_over(figures):
+            yield from sentences_of(service, figures)
+    if result.overview is None:
+        return
+    removals, until = [span for span in result.overview.faults if span.setting], result.overview.until
+    for setting in dict.fromkeys(span.setting for span in removals):
+        own = [span for span in removals if span.setting == setting]
+        nodes = few_listed(list(dict.fromkeys(span.node for span in own)))
+        returns = sum(span.until < until for span in own)
+        counts = f"{counted(len(own), 'removal')}, {counted(returns, 'return')}"
+        yield f"{setting.partition('.')[0]}: removes {nodes} as dead ({setting}): {counts}."
+
+
+def _has_only_failed_over(figures: ServiceFigures) -> bool:
+    """Whether its worst was a short outage that has ended."""
+    is_short = figures.outage and not figures.outage.is_open and figures.outage.length < LONG_WAIT
+    return bool(is_short) and not figures.cut_off and (figures.unread_for or 0) < LONG_WAIT
+
+
+def shortfall_lines(result: RunResult, verbose: bool) -> list[str]:
+    """A sentence for each step that has done less than it seems to."""
+    shown = result.shortfalls if verbose else result.shortfalls[:MOST_SHORTFALLS]
+    more = len(result.shortfalls) - len(shown)
+    return [visible(str(each)) for each in shown] + [f"-v shows {counted(more, 'more such remark')}."] * bool(more)
+
+
+def check_lines(check: CheckResult, verbose: bool = False) -> list[str]:
+    """The lines of a check that did not simply pass: its outcome and purpose, then the violation and its cause.
+
+    The first line follows the check's id and a colon.
+    """
+    if check.holds is None:
+        return [f"this check is undecided: {check.own_detail}"]
+    if check.holds:
+        return ["this check passes, but the scenario expects it to fail"]
+    purpose = f" It verifies that {guarantee}." if (guarantee := guarantee_words(check)) else ""
+    return [f"{_OUTCOMES[check.expected]}.{purpose}", *violation_lines(check, verbose)]
+
+
+def guarantee_words(check: CheckResult) -> str:
+    """What the check guarantees, as a clause that ends with the paper's section; empty if the check does not say."""
+    if cited := re.fullmatch(r"([^:]* [\d.]+): (.*)", check.promise):
+        return f"{cited[2]} [{cited[1]}]"
+    # A plug-in's text for a check that passes doubles as its promise, and may only count what was checked.
+    return "" if check.promise[:1].isdigit() else visible(check.promise).removesuffix(".")
+
+
+def violation_lines(check: CheckResult, verbose: bool = False) -> list[str]:
+    """The first violation that a check found, followed by its cause or its proof."""
+    detail, label = check.own_detail, "violation" if check.promise else "reason"
+    sentence, *drawing = detail.split("\n")
+    first = check.findings[0] if check.findings else None
+    if first is None or not (drawing or detail.startswith(str(first))):
+        return [f"{label}: {sentence}", *drawing]
+    if first.at is not None:
+        label = f"{label} at {seconds(first.at)}"
+    if drawing and not detail.startswith(str(first)):
+        proof = (sentence, *drawing) if verbose or not check.is_expected_failure else ()
+        return [f"{label}: {first.sentence}", *proof]
+    # The detail begins with the first finding. Its guarantee and its count are told elsewhere, and the rest stays.
+    rest = detail.removeprefix(str(first)).replace(f" [{check.promise}]", "", 1)
+    if check.total > 1 and rest.startswith(in_total(check.total)):
+        label, rest = f"{label} (the first of {check.total})", rest.removeprefix(in_total(check.total))
+    if first.nodes and not any(node.partition(".")[0] in first.sentence for node in first.nodes):
+        label = f"{label}, involving {listed(first.nodes)}"
+    return [*f"{label}: {first.sentence}{rest}".split("\n"), *([f"cause: {first.cause}"] if first.cause else [])]
+
+
+def next_command(result: RunResult) -> str:
+    """The one command that helps most with a failed run; empty if none does."""
+    failed = [check for check in result.checks if check.verdict == "fail"]
+    if not result.typed or result.interrupted or not failed:
+        return ""
+    violated = [check.name for check in failed if check.holds is False and check.name != STEPS]
+    if not violated and result.overview:  # A figure has its cause long before the step that expected it.
+        return f"playground play {result.arguments}"
+    if not violated:
+        around = " --around 1s" if any(check.findings for check in failed) else ""
+        return f"{result.repeat} --events{around}"
+    if result.has_random_faults:
+        return f"playground shrink {result.arguments}"
+    return f"{result.repeat} --events" if violated == [LIVENESS] else f"playground why {result.arguments}"
+
+
+# ---------------------------------------------------------------- what was done, and what came of it
+
+
+def brief_lines(result: RunResult, with_faults: bool = True) -> list[str]:
+    """The faults, what clients saw, and whatever else a reader must not miss. An overview speaks for its services."""
+    lines = _fault_lines(result) if with_faults or result.effort or result.stats.crashes else []
+    if with_faults and not result.faults and (asked := _one_by_one(result.requests)):  # Then these are what was done.
+        lines.append(f"commands: {asked}")
+    overview = result.overview
+    if overview is None:
+        lines += _leaders(result, FEW)
+    for section in result.sections:
+        # Two services leave room for their own lines, and the table says little of one that counts no recovery.
+        if overview is None or len(overview.figures) <= 2 or not overview.figures[section.service].recovery:
+            lines += [f"{section.service}: {line}" for line in section.lines_in_brief]
+    if overview is None:
+        lines += [*_clients(result), *why_lines(result)]
+    lines += map(str, result.clients)
+    lines += [_sometimes(text, held) for text, held in result.sometimes if text != AT_THE_BUDGET]
+    lines += _not_done(result, FEW)
+    return [*lines, *result.warnings, *_files(result)]
+
+
+def summary_lines(result: RunResult) -> list[str]:
+    """All that a run has to say besides its checks."""
+    stats = result.stats
+    lines = [f"chosen at random: {choice}" for choice in result.drawn]
+    lines += [*_fault_lines(result), *_leaders(result, MOST_LEADERS)]
+    for section in result.sections:
+        lines += [f"{section.service}: {line}" for line in section.lines]
+    if result.overview is None:
+        lines += [*_clients(result), *why_lines(result)]
+    lines += [line for service, figures in result.figures.items() for line in _outage_details(service, figures)]
+    lines += map(str, result.clients)
+    lines += [_sometimes(text, held) for text, held in result.sometimes]
+    lines += [*_not_done(result, len(result.not_done)), *result.warnings, *_files(result)]
+    return [*lines, f"network: {counted(result.messages, 'message')} sent, {stats.messages_lost:,} lost"]
+
+
+def size_line(result: RunResult, wall_seconds: float) -> str:
+    """How long the run took, in virtual and in real time."""
+    took = f"in {wall_seconds:.2f} s{_speed(result.virtual_time / SECOND, wall_seconds)}"
+    return f"{seconds(result.virtual_time)} of virtual time {took}, {counted(result.turns, 'turn')}"
+
+
+def _speed(virtual: float, wall: float) -> str:
+    """How much faster or slower the run was than real time."""
+    if not virtual or not wall:
+        return ""
+    if virtual >= wall:
+        return f" ({virtual / wall:,.{0 if virtual >= 10 * wall else 1}f} times as fast as real time)"
+    return f" ({wall / virtual:,.{0 if wall >= 10 * virtual else 1}f} times slower than real time)"
+
+
+def _fault_lines(result: RunResult) -> list[str]:
+    if result.effort is None:
+        return [_faults(result)]
+    # A few faults are worth their times, and a node's own crash must not go unmentioned.
+    in_detail = [_faults(result)] if _one_by_one(result.faults) or result.stats.crashes else []
+    return [*in_detail, *result.effort.lines()]
+
+
+def _faults(result: RunResult) -> str:
+    crashes = result.stats.crashes
+    crashed = f"; {counted(crashes, 'node')} crashed on {'its' if crashes == 1 else 'their'} own" if crashes else ""
+    return f"faults: {_one_by_one(result.faults) or _by_kind(result.faults) or 'none'}{crashed}"
+
+
+def _one_by_one(faults: Sequence[Intervention]) -> str:
+    """Each command with its time; empty if that would be too long."""
+    typed = ", ".join(f"{fault.text} at {seconds(fault.at)}" for fault in faults[:LONGEST_FAULTS])
+    if len(typed) > LONGEST_FAULTS:
+        return ""
+    said = [f"{_in_words(fault.text)} at {seconds(fault.at)}" for fault in faults]
+    return ("; " if any(", " in phrase for phrase in said) else ", ").join(said)
+
+
+def _in_words(command: str) -> str:
+    """A simulated client's request, or a plain `partition`, `cut` or `heal`, in words. Others stay as they are."""
+    if request := _REQUEST.fullmatch(command):
+        return f"client {request[3]} sends `{request[2]}` to the {request[1]} service"
+    if re.fullmatch(r"partition( \w+\d)+( \|( \w+\d)+)+", command):
+        sides = command.removeprefix("partition ").split("|")
+        return "partition the network into " + listed([f"({', '.join(side.split())})" for side in sides])
+    if cut := re.fullmatch(r"cut ((?:\w+\d )+)(--|->)((?: \w+\d)+)", command):
+        one, other = listed(cut[1].split()), listed(cut[3].split())
+        return f"cut {one} off from {other}" if cut[2] == "--" else f"cut traffic from {one} to {other}"
+    return "heal the network" if command == "heal" else command
+
+
+def _by_kind(faults: Sequence[Intervention]) -> str:
+    kinds = Counter(fault.text.split()[fault.is_request] for fault in faults)  # The verb may follow a service.
+    counts = [f"{times:,} `{kind}`" for kind, times in kinds.most_common(MOST_KINDS)]
+    if others := sum(times for _, times in kinds.most_common()[MOST_KINDS:]):
+        counts.append(f"{others:,} of other kinds")
+    return f"{counted(len(faults), 'command')} in total ({', '.join(counts)})" if faults else ""
+
+
+def _leaders(result: RunResult, most: int) -> Iterator[str]:
+    if result.leaders:
+        shown = [f"{leader.node} (term {leader.term}, from {seconds(leader.at)})" for leader in result.leaders[:most]]
+        more = f" and {len(result.leaders) - most} more" if len(result.leaders) > most else ""
+        yield f"leaders: {', '.join(shown)}{more}"
+
+
+def _outage_details(service: str, figures: ServiceFigures) -> Iterator[str]:
+    """What the sentence on a partial outage leaves out, and the error that clients got most often."""
+    if figures.outage and figures.outage.shards:
+        full = value_of(figures, "longest_full_outage")
+        shards = few_listed(figures.outage.shards, MOST_SHARDS)
+        yield f"{service}: the longest outage hit {shards}; the longest time without any success: {full}"
+    if figures.error:
+        yield f"{service}: the most frequent error: {figures.error}"
+
+
+def _clients(result: RunResult) -> Iterator[str]:
+    """The figures of a run with one service, as a sentence."""
+    if not result.figures:
+        yield from _operations(result)
+        return
+    (figures,) = result.figures.values()
+    if not figures.requests:
+        if result.faults and result.is_idle:
+            yield f"clients: {NOT_MEASURED}"
+        return
+    others = (
+        (figures.failed - figures.unknown, "failed"),
+        (figures.unknown, "had an unknown outcome"),
+        (figures.waiting, "still waited at the last step"),
+    )
+    counts = [f"{counted(figures.served, 'request')} succeeded", *(f"{n:,} {what}" for n, what in others if n)]
+    yield f"clients: {', '.join(counts)}; {_outage_words(figures)}"
+
+
+def _outage_words(figures: ServiceFigures) -> str:
+    if figures.longest_outage is None:
+        return "nobody asked under the faults, so no outage was measured"
+    if figures.longest_outage:
+        at_least = "at least " * ("longest_outage" in figures.at_least)
+        return f"the longest outage lasted {at_least}{lasting(figures.longest_outage)}"
+    if (figures.longest_wait or 0) >= LONG_WAIT:
+        return f"there was no outage of the service, but a client waited {lasting(figures.longest_wait or 0)}"
+    return "there was no outage"
+
+
+def _operations(result: RunResult) -> Iterator[str]:
+    """The same for programs and real clients, whose operations go on in the settle phase."""
+    stats = result.stats
+    outage, wait = stats.longest_outage // MS * MS, stats.longest_wait // MS * MS
+    lasted = f"the longest outage lasted {write_duration(outage)}" if outage else "there was no outage"
+    if not outage and result.is_idle and result.faults and not result.clients:
+        lasted = NOT_MEASURED
+    elif not outage and wait >= LONG_WAIT:
+        lasted = f"{lasted} of the whole service, but a request waited {write_duration(wait)}"
+    if not stats.operations_ok + stats.operations_refused + stats.operations_unknown:
+        yield from [f"clients: {lasted}"] if outage else []
+        return
+    others = (
+        (stats.operations_refused, "failed"),
+        (stats.operations_unknown, "had an unknown outcome"),
+        (stats.operations_under_way, "had not finished when the run ended"),
+    )
+    counts = [f"{counted(stats.operations_ok, 'request')} succeeded", *(f"{n:,} {what}" for n, what in others if n)]
+    yield f"clients: {', '.join(counts)}; {lasted}"
+
+
+def _sometimes(condition: str, held: bool) -> str:
+    return f"{condition}: {'yes' if held else 'not in this run'}"
+
+
+def _not_done(result: RunResult, most: int) -> Iterator[str]:
+    for command in result.not_done[:most]:
+        outcome = "It was refused" if command.outcome == "refused" else "Its outcome is unknown"
+        yield f"did not succeed: {_in_words(command.command)} at {seconds(command.at)}. {outcome}: {command.reason}"
+    if len(result.not_done) > most:
+        yield f"{counted(len(result.not_done) - most, 'more command')} did not succeed"
+
+
+def _files(result: RunResult) -> Iterator[str]:
+    for line, times in Counter(result.files).items():
+        yield f"file {line}{f' ({times} times)' if times > 1 else ''}"

@@ -1,0 +1,291 @@
+"""Reads a chaos script: a file that holds nothing but steps, one on each line.
+
+Before the steps, `use`, `set` and `seed` may choose the cluster, change its settings and fix the seed. `compare` gives
+a setting several values.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from algorithms.units import SECOND
+from playground.io.errors import BadInput
+from playground.io.ranges import NODES, STEPS, WHOLE
+from playground.io.tables import Table
+from playground.runs.commands.add_and_remove_nodes import adds_node
+from playground.runs.conditions.evaluation import calls_in
+from playground.runs.conditions.impossible import asks_nothing
+from playground.runs.conditions.unit_mistakes import misread
+from playground.runs.scenarios.compared_designs import Alternatives, first_design, read_alternatives, undecided
+from playground.runs.steps.script import Line
+from playground.session.default_cluster import FOR_SCRIPTS, named_cluster
+from playground.session.language import Names, Step, introduced, names_of, parse_step, write_duration
+from playground.session.language.names import next_name
+from playground.session.language.requests import nodes_of
+from playground.session.language.steps import (
+    After,
+    At,
+    Changes,
+    Every,
+    Expect,
+    ExpectFor,
+    Let,
+    Now,
+    RollingRestart,
+    Show,
+    Sometimes,
+    Wait,
+    WaitUntil,
+    requests,
+)
+from playground.session.language.table import FIGURES
+from playground.session.language.values import Named
+from playground.session.spec import Spec
+from playground.session.timings import REAL_SETTLE, REAL_START
+from playground.session.variation import asked_by, in_words, varied
+
+SCRIPT_SUFFIX = ".chaos"
+MOST_MISTAKES = 5
+
+WARM_UP = 1 * SECOND
+"""The wait before a script that begins without one. At time 0 there is no leader to kill, and no client is sending."""
+AFTERMATH = 2 * SECOND
+"""The wait after a script that ends without one. Otherwise its last fault would be healed in the same instant."""
+
+_HEADER = re.compile(r"\s*(use|seed|compare|set(?=\s+[\w.-]+\s*=))[\s=:]+(.*?)(?:\s#.*)?", re.IGNORECASE)
+
+_BETWEEN_STEPS = re.compile(r"\s*;\s*|,?\s+then\s+(?=(?:wait|expect)\b)|(?:(?<=\ds)|(?<=\dms)),?\s+then\s+")
+_GOVERNS_ITS_LINE = re.compile(r"\b(every|when|whenever)\b", re.IGNORECASE)
+"""These steps apply to all that follows them in their line, so it is not taken apart."""
+
+NumberedText = tuple[int, str]
+
+
+class ChaosScript(NamedTuple):
+    spec: Spec
+    seed: int
+    lines: tuple[Line, ...]
+    settle: int | None = None
+    """From `set expect.settle=TIME` (us)."""
+    alternatives: tuple[Alternatives, ...] = ()
+    """From `compare`. The spec has the first value of each."""
+
+
+def is_script(source: str, path: str) -> bool:
+    """Whether a file is a script rather than TOML. Editors add suffixes such as .txt, so the content counts too."""
+    if re.search(r"""^[ \t]*["']?title["']?[ \t]*=""", source, re.MULTILINE):
+        return False
+    if path.lower().endswith(SCRIPT_SUFFIX):
+        return True
+    texts = [text for _, text in without_comments(source.split("\n")) if not _HEADER.fullmatch(text)]
+    if path.lower().endswith(".toml"):
+        return bool(texts) and _is_step(texts[0])
+    return not (texts and re.match(r"\s*([\[{]|[\w.-]+\s*=)", texts[0]))
+
+
+def _is_step(text: str) -> bool:
+    try:
+        parse_step(text)
+    except BadInput:
+        return False
+    return True
+
+
+def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosScript:
+    """`settings` overrule those in the script. Raises BadInput, with the line of the first mistake."""
+    texts = list(without_comments(source.split("\n")))
+    if len(texts) not in STEPS:
+        raise BadInput(f"{where}: a script has {STEPS.most} lines of steps at most, not {len(texts)}")
+    steps = [(number, text) for number, text in texts if not _HEADER.fullmatch(text)]
+    if not steps:
+        raise BadInput(f'{where} has no commands; write one on each line, such as "kill leader" and then "wait 2s"')
+    header = _read_header(texts, steps[0][0], where)
+    alternatives = undecided(header.alternatives, settings)
+    further = (*first_design(alternatives), *settings)
+    place = f"{where} (with {in_words(further)})" if further else where
+    spec, settings = header.spec, (*header.settings.values(), *further)
+    if settings:  # They depend on each other, as a ring's n and w do, so they are checked together.
+        spec = varied(spec, settings, place if further else _lines_of(header.settings, where))
+    lines, settle = with_waits(tuple(read_steps(steps, spec, place))), header.settle
+    if has_real_start(spec, settings):
+        lines, settle = after_real_start(lines), REAL_SETTLE if settle is None else settle
+    return ChaosScript(spec, header.seed, lines, settle, alternatives)
+
+
+def _lines_of(numbers: Collection[int], where: str) -> str:
+    first, last = min(numbers), max(numbers)
+    return f"{where}, line {first}" if first == last else f"{where}, lines {first} to {last}"
+
+
+class _Header(NamedTuple):
+    spec: Spec
+    seed: int
+    settle: int | None
+    settings: dict[int, str]
+    """By line."""
+    alternatives: tuple[Alternatives, ...]
+
+
+def _read_header(texts: list[NumberedText], first_step: int, where: str) -> _Header:
+    spec, seed = named_cluster(FOR_SCRIPTS, where), 1
+    settings: dict[int, str] = {}
+    compared: dict[int, str] = {}
+    settle = None
+    for number, text in texts:
+        if not (found := _HEADER.fullmatch(text)):
+            continue
+        word, value, place = found[1].lower(), found[2].strip(), f"{where}, line {number}"
+        if number > first_step:
+            other = '; to write a key, use "put x 1"' if word == "set" else ""
+            raise BadInput(f'{place}: "{word}" applies to the whole run, so move it above line {first_step}{other}')
+        if word == "use":
+            spec = named_cluster(value.strip('"'), place)
+        elif word == "set" and value.partition("=")[0].strip() == "expect.settle":
+            time = value.partition("=")[2].strip().strip('"')
+            settle = Table({"settle": time}, place, path=("expect",)).duration("settle")
+        elif word == "set":
+            settings[number] = value
+        elif word == "compare":
+            compared[number] = value
+        elif re.fullmatch(r"-?[0-9]{1,20}", value) and int(value) in WHOLE:
+            seed = int(value)
+        else:
+            raise BadInput(f'{place}: a seed is a whole number of up to 64 bits, as in "seed 7"')
+    alternatives = read_alternatives(compared.values(), _lines_of(compared, where)) if compared else ()
+    return _Header(spec, seed, settle, settings, alternatives)
+
+
+def without_comments(texts: Iterable[str], first: int = 1) -> Iterator[NumberedText]:
+    """The lines that are neither empty nor comments, numbered from `first`."""
+    return ((number, text) for number, text in enumerate(texts, first) if text.split("#")[0].strip())
+
+
+def read_steps(texts: Iterable[NumberedText], spec: Spec, where: str, names: Names | None = None) -> Iterator[Line]:
+    """Each step may use the `names`, by default the cluster's, and those from earlier steps.
+
+    Raises BadInput. In a script, its notes are the next few mistakes, so that one run shows them all.
+    """
+    __tracebackhide__ = True
+    names, mistakes = names or names_of(spec), list[str]()
+    for number, text in texts:
+        try:
+            steps, names = _steps_in(text, spec, where, number, names)
+        except BadInput as mistake:
+            if not spec.script_rules:
+                raise
+            mistakes.append(_with_advice(mistake, text, spec, names))
+        else:
+            if spec.script_rules and len(spec.nodes) + len(names.added) > NODES.most:
+                mistakes.append(f"{where}, line {number}: a cluster has {NODES.most} nodes at most, and this adds more")
+                break
+            reasons = (_why_hopeless(step, spec) for step in steps if spec.script_rules)
+            mistakes += [f"{where}, line {number}: {reason}" for reason in reasons if reason][:1]
+            yield from (Line(number, step) for step in steps)
+        if len(mistakes) == MOST_MISTAKES:
+            break
+    if mistakes:
+        first = BadInput(mistakes[0])
+        for later in mistakes[1:]:
+            first.add_note(later)
+        raise first
+
+
+def _steps_in(text: str, spec: Spec, where: str, number: int, names: Names) -> tuple[list[Step], Names]:
+    """The step in a line, or its several, and the names after them. Raises BadInput."""
+    try:
+        step = parse_step(text, where, number, names)
+    except BadInput:
+        parts = _BETWEEN_STEPS.split(text.partition(" #")[0].strip().removesuffix(";"))
+        if '"' in text or _GOVERNS_ITS_LINE.search(text) or not parts[1:] or not all(map(_is_step, parts)):
+            raise
+        steps = []
+        for part in parts:
+            (step,), names = _steps_in(part, spec, where, number, names)
+            steps.append(step)
+        return steps, names
+    if spec.script_rules and asks_nothing(step, names):
+        raise BadInput(f"{where}, line {number}: this asks no question, so its outcome can never change")
+    return [step], names_after(step, names, spec)
+
+
+def _why_hopeless(step: Step, spec: Spec) -> str:
+    """Why the step can never happen, or does not mean what it seems to; empty if it is sound."""
+    if isinstance(step, Every) and step.duration < step.period:
+        period, duration = write_duration(step.period), write_duration(step.duration)
+        reason = f"this never runs, since the loop ends after {duration} and its first turn is after {period}"
+        return f'{reason}; how long each fault lasts comes behind it, as in "every 2s for 10s kill n1 for 1s"'
+    if isinstance(step, Expect | ExpectFor | WaitUntil | Sometimes):
+        return next(misread(step.condition, spec), "")
+    return next(misread(step.what, spec), "") if isinstance(step, Show) else ""
+
+
+def _with_advice(mistake: BadInput, text: str, spec: Spec, names: Names) -> str:
+    from playground.runs.advice.for_scripts import advise  # A correct script needs none of it.
+
+    return advise(text, mistake, spec, names)
+
+
+def names_after(step: Step, names: Names, spec: Spec) -> Names:
+    """The names with those that the step gives. An `add node` without one takes the next that is free."""
+    if isinstance(step, Let):
+        return names.and_nodes(introduced(step))
+    added = [name for name in introduced(step) if name not in names.nodes]
+    for ask in requests(step):
+        if adds_node(ask) and nodes_of(ask.request) == (Named(""),):
+            added.append(next_name(spec.nodes[-1], (*names.nodes, *added)))
+    return replace(names.and_nodes(added), added=(*names.added, *added)) if added else names
+
+
+def with_waits(lines: tuple[Line, ...]) -> tuple[Line, ...]:
+    """The steps with `WARM_UP` and `AFTERMATH`, where they have no wait of their own."""
+    if lines and isinstance(lines[0].step, Now | RollingRestart | Let | Expect | ExpectFor | Show):
+        lines = (Line(0, Wait(WARM_UP)), *lines)
+    timed = [line.step for line in lines if not isinstance(line.step, Let | Expect | Show)]
+    if timed and isinstance(timed[-1], Now | At | After | Changes | RollingRestart):
+        lines = (*lines, Line(0, Wait(AFTERMATH)))
+    elif timed and isinstance(loop := timed[-1], Every):
+        place = max(place for place, line in enumerate(lines) if line.step is loop) + 1
+        if lines[place:] and all(_asks_for_figures(line.step) for line in lines[place:]):
+            lines = (*lines[:place], Line(0, Wait(loop.length)), *lines[place:])  # The run lasts that long anyway.
+    return lines
+
+
+def has_real_start(spec: Spec, settings: Iterable[str]) -> bool:
+    """Whether these settings give a script real timings, with which its servers take seconds to start."""
+    return spec.script_rules and asked_by(settings).get("real_timings") is True
+
+
+def after_real_start(lines: tuple[Line, ...]) -> tuple[Line, ...]:
+    """The steps, all put off by the same time if the first would come before servers with real timings are ready."""
+    if (delay := REAL_START - _first_instant(lines)) <= 0:
+        return lines
+    later = (
+        replace(line, step=replace(line.step, at=line.step.at + delay)) if isinstance(line.step, At) else line
+        for line in lines
+    )
+    return (Line(0, Wait(delay)), *later)
+
+
+def _first_instant(lines: tuple[Line, ...]) -> int:
+    """When the first step other than a wait begins (us)."""
+    now = 0
+    for line in lines:
+        match line.step:
+            case Wait(duration):
+                now += duration
+            case After(delay):
+                return now + delay
+            case At(at):
+                return max(now, at)
+            case _:
+                break
+    return now
+
+
+def _asks_for_figures(step: Step) -> bool:
+    asked = step.condition if isinstance(step, Expect) else step.what if isinstance(step, Show) else None
+    return asked is not None and all(call.function in (*FIGURES, "latency") for call in calls_in(asked))

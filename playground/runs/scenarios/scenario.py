@@ -1,0 +1,380 @@
+"""Reads scenarios, each from a TOML file or a chaos script: a cluster, what happens to it, and what is expected.
+
+The whole file is checked before anything runs. Whatever is not understood is refused with its file, line and column.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
+from pathlib import Path
+
+from msgspec import field
+from msgspec.structs import replace
+
+from algorithms.machine import Record
+from cluster_playground.renamed_fields import AcceptsOldField
+from playground.checks.retired import successors
+from playground.io.errors import BadInput, nearest
+from playground.io.escaping import as_argument, visible, visible_lines
+from playground.io.folders import state_folder
+from playground.io.input_file import read_standard_input, read_text
+from playground.io.notices import inform
+from playground.io.ranges import NODES, PERIOD, STEPS
+from playground.io.tables import Table, merged, read_toml
+from playground.runs.chaos.drawing import SwarmDraw, draw, draw_for_programs
+from playground.runs.chaos.profiles import CHOICES, PROFILES, PROGRAMS, UNIFORM, Chaos, profile_of, with_profile
+from playground.runs.chaos.subject import kinds_for, survived_kinds
+from playground.runs.scenarios.built_in import LABS, SUFFIX, built_in, lab_rules, source_of
+from playground.runs.scenarios.chaos_script import (
+    SCRIPT_SUFFIX,
+    is_script,
+    read_script,
+    read_steps,
+    with_waits,
+    without_comments,
+)
+from playground.runs.scenarios.compared_designs import Alternatives, first_design
+from playground.runs.steps.script import Line
+from playground.session.default_cluster import CLUSTERS, named_cluster
+from playground.session.language import introduced, write_step
+from playground.session.language.names import no_such
+from playground.session.language.steps import requests
+from playground.session.language.validity import checks_of
+from playground.session.own_code import OPTIONS, hosting, is_hosted, listed, programs_of
+from playground.session.plugin.catalogue import HOSTS, INTRODUCTIONS, OWN_CODE, PROGRAM, other_names, system_called
+from playground.session.plugin.faults import write_list
+from playground.session.recording import FORMAT, cluster_table, workload_table
+from playground.session.saved_files import keep_new
+from playground.session.spec import Spec
+from playground.session.spec_tables import read_names, read_spec, with_workloads
+from playground.session.timings import time_to_settle
+from playground.session.variation import in_words, varied
+
+__all__ = ["Expectations", "Scenario", "built_in", "load", "read_scenario"]
+
+SETTLE = 5_000_000
+"""Microseconds that a healed cluster has to make progress, unless its scenario says otherwise."""
+
+NO_PROGRAMS = f'this profile aims at the programs of a service of kind "{PROGRAM}", and there are none'
+
+
+class Expectations(Record, frozen=True):
+    """The expected verdict. Times are microseconds.
+
+    A scenario may demonstrate a weakness: the checks in `fails` must then fail for the reason `because`, and those in
+    `may_fail` may fail as well. After the last step all faults are healed, and the cluster must make progress within
+    `settle`; a service that is still moving data then gets more time.
+    """
+
+    settle: int = SETTLE
+    fails: tuple[str, ...] = ()
+    may_fail: tuple[str, ...] = ()
+    because: str = ""
+
+
+class ScriptSource(Record, frozen=True):
+    """A chaos script that is read again for other settings, since it has no one cluster from which they could start."""
+
+    text: str
+    settings: tuple[str, ...]
+    """The settings that have been added to it so far."""
+    alternatives: tuple[Alternatives, ...]
+    """What it compares, unless those settings have decided it."""
+
+
+class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
+    """A cluster, the steps and random faults that happen to it, and the verdict that is expected.
+
+    `name` is the scenario's name on the command line, `where` the name of its file in error messages. `typed` is the
+    argument with which `playground run` finds it: the name of a built-in scenario, or the path of a file.
+    """
+
+    name: str
+    where: str
+    title: str
+    story: str
+    seed: int
+    spec: Spec
+    lines: tuple[Line, ...]
+    chaos: Chaos | None
+    expect: Expectations
+    compare: bool = False
+    """Whether the report has a table that compares all services."""
+    typed: str = ""
+    swarm_draw: SwarmDraw | None = field(default=None, name="climate")
+    """The settings and kinds of faults that a seed has drawn; None until `under` has been called."""
+    is_edited: bool = False
+    """Whether it has other settings than those for which its labels and reasons were written."""
+    source: ScriptSource | None = None
+
+    @classmethod
+    def of_spec(cls, spec: Spec, name: str = "", title: str = "", settle: int = SETTLE) -> Scenario:
+        """A scenario without steps and without random faults."""
+        expect, where = Expectations(settle), name or "recording"
+        return cls(
+            name=name, where=where, title=title, story="", seed=1, spec=spec, lines=(), chaos=None, expect=expect
+        )
+
+    def with_profile(self, profile: str | None) -> Scenario:
+        """The scenario with this profile, if one is given; it gets chaos if it has none. Raises BadInput."""
+        if profile is None:
+            return self
+        chaos = with_profile(self.chaos or Chaos(), profile)
+        if self.chaos is None:
+            kinds = kinds_for(self.spec) if profile_of(chaos).is_for_programs else survived_kinds(self.spec)
+            chaos = with_profile(replace(profile_of(chaos).times, kinds=kinds), profile)
+        if profile_of(chaos).is_for_programs and not _has_programs(self.spec):
+            raise BadInput(f"{self.name}: {NO_PROGRAMS}")
+        return replace(self, chaos=chaos, typed=f"{self.typed} --profile {profile}")
+
+    def under(self, seed: int | str) -> Scenario:
+        """The scenario with the cluster and the kinds of faults that this seed draws, if its profile draws any."""
+        if self.chaos is None or self.swarm_draw is not None:
+            return self
+        if not profile_of(self.chaos).draws_a_cluster:
+            settings, spec = draw_for_programs(self.chaos, self.spec, seed)
+            return self if settings is None else replace(self, spec=spec, swarm_draw=settings)
+        swarm_draw, spec = draw(self.chaos, self.spec, " ".join(write_step(line.step) for line in self.lines), seed)
+        return replace(self, spec=spec, swarm_draw=swarm_draw)
+
+    def fault_schedule(self, seed: int | str) -> Iterable[Line]:
+        """The fault schedule generated from this seed; empty if the scenario has no chaos."""
+        if self.chaos is None:
+            return iter(())
+        from playground.runs.chaos.schedule import random_faults  # Most runs need none of the schedules.
+
+        asked = tuple(ask for line in self.lines for ask in requests(line.step))
+        return random_faults(self.chaos, seed, self.spec, asked, self.under(seed).swarm_draw)
+
+
+# ---------------------------------------------------------------- finding them
+
+
+def load(name: str, settings: Sequence[str] = ()) -> Scenario:
+    """Load a scenario by its built-in name, from a script, a TOML file, or a Python file with the code of a server.
+
+    The current `NodeOptions` apply to it. `settings` are those with which the caller will have it `edited`: a script
+    may name nodes or zones that only they create. Raises BadInput.
+    """
+    options = OPTIONS.get()
+    node, changes = options.node, options.changes
+    if name.lower().endswith(".py"):
+        if node:
+            raise BadInput(f"{visible(name)} and --node both name the servers; leave one out")
+        declared, own = hosting().declared(name, changes)
+        found = replace(_find(declared), name=visible(Path(name).name), typed=as_argument(name))
+        node, changes = name, f"{own},{changes}"
+    else:
+        found = _find(name, settings)
+    if changes:
+        found = hosting().varied(found, changes)
+    spec = hosting().with_node(found.spec, node, None, options.lockstep, options.real_time) if node else found.spec
+    return replace(found, spec=spec, typed=f"{found.typed}{options}")
+
+
+def _find(name: str, settings: Sequence[str] = ()) -> Scenario:
+    """The scenario that a name stands for: a lab's test by its path, a built-in one, a system's first, or a file."""
+    if name == "-":
+        return _from_standard_input(settings)
+    if re.fullmatch(r"[\w-]+(/[\w-]+)+", name) and os.path.isfile(test := LABS / f"{name}{SUFFIX}"):
+        return _in_lab(replace(read_scenario(read_text(test), name, test.name), typed=name), name.rpartition("/")[0])
+    if name in built_in():
+        found = read_scenario(source_of(name), name, name + SUFFIX)
+        return replace(found, typed=name)
+    if (system := system_called(name)) and not os.path.isfile(name):
+        first = INTRODUCTIONS[system].scenario
+        inform(f'"{name}" stands for the scenario {first}; "playground list {name}" shows the others')
+        return _find(first)
+    if not os.path.exists(name):
+        raise BadInput(f'there is no scenario and no file "{visible(name)}"{_nearest_scenario(name)}')
+    found = _read_file(read_text(name), name, settings)
+    if programs := programs_of(found.spec):
+        inform(f"{visible(name)} starts {listed(programs)}")
+    part = str(Path(name).absolute().parent)
+    for file in lab_rules(part) if OPTIONS.get().node and is_hosted(found.spec) else ():
+        inform(f"the lab's rules in {visible(str(file))} run with your rights")
+    return _in_lab(replace(found, typed=as_argument(name)), part)
+
+
+def _from_standard_input(settings: Sequence[str]) -> Scenario:
+    """A script is kept in the user's own folder, so that the commands which a report suggests can find it again."""
+    source, path = read_standard_input(), "-"
+    found = _read_file(source, "stdin", settings)
+    if programs := programs_of(found.spec):
+        inform(f"stdin starts {listed(programs)}")
+    if is_script(source, path):
+        found = replace(found, title="A chaos script")
+        with suppress(BadInput):
+            path = str(keep_new(state_folder() / "saved", "stdin", SCRIPT_SUFFIX, source.encode()))
+    return replace(found, typed=as_argument(path))
+
+
+def _in_lab(test: Scenario, part: str) -> Scenario:
+    """The scenario with the rules of its lab, if the folder `part` belongs to one."""
+    if not (is_hosted(test.spec) and lab_rules(part)):
+        return test
+    services = (
+        replace(service, settings=replace(service.settings, lab=part)) if service.kind == OWN_CODE else service
+        for service in test.spec.services
+    )
+    return replace(test, spec=replace(test.spec, services=tuple(services)))
+
+
+def _nearest_scenario(name: str) -> str:
+    """A hint that knows the names of products: `kafka-leader-crash` is close to `broker-leader-crash`."""
+    first, dash, rest = name.partition("-")
+    return nearest(f"{system_called(first) or first}{dash}{rest}", (*built_in(), *other_names()))
+
+
+# ---------------------------------------------------------------- reading one
+
+
+def _read_file(source: str, path: str, settings: Sequence[str] = ()) -> Scenario:
+    """A script or a TOML scenario."""
+    if source.startswith("{") and f'"{FORMAT}"' in source:
+        file = as_argument(path)
+        commands = f"playground replay {file}, or to try its failure on your code, playground test CODE {file}"
+        raise BadInput(visible(f"{path} is a recording, not a scenario; use {commands}"))
+    if not is_script(source, path):
+        return read_scenario(source, visible(Path(path).stem), visible(path))
+    name, where = visible(Path(path).name), visible(path)
+    try:
+        return script_scenario(source, name, where)
+    except BadInput:
+        if not settings:
+            raise
+    found = script_scenario(source, name, where, settings)
+    return replace(found, source=ScriptSource(source, (), found.source.alternatives if found.source else ()))
+
+
+def script_scenario(text: str, name: str, where: str, settings: Sequence[str] = ()) -> Scenario:
+    """The scenario of a chaos script. One that compares designs has the first of them. Raises BadInput."""
+    script = read_script(text, where, settings)
+    settle = time_to_settle(script.spec, SETTLE) if script.settle is None else script.settle
+    further = (*first_design(script.alternatives), *settings)
+    bare = Scenario.of_spec(script.spec, name, f"{name} (with {in_words(further)})" if further else name, settle)
+    source = ScriptSource(text, tuple(settings), script.alternatives) if script.alternatives else None
+    return replace(bare, where=where, seed=script.seed, lines=script.lines, source=source)
+
+
+def read_scenario(source: str, name: str, where: str) -> Scenario:
+    """Parse a scenario. Raises BadInput."""
+    root = read_toml(source, where)
+    title, story, seed = root.line("title"), visible_lines(root.text("story", "")), root.whole("seed", 1)
+    if root.has("use"):
+        _fill_in_cluster(root)
+    spec = read_spec(root.table("cluster"))
+    spec = hosting().with_defaults(spec) if is_hosted(spec) else spec
+    if root.has("workload"):
+        spec = with_workloads(spec, root.table("workload"))
+    lines = tuple(read_steps(_written(root), spec, where))
+    lines = with_waits(lines) if root.has("use") else lines
+    _refuse_draws_of_unknown_nodes(root, spec, lines)
+    chaos = _chaos_of(root, spec) if root.has("chaos") else None
+    expect = _expectations(root.table("expect"), checks_of(spec), time_to_settle(spec, SETTLE))
+    compare = root.flag("compare", False)
+    root.finish()
+    return Scenario(name, where, title, story.strip(), seed, spec, lines, chaos, expect, compare)
+
+
+def _fill_in_cluster(root: Table) -> None:
+    """Give [cluster] and [workload] the values of the cluster that `use` names, where they have none of their own."""
+    base, cluster = named_cluster(root.one_of("use", CLUSTERS), root.where), root.table("cluster")
+    if cluster.has("nodes"):  # Other settings follow, such as the number of controllers.
+        base = varied(base, [f"nodes={write_list(read_names(cluster, 'nodes', 'n', 0, NODES))}"], root.where)
+    if cluster.has("services"):
+        raise cluster.wrong("services", '"use" has chosen the services already; leave out one of the two')
+    workload = root.table("workload")
+    if plain := next((key for key, value in workload.values.items() if not isinstance(value, dict)), None):
+        where = f"[workload.{base.services[0].name}]"
+        raise workload.wrong(plain, f'with "use", each service has its own workload; set this in one such as {where}')
+    root.values = merged({"cluster": cluster_table(base), "workload": workload_table(base)}, root.values)
+
+
+def _refuse_draws_of_unknown_nodes(root: Table, spec: Spec, lines: tuple[Line, ...]) -> None:
+    known = (*spec.nodes, *spec.clients, *(name for line in lines for name in introduced(line.step)))
+    for name in (name for stated in spec.draws for name in (stated.occasion.node, stated.occasion.target)):
+        if name and name not in known:
+            raise root.table("cluster").wrong("draws", no_such("node", name, known, known))
+
+
+def _written(root: Table) -> Iterator[tuple[int, str]]:
+    """The lines of `steps` that are neither empty nor comments, with their numbers in the file."""
+    first = root.line_of("steps")
+    lines = root.text("steps", "").splitlines()
+    if len(lines) not in STEPS:
+        raise root.wrong("steps", f"a scenario has {STEPS.most} lines of steps at most, not {len(lines)}")
+    return without_comments(lines, _first_line(root, first))
+
+
+def _first_line(root: Table, line: int) -> int:
+    """The line on which the text of `steps` begins: TOML drops a line break directly after three quotes."""
+    opening = root.source.splitlines()[line - 1] if line else ""
+    return line + 1 if opening.rstrip().endswith(('"""', "'''")) else line
+
+
+def read_chaos(table: Table, spec: Spec, usual: Chaos | None = None, has_programs: bool = False) -> Chaos:
+    """Read the times and kinds of uniform random faults. The caller finishes the table. Raises BadInput."""
+    usual, kinds = usual or Chaos(), kinds_for(spec)
+    only = table.all_of("only", kinds, kinds if has_programs else survived_kinds(spec))
+    without = table.all_of("without", kinds, ())
+    chaos = Chaos(
+        table.duration("start", usual.start),
+        table.duration("duration", usual.duration),
+        table.duration("gap", usual.gap, PERIOD),
+        table.duration("longest", usual.longest),
+        tuple(kind for kind in kinds if kind in only and kind not in without),
+        UNIFORM,
+    )
+    if not chaos.kinds:
+        raise table.wrong("without", "this leaves no kind of fault to inject")
+    return chaos
+
+
+def _chaos_of(root: Table, spec: Spec) -> Chaos:
+    """The chaos of a scenario. A file that has not asked for a profile keeps every value that it states."""
+    table, cluster = root.table("chaos"), root.table("cluster")
+    stated = tuple(choice for choice in CHOICES if any(choice in place.values for place in (root, cluster, table)))
+    is_for_programs = any(service.kind == PROGRAM for service in spec.services)
+    name = table.one_of("profile", tuple(PROFILES), PROGRAMS if is_for_programs else Chaos().profile)
+    profile = PROFILES[name]
+    if profile.is_for_programs and not _has_programs(spec):
+        raise table.wrong("profile", NO_PROGRAMS)
+    if table.has("spare") and not profile.is_for_programs:
+        raise table.wrong("spare", f'only a profile for programs, such as "{PROGRAMS}", can spare nodes')
+    chaos = replace(
+        read_chaos(table, spec, profile.times, profile.is_for_programs),
+        profile=name,
+        spare=table.all_of("spare", (*spec.nodes, *spec.clients), ()),
+        fixed=table.all_of("fixed", CHOICES, ()),
+        unfair=table.flag("unfair", False),
+    )
+    table.finish()
+    aimed = dict.fromkeys(target.kind for target in profile.targets)
+    if aimed and not {*chaos.kinds} & {*aimed}:
+        sentence = f'the profile "{name}" has none of these kinds of fault; it has {", ".join(aimed)}'
+        raise table.wrong("only" if table.has("only") else "without", sentence)
+    if table.has("profile"):
+        return replace(chaos, stated=stated)
+    fixed_kinds = ("kinds",) if table.has("only") else ()
+    return replace(chaos, fixed=(*chaos.fixed, *stated, *fixed_kinds))
+
+
+def _has_programs(spec: Spec) -> bool:
+    return bool(programs_of(spec)) and any(service.kind in HOSTS for service in spec.services)
+
+
+def _expectations(table: Table, checks: tuple[str, ...], settle: int) -> Expectations:
+    expect = Expectations(
+        table.duration("settle", settle),
+        successors(table.texts("fails", ()), checks),
+        successors(table.texts("may_fail", ()), checks),
+        visible(" ".join(table.text("because", "").split())),
+    )
+    if expect.fails and not expect.because:
+        raise table.wrong("fails", 'a scenario that expects a check to fail says why, in "because"')
+    table.finish()
+    return expect

@@ -1,0 +1,107 @@
+"""A scenario with other settings, as if its file had been edited."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import chain
+
+from msgspec.structs import replace
+
+from algorithms.machine import counted
+from playground.io.errors import BadInput
+from playground.runs.scenarios.chaos_script import after_real_start, has_real_start, names_after
+from playground.runs.scenarios.scenario import Scenario, ScriptSource, script_scenario
+from playground.runs.steps.show import GAP
+from playground.session.language import names_of, parse_step, write_step
+from playground.session.language.names import no_such
+from playground.session.language.resolve import concerned
+from playground.session.language.steps import Show, commands_in
+from playground.session.language.validity import checks_of
+from playground.session.language.values import AnyOf, Partition
+from playground.session.spec import Spec
+from playground.session.timings import REAL_SETTLE, time_to_settle
+from playground.session.variation import as_options, in_words, key_of, varied
+
+CHOICES = {
+    "nodes": "nodes", "clients": "clients", "network": "network", "shuffle_ties": "network", "disk": "disk",
+    "workload": "workload", "zones": "nodes", "zone_aware": "nodes", "client_zones": "clients",
+}  # fmt: skip
+"""By the first word of a setting: the choice of a profile that would overrule it. For other words it is "settings"."""
+
+
+def edited(scenario: Scenario, settings: Sequence[str], where: str = "--set") -> Scenario:
+    """Its steps and what it expects stay. Raises BadInput, also if a step is impossible in the new cluster."""
+    if not settings:
+        return scenario
+    changed = (
+        _read_again(scenario, scenario.source, settings) if scenario.source else _varied(scenario, settings, where)
+    )
+    if (chaos := scenario.chaos) is not None:
+        chaos = replace(chaos, fixed=tuple(dict.fromkeys((*chaos.fixed, *map(_choice, settings)))))
+    return replace(
+        changed,
+        # The sentence that states its point was written for its own settings.
+        lines=tuple(each for each in changed.lines if not (isinstance(each.step, Show) and GAP in each.step.label)),
+        chaos=chaos,
+        is_edited=True,
+        typed=scenario.typed and scenario.typed + as_options(settings),
+    )
+
+
+def _read_again(scenario: Scenario, source: ScriptSource, settings: Sequence[str]) -> Scenario:
+    again = script_scenario(source.text, scenario.name, scenario.where, (*source.settings, *settings))
+    return replace(again, seed=scenario.seed)
+
+
+def _varied(scenario: Scenario, settings: Sequence[str], where: str) -> Scenario:
+    spec, told = varied(scenario.spec, settings, where), in_words(settings)
+    _check(scenario, spec, where)
+    lines, settle = scenario.lines, scenario.expect.settle
+    if has_real_start(spec, settings):
+        lines, settle = after_real_start(lines), max(settle, REAL_SETTLE)
+    elif time_to_settle(spec, 0) > time_to_settle(scenario.spec, 0):
+        settle = time_to_settle(spec, settle)
+    return replace(
+        scenario,
+        spec=spec,
+        lines=lines,
+        expect=replace(scenario.expect, settle=settle),
+        title=f"{scenario.title} (with {told})",
+        story=scenario.story and f"This run has {told}. Without that:\n\n{scenario.story}",
+    )
+
+
+def refuse_too_few_nodes(scenario: Scenario, where: str) -> None:
+    """Raise BadInput if a step chooses more nodes at random than the cluster can have by then."""
+    names = names_of(scenario.spec)
+    for line in scenario.lines:
+        names = names_after(line.step, names, scenario.spec)
+        servers = len(scenario.spec.nodes) + len(names.added)
+        for command in commands_in(line.step):
+            groups = command.groups if isinstance(command, Partition) else (concerned(command),)
+            if any(isinstance(who, AnyOf) and who.number > servers for who in chain(*groups)):
+                step = f'the scenario\'s step "{write_step(line.step)}"'
+                raise BadInput(f"{where}: {step} is impossible then: it has only {counted(servers, 'node')}")
+
+
+def _choice(setting: str) -> str:
+    first = key_of(setting).partition(".")[0]
+    return CHOICES.get(first, "settings")
+
+
+def _check(scenario: Scenario, spec: Spec, where: str) -> None:
+    """Read the steps again, with the names of the new cluster."""
+    names = names_of(spec)
+    for line in scenario.lines:
+        text = write_step(line.step)
+        try:
+            parse_step(text, scenario.where, line.number, names)
+        except BadInput as error:
+            reason = str(error).removeprefix(scenario.where).partition(": ")[2].partition("; did you mean")[0]
+            raise BadInput(f'{where}: the scenario\'s step "{text}" is impossible then: {reason}') from None
+        names = names_after(line.step, names, spec)
+    checks = checks_of(spec)
+    if gone := [each for each in scenario.expect.fails if each in checks_of(scenario.spec) and each not in checks]:
+        raise BadInput(
+            f"{where}: the scenario expects a check to fail, but {no_such('check', gone[0], checks, checks)}"
+        )

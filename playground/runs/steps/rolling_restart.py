@@ -1,0 +1,45 @@
+"""The step `rolling restart`. As an operator would, it touches no server until the cluster is healthy."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Generator, Iterator
+
+from nodes.random_streams import RandomStream
+from playground.runs.conditions.evaluation import explain, holds
+from playground.runs.conditions.inquiry import Inquiry
+from playground.session.language import concerned, resolve, write_duration, write_who
+from playground.session.language.conditions import Call, ValueComparison, Word
+from playground.session.language.steps import StepAction, StepActions
+from playground.session.language.values import Command, OnNodes, Who
+from playground.session.session import Session
+
+LONGEST_RECOVERY, GRID = 30_000_000, 50_000
+"""How long it waits at most for a healthy cluster, and how often it looks, microseconds."""
+HEALTHY = ValueComparison("==", Call("health", ()), Word("ok"))
+
+
+def roll(
+    session: Callable[[], Session], servers: Command, act: Callable[[StepActions], Iterator[int]]
+) -> Generator[int, None, str]:
+    """Yields the times at which it wants to resume, and returns why it has halted; empty if it has not.
+
+    `act` carries out commands. The `session` is asked anew each time, since going back in time replaces it.
+    """
+    choice = RandomStream(session().seed, "rolling restart")
+    for node in (*concerned(resolve(servers, session().world, session().spec, choice)), None):
+        latest = session().world.now + LONGEST_RECOVERY
+        while not holds(HEALTHY, Inquiry(session()), {}):
+            if session().world.now >= latest:
+                return _why_halted(session(), node)
+            yield min(latest, session().world.now + GRID)
+        if node:
+            yield from act(tuple(StepAction(OnNodes(fault, (node,))) for fault in ("shut down", "restart")))
+    return ""
+
+
+def _why_halted(session: Session, node: Who | None) -> str:
+    within, why = f"not healthy within {write_duration(LONGEST_RECOVERY)}", explain(HEALTHY, session)
+    if node is None:
+        return f"{within} at the end: {why}"
+    name = write_who(node)
+    return f'{within} before {name}: {why}; to go on regardless, write "shut down {name} for 1s" for each server'

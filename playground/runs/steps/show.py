@@ -1,0 +1,70 @@
+"""What a scenario adds to its report while it runs. Showing something changes nothing; the report has the values as of
+that time."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from algorithms.machine import Record
+from playground.io.errors import BadInput
+from playground.runs.conditions.evaluation import Bound, look_up, tell
+from playground.session.language import write_term
+from playground.session.language.conditions import Word
+from playground.session.language.steps import HOLDINGS, Show
+from playground.session.plugin.catalogue import names
+from playground.session.plugin.registry import load_system, system_of
+
+if TYPE_CHECKING:
+    from playground.session.plugin.system import Holdings
+    from playground.session.session import Session
+
+GAP = "{}"
+"""A label with this is a sentence, and the answer takes its place. It is for the screen's result, not the report."""
+
+
+class ReportBlock(Record, frozen=True, tag="Shown"):
+    """An optional table followed by lines, as of `at` (microseconds of the scenario)."""
+
+    at: int
+    label: str
+    columns: tuple[str, ...]
+    rows: tuple[tuple[str, ...], ...]
+    lines: tuple[str, ...]
+
+    @property
+    def answers(self) -> list[str]:
+        """For a block without a table: its lines without the label."""
+        return [line.removeprefix(f"{self.label}: ") for line in self.lines]
+
+
+class Showing:
+    """Evaluates the `show` steps of one session. Each table of holdings is compared with the previous one."""
+
+    def __init__(self, session: Session) -> None:
+        self.session = session
+        self._before: dict[str, Holdings] = {}
+        """The last holdings shown, by service."""
+
+    def show(self, step: Show, at: int, bound: Bound) -> list[ReportBlock]:
+        """The result of a `show` step. Raises BadInput if what it asks for does not exist."""
+        if step.what == Word(HOLDINGS):
+            return self._holdings(step.label, at)
+        label = step.label or write_term(step.what)
+        answer = tell(look_up(step.what, self.session, bound))
+        line = label.replace(GAP, answer) if GAP in label else f"{label}: {answer}"
+        return [ReportBlock(at, label, (), (), (line,))]
+
+    def _holdings(self, label: str, at: int) -> list[ReportBlock]:
+        shown = []
+        are_several = sum(system_of(each.kind).inspection.is_sharded for each in self.session.spec.services) > 1
+        for service in self.session.spec.services:
+            name = service.name
+            found = system_of(service.kind).inspection.holdings(self.session.world, name, self._before.get(name))
+            if found is not None:
+                self._before[name] = found
+                title = f"{name}: {label}" if label and are_several else label or f"holdings of {name}"
+                shown.append(ReportBlock(at, title, found.columns, found.rows, found.lines))
+        if not shown:
+            kinds = " or ".join(each for each in names() if load_system(each).inspection.is_sharded)
+            raise BadInput(f"there are no holdings to show: no {kinds} has a server that is up")
+        return shown

@@ -1,0 +1,80 @@
+"""The final healing waits while data moves, but not for a stall and not for ever."""
+
+import pytest
+from helpers.scripted import broken, script_run
+
+from algorithms.ring import range_transfer
+from playground.io.errors import BadInput
+from playground.runs.playing import settling
+from playground.runs.playing.settling import LONGEST_EXTENSION, Deadline
+from playground.systems.broker.system import SYSTEM as BROKER
+
+SECOND = 1_000_000
+SLOW_JOIN = "set expect.settle=2s; set ring.transfer_rate=400; ring: add node n6; wait 100ms"
+"""The healing begins at 1.1 s, and n6 needs more than 2 s for its keys."""
+
+
+def test_only_a_new_low_of_a_backlog_puts_the_deadline_off():
+    deadline = Deadline(at=10, longest_pause=5)
+    for now, size in [(6, 100), (7, 100), (8, 120), (9, 100)]:
+        deadline.observe({"join": size}, now)
+    assert deadline.at == 10
+    deadline.observe({"join": 99}, 9)
+    assert deadline.at == 14
+
+
+def test_endless_progress_gains_a_bounded_time():
+    deadline = Deadline(at=5 * SECOND, longest_pause=2 * SECOND)
+    for second in range(1_000):
+        deadline.observe({"join": 1_000 - second}, second * SECOND)
+    assert deadline.at == 5 * SECOND + LONGEST_EXTENSION
+
+
+@pytest.mark.slow
+def test_a_slow_join_is_awaited():
+    result = script_run(SLOW_JOIN).play().result()
+    assert broken(result) == []
+    assert result.virtual_time > 3_100_000
+
+
+@pytest.mark.slow
+def test_a_join_that_outlasts_the_bound_fails(monkeypatch):
+    monkeypatch.setattr(settling, "LONGEST_EXTENSION", SECOND // 2)
+    result = script_run(SLOW_JOIN).play().result()
+    assert "liveness" in broken(result)
+    assert 3_600_000 <= result.virtual_time < 4 * SECOND  # The consumers' backlog adds a little to `settle`.
+
+
+@pytest.mark.slow
+def test_a_join_that_stalls_fails(monkeypatch):
+    """The planted bug: the new node gets all its keys, and never says so."""
+    monkeypatch.setattr(range_transfer, "_report", lambda state, moving: state.set_timer("moving", SECOND))
+    result = script_run(SLOW_JOIN).play().result()
+    (liveness,) = (check for check in result.checks if check.name == "liveness")
+    assert liveness.verdict == "fail"
+    assert "ranges still move" in liveness.detail
+    assert result.virtual_time < 15 * SECOND
+
+
+@pytest.mark.long
+def test_a_replica_that_catches_up_slowly_is_awaited(monkeypatch):
+    steps = (
+        "set expect.settle=2s; set broker.replica_fetch_max_bytes=100; set broker.retention_bytes=0; "
+        'set network.latency="20ms"; set ring.remove_dead_after="0s"; set workload.broker.rate=30; kill n2; wait 10s'
+    )
+    monkeypatch.setattr(type(BROKER.checking), "repair_time", lambda *_: 0)
+    assert "liveness" not in broken(script_run(steps).play().result())
+    monkeypatch.setattr(type(BROKER.checking), "backlog", lambda *_: {})
+    (liveness,) = (check for check in script_run(steps).play().result().checks if check.name == "liveness")
+    assert "replicas in sync" in liveness.detail
+
+
+@pytest.mark.parametrize("time", ["60s", '"60s"'])
+def test_a_script_can_ask_for_more_time(time):
+    assert script_run(f"set expect.settle={time}; kill n2").scenario.expect.settle == 60 * SECOND
+
+
+@pytest.mark.parametrize("time", ["soon", "60", "-1s"])
+def test_a_time_to_settle_must_be_a_time(time):
+    with pytest.raises(BadInput, match=r"test.chaos, line 1: .*settle"):
+        script_run(f"set expect.settle={time}; kill n2")

@@ -1,0 +1,70 @@
+"""`--set`: a scenario or the default cluster with other settings."""
+
+import pytest
+
+from playground.cli.main import app
+from playground.io.errors import BadInput
+from playground.runs.scenarios.scenario import load
+from playground.runs.scenarios.what_if import edited
+from playground.session.default_cluster import showcase
+from playground.session.recording import must_be_possible
+from playground.session.variation import varied
+
+
+def broker_of(spec):
+    return next(each for each in spec.services if each.name == "broker")
+
+
+def test_settings_that_repeat_a_changed_one_follow_it():
+    spec = varied(showcase(), ["raft.members=['n1','n2','n5']"])
+    spec = varied(spec, ["nodes=3", "broker.num_partitions=2", "broker.client.acks=1"])
+    broker = broker_of(spec)
+    assert (spec.members("raft"), broker.settings.controllers, spec.work("broker").round_robin) == (("n1", "n2"), 3, 2)
+    assert {broker.client_settings(name).acks for name in spec.clients} == {"1"}
+    must_be_possible(spec, "a saved run")
+
+
+@pytest.mark.parametrize(
+    ("settings", "sentence"),
+    [
+        (["nodes=3", "broker.controllers=5"], "5 nodes cannot vote"),
+        (["nodes=2"], "n = 3 replicas need more than 2 nodes"),
+        (["nodes=many"], '"nodes" must be a whole number'),
+        (["broker.num_partitions=0"], '"num_partitions" must be at least 1'),
+        (["broker.client.acks=2"], '"acks"'),
+        (["kafka.num_partitions=3"], 'no service "kafka"; it has ring, raft, broker'),
+        (["ring.w"], "takes a setting and its value"),
+    ],
+)
+def test_what_is_given_and_impossible_is_refused(settings, sentence):
+    with pytest.raises(BadInput, match=f"^--set.*{sentence}"):
+        varied(showcase(), settings)
+
+
+def test_a_step_that_names_a_node_that_is_gone_is_refused_before_the_run(tmp_path):
+    path = tmp_path / "mine.toml"
+    path.write_text('title = "Mine"\nsteps = "kill n5"\n', encoding="utf-8")
+    with pytest.raises(BadInput, match=r'^--set: the scenario\'s step "kill n5" is impossible then: there is no node'):
+        edited(load(str(path)), ["nodes=3"])
+
+
+def test_a_profile_does_not_draw_what_was_set():
+    scenario = load("raft-leader-crash").with_profile("swarm")
+    assert len({scenario.under(seed).spec.disk.sync for seed in range(8)}) > 1
+    assert {edited(scenario, ["disk.sync=7ms"]).under(seed).spec.disk.sync for seed in range(8)} == {7_000}
+
+
+def test_a_saved_run_and_its_repeat_line_have_the_settings(tmp_path, capsys):
+    def playground(*arguments):
+        app.main([*map(str, arguments)], standalone_mode=False)
+        return capsys.readouterr().out
+
+    saved = tmp_path / "run.json"
+    *_, digest, repeat = playground("run", "raft-leader-crash", "--set", "nodes=3", "--save", saved).splitlines()
+    assert repeat.strip() == "repeat: playground run raft-leader-crash --set nodes=3 --seed 1"
+    replayed = playground("replay", saved)
+    assert (digest.split()[1] in replayed, "n3" in replayed, "n4" in replayed) == (True, True, False)
+    with pytest.raises(BadInput, match='no node "n4"'):
+        playground("why", repeat, "role(n4)")
+    with pytest.raises(BadInput, match="--set is for scenarios"):
+        playground("why", saved, "--set", "nodes=5")
