@@ -8,7 +8,7 @@ from helpers.manual import ONLY_OUR_PLUGIN, run, write_files
 
 RELEASED = Path(__file__).parent / "released"
 BEFORE_0_4_0 = {"f575810", "0be8155", "49eb6c43", "28f93e45"}
-NEWEST = "6c4476b2"
+NEWEST = "c06ae8ac"
 MANUALS = {path.stem: json.loads(path.read_bytes()) for path in sorted(RELEASED.glob("manuals/*.json"))}
 
 COSTLY = ("docs/guide/write-a-lab.md", "docs/guide/scenarios.md", "docs/guide/reports-and-verdicts.md")

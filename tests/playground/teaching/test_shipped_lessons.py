@@ -64,7 +64,7 @@ def tasks_of(lesson: Lesson) -> list[tuple[type, int, type]]:
     return [(type(page.question), len(getattr(page.question, "options", ())), type(page.task)) for page in lesson.pages]
 
 
-@pytest.mark.parametrize("release", ["0be8155", "49eb6c43", "28f93e45", "eb81e2bd", "32cb93d9", "6c4476b2"])
+@pytest.mark.parametrize("release", sorted(file.parent.name for file in RELEASED.glob("*/lesson-records.jsonl")))
 def test_progress_in_a_released_lesson_still_counts(release: str) -> None:
     """If only the words of a lesson change, name its released edition in `replaces`. If its pages change, name none."""
     for record in map(json.loads, (RELEASED / release / "lesson-records.jsonl").read_text("utf-8").splitlines()):
