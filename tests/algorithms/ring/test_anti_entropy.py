@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import pytest
-from helpers.ring.postman import Held, Postman
-from helpers.ring.server_talk import NODES, booted, fired, notes, sent, timers, told
+from helpers.ring.postman import EVERYWHERE, Held, LoggedPurpose, Postman, two
+from helpers.ring.server_talk import NODES, booted, explained, fired, notes, sent, timers, told
 from helpers.ring.values import disk, replica_states, written
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from algorithms.machine import Started
 from algorithms.placement.ring import Member
+from algorithms.ring import rules
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.merkle import ROOT
 from algorithms.ring.messages import Compare, Ping, RingIs, Status, Store
@@ -226,3 +227,23 @@ def test_a_view_before_the_first_turn_does_not_hide_the_keys() -> None:
 def test_a_tree_is_made_once_while_nothing_changes() -> None:
     state = booted(saved=disk({f"k{number}": written("x") for number in range(50)}), settings=SETTINGS).state
     assert state.ownership.tree_with("n2") is state.ownership.tree_with("n2")
+
+
+def test_a_round_that_found_a_difference_is_noted() -> None:
+    post = two({}, {"k": written("x")})
+    post.fire("n1", "anti_entropy")
+    post.deliver_all()
+    assert explained(post.state("n1").effects, rules.ANTI_ENTROPY) == [{"peer": "n2"}]
+
+
+def test_a_range_transfer_does_not_hold_up_the_rounds() -> None:
+    post = two({}, {})
+    post.begin("n1", "n2", EVERYWHERE, LoggedPurpose())
+    assert peers(post.machines["n1"], 1) == ["n2"]
+
+
+def test_the_peers_are_those_of_the_present_table() -> None:
+    machine = booted(settings=SETTINGS)
+    peers(machine, 1)
+    told(machine, "n2", RingIs(Ring(2, (FIVE[0], Member("n6")))))
+    assert peers(machine, 2) == ["n6", "n6"]

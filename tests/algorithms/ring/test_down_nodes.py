@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import pytest
 from helpers.ring.client_talk import GET, ask, client, fire, reply, targets
-from helpers.ring.server_talk import booted, sent, timers, told
+from helpers.ring.server_talk import booted, explained, sent, timers, told
 
 from algorithms.machine import CancelTimer, Received
+from algorithms.ring import rules
 from algorithms.ring.messages import ClientAck, ClientPing
 
 UNAVAILABLE = "UnavailableException: 2 replicas required, 1 alive"
@@ -92,3 +94,33 @@ def test_only_the_first_unavailable_coordinator_is_followed_by_the_next_at_once(
     ask(machine)
     assert targets(reply(machine, "n2", "refused", reason=UNAVAILABLE)) == ["n3"]
     assert targets(reply(machine, "n3", "refused", reason=UNAVAILABLE)) == []
+
+
+def test_a_node_is_marked_down_once_and_up_once():
+    machine = client(("n1",), avoid_down_nodes=True)
+    ask(machine, GET)
+    assert explained(fire(machine, "try 1"), rules.MARKED_DOWN) == [{"server": "n1"}]
+    assert list(timers(fire(machine, "try 1"))) == ["try 1"]
+    assert explained(machine.handle(Received("n1", ClientAck()), 0), rules.MARKED_UP) == [{"server": "n1"}]
+    assert machine.handle(Received("n1", ClientAck()), 0) == []
+
+
+def test_a_node_that_has_answered_before_the_try_is_marked_all_the_same():
+    machine = client(avoid_down_nodes=True)
+    machine.handle(Received("n2", ClientAck()), 0)
+    ask(machine, GET)
+    assert "ping n2" in timers(fire(machine, "try 1"))
+
+
+def test_a_request_with_a_home_marks_nobody():
+    machine = client(avoid_down_nodes=True)
+    machine.home = "n2"
+    ask(machine, GET)
+    assert list(timers(fire(machine, "try 1"))) == ["try 1"]
+
+
+@pytest.mark.parametrize(("avoids", "reason"), [(True, "ReadTimeoutException: 1 of 2"), (False, UNAVAILABLE)])
+def test_other_refusals_and_other_clients_wait_before_the_next_try(avoids, reason):
+    machine = client(avoid_down_nodes=avoids)
+    ask(machine, GET)
+    assert targets(reply(machine, "n2", "refused", reason=reason)) == []

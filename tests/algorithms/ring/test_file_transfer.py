@@ -196,3 +196,47 @@ def test_two_transfers_run_side_by_side() -> None:
     ask(machine, PutFile("b", EMPTY), 8)
     assert outcome(reply(machine, "n1", "ok", 2)) == Ok("b")
     assert outcome(reply(machine, "n1", "ok", 1)) == Ok("a")
+
+
+# ---------------------------------------------------------------- progress
+
+
+def test_the_progress_of_a_read_tells_chunks_that_are_done_lost_and_asked_for() -> None:
+    machine, _ = getting()
+    transfer = machine.transfer_of("report", is_read=True)
+    assert transfer.progress() == {}
+    found(machine, 1, FILE)
+    found(machine, 2, CHUNKS[0])
+    reply(machine, "n1", "ok", 3)
+    assert transfer.progress() == {0: "done", 1: "lost", 2: "asked", 3: "asked"}
+
+
+def test_the_progress_of_a_write_tells_a_refused_chunk_as_lost() -> None:
+    machine, _ = putting()
+    reply(machine, "n1", "ok", 1)
+    reply(machine, "n1", "refused", 2, reason="no")
+    assert machine.transfer_of("report", is_read=False).progress() == {0: "done", 1: "lost", 2: "asked"}
+
+
+def test_a_transfer_is_found_by_its_file_and_its_direction_while_it_is_under_way() -> None:
+    machine, _ = putting(EMPTY)
+    assert machine.transfer_of("report", is_read=True) is None
+    assert machine.transfer_of("other", is_read=False) is None
+    assert machine.transfer_of("report", is_read=False).command.manifest == EMPTY
+    reply(machine, "n1", "ok", 1)
+    assert machine.transfer_of("report", is_read=False) is None
+
+
+def test_of_two_refusals_the_first_is_reported() -> None:
+    machine, _ = putting()
+    reply(machine, "n1", "refused", 1, reason="first")
+    assert outcome(reply(machine, "n1", "refused", 2, reason="second")) == Failed("first")
+
+
+def test_a_manifest_that_was_refused_or_never_sent_was_not_written() -> None:
+    refused, _ = putting(Manifest(10, "f", CHUNKS[:1]))
+    reply(refused, "n1", "ok", 1)
+    assert "the manifest was not:" in outcome(reply(refused, "n1", "refused", 2, reason="no")).reason
+    never_sent, _ = putting(Manifest(20, "f", CHUNKS[:2]))
+    reply(never_sent, "n1", "ok", 1)
+    assert "1 of 2 chunks were written, the manifest was not:" in outcome(fire(never_sent, "deadline 2")).reason

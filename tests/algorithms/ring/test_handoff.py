@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import pytest
 from helpers.ring.quorum_talk import alive, dead, leaving, without
-from helpers.ring.server_talk import booted, fired, notes, saves, sent, timers, told
+from helpers.ring.server_talk import booted, erased, fired, notes, saves, sent, timers, told
 from helpers.ring.values import written
 
 from algorithms.machine import Cell, Effect, Erase, Save, Saved, TimerFired
+from algorithms.ring import handoff
 from algorithms.ring.handoff import BATCH
-from algorithms.ring.hints import Hint
+from algorithms.ring.hints import Hint, Hints
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.messages import RingIs, Store, Stored
 from algorithms.ring.settings import RingSettings
@@ -31,10 +32,6 @@ def delivery(effects: list[Effect]) -> Store:
     ((target, store),) = sent(effects, Store)
     assert target == "n2"
     return store
-
-
-def erased(effects: list[Effect]) -> list[str]:
-    return [each.cell for each in effects if isinstance(each, Erase)]
 
 
 def counts(machine: RingMachine) -> dict[str, int]:
@@ -222,3 +219,45 @@ def test_a_node_that_is_joining_gets_its_hints() -> None:
     machine = booted("n1")
     told(machine, "n4", Store(1, 5, "x", OURS, "n2"))
     assert delivery(fired(machine, "hints")).versions == OURS
+
+
+# ---------------------------------------------------------------- keeping
+
+
+def test_a_hint_that_is_known_is_not_saved_again() -> None:
+    assert saves(told(keeper("x"), "n4", Store(1, 5, "x", OURS, "n2"))) == {}
+
+
+@pytest.mark.parametrize("counted", [False, True])
+def test_a_write_that_does_not_count_leaves_a_hint_as_counted_as_it_was(counted: bool) -> None:
+    state = keeper("x", counted=counted).state
+    handoff.keep(state, "n2", "x", THEIRS, counted=False)
+    assert state.hints.get("n2", "x") == Hint("n2", "x", join(OURS, THEIRS), counted)
+
+
+def test_a_hint_is_as_old_as_its_first_write() -> None:
+    hints = Hints()
+    assert hints.age(50) == 0
+    for key, at in (("x", 10), ("y", 20), ("x", 30)):
+        hints.put(Hint("n2", key, OURS, counted=False), at)
+    assert hints.age(50) == 40
+    assert [each.key for each in hints.expired("n2", before=20)] == ["x"]
+
+
+def test_only_the_cells_of_hints_are_loaded_as_hints() -> None:
+    assert counts(booted(saved=Saved((Cell("other", Hint("n2", "x", OURS)), Cell("hint/n2/x", OURS))))) == {}
+
+
+def test_the_confirmation_of_a_key_that_is_not_in_the_parcel_drops_nothing() -> None:
+    machine = keeper("x")
+    alive(machine, "n2")
+    store = delivery(fired(machine, "hints"))
+    told(machine, "n4", Store(1, 5, "y", THEIRS, "n2"))
+    assert told(machine, "n2", Stored(store.operation, "y")) == []
+
+
+def test_a_hint_that_has_expired_leaves_no_empty_parcel_that_would_hold_up_the_next() -> None:
+    machine = keeper("x", counted=False, settings=SHORT)
+    alive(machine, "n2")
+    fired(machine, "hints", 2 * SECOND)
+    assert machine.state.hints.parcels == {}

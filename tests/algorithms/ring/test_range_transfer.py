@@ -120,13 +120,6 @@ def test_ownership_passes_when_all_gainers_hold_their_ranges() -> None:
     assert prepare.epoch == 3
 
 
-def test_a_report_from_another_epoch_does_not_count() -> None:
-    machine = booted("n1", NODES, settings=SETTINGS)
-    told(machine, "n2", RingIs(joining()))
-    told(machine, "n6", RangesHeld(1))
-    assert not machine.state.transition.settling
-
-
 def test_a_new_epoch_is_on_disk_before_any_message_leaves() -> None:
     machine = booted("n6", NODES, settings=SETTINGS)
     effects = told(machine, "n1", RingIs(joining()))

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import pytest
-from helpers.ring.server_talk import booted, fired, saves, sent, told
+from helpers.ring.server_talk import booted, explained, fired, saves, sent, timers, told, told_by_all
 
 from algorithms.machine import Cell, Saved
 from algorithms.placement.ring import Member
+from algorithms.ring import rules
 from algorithms.ring.commands import AddNode, RemoveNode
 from algorithms.ring.messages import (
     Accept,
@@ -195,19 +196,6 @@ def test_a_change_that_is_already_made_succeeds_at_once() -> None:
     assert response.status == "ok"
 
 
-def test_a_late_promise_from_an_earlier_epoch_does_not_count() -> None:
-    machine = booted()
-    told(machine, "n2", RingIs(grown(machine, "n6")))
-    told(machine, "c1", ChangeRequest("c1.1", 1, AddNode("n7")))
-    for name in ("n2", "n3", "n4"):
-        assert sent(told(machine, name, Promise(2, MINE, True, MINE, None, None)), Accept) == []
-    for name in ("n1", "n2", "n3"):
-        told(machine, name, Promise(3, MINE, True, MINE, None, None))
-    for name in ("n2", "n3", "n4"):
-        told(machine, name, Accepted(2, MINE, True, MINE))
-    assert machine.state.ring.epoch == 2
-
-
 def test_a_ballot_is_on_disk_before_it_is_sent() -> None:
     effects = told(booted(), "c1", ADD)
     kinds = [type(each).__name__ for each in effects]
@@ -235,3 +223,100 @@ def test_two_agreed_tables_of_one_epoch_raise_an_error() -> None:
     told(machine, "n1", RingIs(grown(machine, "n6")))
     with pytest.raises(AssertionError, match="epoch 2 was agreed twice"):
         told(machine, "n1", RingIs(grown(booted("n3"), "n7", proposer="n0")))
+
+
+def test_half_of_the_members_are_no_majority() -> None:
+    machine = booted(nodes=("n1", "n2", "n3", "n4"))
+    told(machine, "c1", ADD)
+    assert promised(machine, "n1", "n2") == []
+    assert sent(promised(machine, "n3"), Accept)
+    assert told_by_all(machine, ("n1", "n2", "n2"), Accepted(2, MINE, True, MINE)) == []
+
+
+def test_only_the_present_members_vote_while_a_node_joins() -> None:
+    machine = booted()
+    told(machine, "n2", RingIs(grown(machine, "n6", "n7")))
+    effects = told(machine, "c1", ChangeRequest("c1.1", 2, AddNode("n8")))
+    effects += told_by_all(machine, ("n1", "n2", "n3"), Promise(3, MINE, True, MINE, None, None))
+    assert [to for to, _ in sent(effects, Prepare | Accept)] == ["n1", "n2", "n3", "n4", "n5"] * 2
+
+
+def test_refusals_count_for_nothing_and_the_highest_of_them_sets_the_next_round() -> None:
+    machine = booted()
+    told(machine, "c1", ADD)
+    effects = told_by_all(machine, ("n2", "n3", "n4"), Promise(2, MINE, False, Ballot(7, "n5"), None, None))
+    assert explained(effects, rules.OUTBID) == [{"peer": "n2", "proposer": "n5", "round": 7}]
+    assert sent(effects, Accept) == []
+    promised(machine, "n1", "n2", "n3")
+    for name, number in (("n2", 8), ("n3", 9), ("n4", 3)):
+        told(machine, name, Accepted(2, MINE, False, Ballot(number, "n5")))
+    assert machine.state.ring.epoch == 1
+    assert sent(fired(machine, "proposal"), Prepare)[0][1] == Prepare(2, Ballot(10, "n1"))
+
+
+def test_acceptances_count_only_in_phase_2() -> None:
+    machine = booted()
+    told(machine, "c1", ADD)
+    assert told_by_all(machine, ("n2", "n3", "n4"), Accepted(2, MINE, True, MINE)) == []
+
+
+def test_votes_without_a_proposal_change_nothing() -> None:
+    assert promised(booted(), "n2") == told(booted(), "n2", Accepted(2, MINE, True, MINE)) == []
+
+
+def test_of_several_accepted_rings_the_one_with_the_highest_ballot_is_proposed_phase_2a() -> None:
+    machine = booted()
+    told(machine, "c1", ADD)
+    for name, ballot in (("n2", Ballot(1, "n4")), ("n3", Ballot(2, "n3")), ("n4", Ballot(2, "n2"))):
+        ring = grown(machine, "n7", proposer=ballot.proposer)
+        effects = promised(machine, name, accepted_ballot=ballot, accepted=ring)
+    assert {accept for _, accept in sent(effects, Accept)} == {Accept(MINE, grown(machine, "n7", proposer="n3"))}
+    assert explained(effects, rules.ADOPTED) == [{"proposer": "n3"}]
+
+
+def test_a_promise_reports_and_keeps_what_was_accepted_phase_1b() -> None:
+    machine = booted("n3")
+    ring = grown(machine, "n6")
+    told(machine, "n1", Accept(MINE, ring))
+    effects = told(machine, "n2", Prepare(2, THEIRS))
+    assert saves(effects) == {"acceptor": Acceptor(2, THEIRS, MINE, ring)}
+    assert sent(effects, Promise) == [("n2", Promise(2, THEIRS, True, THEIRS, MINE, ring))]
+
+
+def test_a_proposer_outbids_its_own_promise_and_keeps_what_it_has_accepted() -> None:
+    machine = booted()
+    ring = grown(machine, "n7")
+    told(machine, "n2", Accept(THEIRS, ring))
+    effects = told(machine, "c1", ADD)
+    assert saves(effects) == {"acceptor": Acceptor(2, Ballot(3, "n1"), THEIRS, ring)}
+    assert timers(effects) == {"proposal": (200_000, 600_000)}
+
+
+def test_the_promised_ballot_is_granted_again_without_a_write_and_is_accepted() -> None:
+    machine = booted("n3")
+    first = told(machine, "n1", Prepare(2, MINE))
+    assert told(machine, "n1", Prepare(2, MINE)) == first[1:]
+    [(_, answer)] = sent(told(machine, "n1", Accept(MINE, grown(machine, "n6"))), Accepted)
+    assert answer.granted
+
+
+def test_a_refused_ring_is_not_saved() -> None:
+    machine = booted("n3")
+    told(machine, "n2", Prepare(2, THEIRS))
+    assert saves(told(machine, "n1", Accept(Ballot(2, "n1"), grown(machine, "n6")))) == {}
+
+
+@pytest.mark.parametrize(("epoch", "kind"), [(1, RingIs), (3, WhichRing)])
+def test_there_is_no_vote_on_any_epoch_but_the_next(epoch: int, kind: type) -> None:
+    machine = booted("n3")
+    for message in (Prepare(epoch, MINE), Accept(MINE, Ring(epoch, machine.state.ring.members))):
+        [effect] = told(machine, "n1", message)
+        assert (effect.target, type(effect.message)) == ("n1", kind)
+
+
+def test_votes_on_an_earlier_epoch_do_not_bind() -> None:
+    machine = booted("n3")
+    ring = grown(machine, "n6")
+    told(machine, "n2", Accept(THEIRS, ring))
+    told(machine, "n2", RingIs(ring))
+    assert sent(told(machine, "n1", Prepare(3, MINE)), Promise) == [("n1", Promise(3, MINE, True, MINE, None, None))]

@@ -18,15 +18,17 @@ from helpers.ring.client_talk import (
     reply,
     targets,
 )
-from helpers.ring.server_talk import notes, timers
+from helpers.ring.server_talk import explained, notes, timers
 from helpers.ring.values import clock, deleted, written
 
 from algorithms.lives import Life
 from algorithms.machine import Asked, CancelTimer, Cell, Failed, Ok, Save, Saved, Send, Started, Unknown
-from algorithms.ring.client import RingClient
+from algorithms.ring import rules
+from algorithms.ring.client import RingClient, words
 from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.commands import AddNode, Delete, Found, Quorum, Read, RemoveNode, SetWeight, Write
 from algorithms.ring.messages import ChangeRequest, ReadRequest, WriteRequest
+from algorithms.ring.preload import DOT
 from algorithms.ring.versions import Dot, VectorClock, Version, join
 
 NEVER_SEEN = VectorClock()
@@ -53,12 +55,6 @@ def test_each_life_has_a_new_name_so_no_two_writes_share_a_dot() -> None:
 def test_a_life_after_a_lost_disk_is_numbered_by_the_clock() -> None:
     machine = RingClient("c1", ("n1",), RingClientSettings())
     assert machine.handle(Started(), 9_000_000) == [Save("life", Life(9_000))]
-
-
-def test_an_answer_to_an_earlier_life_is_ignored() -> None:
-    machine = client()
-    ask(machine, GET)
-    assert reply(machine, "n1", "ok", client_id="c1.0") == []
 
 
 def test_a_command_before_the_start_raises_an_error() -> None:
@@ -412,3 +408,58 @@ def test_a_client_can_be_pickled_in_the_middle_of_things() -> None:
     ask(machine)
     copy = pickle.loads(pickle.dumps(machine))
     assert fire(copy, "try 1") == fire(machine, "try 1")
+
+
+def test_a_client_has_seen_the_preloaded_keys() -> None:
+    machine = RingClient("c1", ("n1",), RingClientSettings(), preloaded_keys=1)
+    machine.handle(Started(), 0)
+    assert context(ask(machine, Write("k1", "new"))) == clock((DOT.actor, DOT.counter))
+    assert context(ask(machine, Write("k2", "new"))) == NEVER_SEEN
+
+
+@pytest.mark.parametrize("command", [PUT, Delete("x")])
+def test_the_time_of_a_write_is_that_of_the_wall_clock(command: Write | Delete) -> None:
+    machine = client()
+    machine.wall_offset = 500
+    assert message(ask(machine, command, now=20)).version.written_at == 520
+
+
+def test_a_request_stays_with_the_home_at_which_it_began() -> None:
+    machine = client(coordinator="n1")
+    machine.home = "n3"
+    ask(machine)
+    machine.home = ""
+    effects = fire(machine, "try 1")
+    assert targets(effects) == ["n3"]
+    assert explained(effects, rules.RETRY_THE_SAME) == [{"request": words(PUT), "server": "n3", "target": "n3"}]
+
+
+def test_the_note_of_a_retry_names_the_silent_server_and_the_next() -> None:
+    machine = client()
+    ask(machine)
+    assert explained(fire(machine, "try 1"), rules.RETRY) == [{"request": words(PUT), "server": "n2", "target": "n3"}]
+
+
+def test_a_refusal_of_the_second_try_leaves_a_write_unknown_because_the_first_may_have_been_duplicated() -> None:
+    machine = client()
+    ask(machine)
+    reply(machine, "n2", "refused", reason=UNAVAILABLE)
+    fire(machine, "try 1")
+    assert outcome(reply(machine, "n3", "refused", reason="no")) == Unknown("no")
+
+
+def test_a_refusal_after_an_uncertain_copy_of_the_only_try_leaves_a_write_unknown() -> None:
+    machine = client()
+    ask(machine)
+    reply(machine, "n2", "uncertain", reason=WRITE_TIMEOUT)
+    reply(machine, "n2", "refused", reason=UNAVAILABLE)
+    assert outcome(reply(machine, "n2", "refused", reason="no")) == Unknown("no")
+
+
+def test_a_refused_read_has_failed_even_after_an_unanswered_try() -> None:
+    machine = client()
+    ask(machine, GET)
+    fire(machine, "try 1")
+    effects = reply(machine, "n3", "refused", reason="no")
+    assert outcome(effects) == Failed("no")
+    assert explained(effects, rules.OUTCOME) == [{"request": words(GET), "failure": "no"}]

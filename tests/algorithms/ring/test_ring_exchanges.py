@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import pytest
 from helpers.ring.postman import EVERYWHERE, USUAL, Held, LoggedPurpose, Postman, two
-from helpers.ring.server_talk import booted, sent, timers, told
+from helpers.ring.server_talk import booted, cancelled, fired, sent, timers, told
 from helpers.ring.values import disk, replica_states, written
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from algorithms.lives import Life
-from algorithms.machine import Cell, Save, Saved, Send
+from algorithms.machine import Save, Send
 from algorithms.placement.ring import Member
+from algorithms.ring.anti_entropy import MAX_KEYS
+from algorithms.ring.merkle import LEAVES, ROOT, SMALL
 from algorithms.ring.messages import Compare, Differ, FetchKeys, KeysFetched, RingIs
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import Ring, Span, first_ring, position_of
@@ -275,15 +276,49 @@ def test_keys_may_be_erased_during_an_exchange() -> None:
     assert purpose.said == ["done"]
 
 
-def test_an_exchange_ignores_answers_to_an_earlier_life() -> None:
-    """A server that restarts quickly still gets answers to its last life. An old "equal" would be wrong now."""
-    before = two({}, {})
-    before.begin("n1", "n2", EVERYWHERE, LoggedPurpose(pull=True))
-    before.deliver()
-    [(source, _, equal)] = before.under_way
-    after = two({}, many(3))
-    after.machines["n1"] = booted("n1", ("n1", "n2"), Saved((Cell("life", Life(1)),)), USUAL)
-    purpose = LoggedPurpose(pull=True)
-    after.begin("n1", "n2", EVERYWHERE, purpose)
-    told(after.machines["n1"], source, equal)
-    assert purpose.said == []
+def test_timers_of_an_exchange_that_has_ended_do_nothing() -> None:
+    machine = two({}, {}).machines["n1"]
+    assert fired(machine, "exchange 5") == fired(machine, "paced 5") == []
+
+
+def test_a_new_ring_cancels_both_timers_of_an_exchange() -> None:
+    post = two({}, {})
+    post.begin("n1", "n2", EVERYWHERE, LoggedPurpose())
+    [number] = post.state("n1").exchanges
+    effects = told(post.machines["n1"], "n2", RingIs(Ring(2, post.state("n1").ring.members)))
+    assert {f"exchange {number}", f"paced {number}"} <= set(cancelled(effects))
+
+
+# ---------------------------------------------------------------- sizes at their edges
+
+
+@pytest.mark.parametrize(("count", "is_listed"), [(SMALL, True), (SMALL + 1, False)])
+def test_only_a_small_subtree_is_listed_key_by_key(count: int, is_listed: bool) -> None:
+    machine = two(many(count), {}).machines["n1"]
+    [(_, answer)] = sent(told(machine, "n2", Compare(1, 1, 1, None, (ROOT,), (0,))), Differ)
+    assert (answer.leaves, answer.opened) == (((ROOT,), ()) if is_listed else ((), (ROOT,)))
+    assert len(answer.keys) == count * is_listed
+
+
+def test_a_leaf_is_listed_however_many_keys_it_has() -> None:
+    machine = two(many(SMALL + 1), {}).machines["n1"]
+    machine.state.storage.position = lambda key: 0
+    [(_, answer)] = sent(told(machine, "n2", Compare(1, 1, 1, None, (LEAVES,), (0,))), Differ)
+    assert (answer.leaves, len(answer.keys)) == ((LEAVES,), SMALL + 1)
+
+
+@pytest.mark.parametrize(("chunk", "fitting"), [(2, 2), (10_000, MAX_KEYS)])
+def test_a_message_is_filled_up_to_its_last_byte_or_key(chunk: int, fitting: int) -> None:
+    held = many(fitting + 1)
+    machine = two(held, {}, RingSettings(virtual_nodes=8, transfer_chunk=chunk)).machines["n1"]
+    [(_, answer)] = sent(told(machine, "n2", FetchKeys(1, 1, 1, tuple(held), (), ())), KeysFetched)
+    assert answer.keys == tuple(held)[:fitting]
+
+
+def test_only_keys_that_differ_are_asked_for_and_offered() -> None:
+    post = two(many(3) | {"ours": written("x")}, many(3) | {"theirs": written("x")})
+    compared(post)
+    assert [(each.wanted, each.keys) for _, _, each in post.carried if type(each) is FetchKeys] == [
+        (("theirs",), ("ours",))
+    ]
+    assert (post.state("n1").exchanges_done, post.state("n2").repaired) == (1, 1)

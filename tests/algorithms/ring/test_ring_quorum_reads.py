@@ -26,12 +26,13 @@ from helpers.ring.quorum_talk import (
     to,
     without,
 )
-from helpers.ring.server_talk import notes, saves, sent, timers, told
+from helpers.ring.server_talk import explained, notes, saves, sent, timers, told
 from helpers.ring.values import deleted, written
 
 from algorithms.machine import CancelTimer, Effect, Send
+from algorithms.ring import rules
 from algorithms.ring.commands import Quorum
-from algorithms.ring.messages import Fetch, RingIs, RingResponse, Store
+from algorithms.ring.messages import Fetch, Fetched, RingIs, RingResponse, Store
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.versions import NOTHING, join
 
@@ -398,3 +399,120 @@ def test_an_answered_read_ends_with_its_epoch() -> None:
     holds(machine, SECOND, operation, OLD)
     assert sent(told(machine, "n1", RingIs(without(FIRST))), Fetch) == []
     assert not machine.state.operations
+
+
+def test_while_ranges_move_a_blocking_read_needs_r_copies_among_the_next_owners_too() -> None:
+    machine = coordinator(BLOCKING, OTHER)
+    told(machine, "n1", RingIs(leaving(FIRST)))
+    operation = number(read(machine))
+    holds(machine, FIRST, operation, NEW)
+    holds(machine, SECOND, operation, NEW)
+    effects = holds(machine, COORDINATOR, operation, NOTHING)
+    assert (is_told(effects), to(effects, Store)) == (False, [COORDINATOR])
+    assert response(has_it(machine, COORDINATOR, operation)).versions == NEW
+
+
+def test_a_next_owner_is_not_repaired_unless_the_read_blocks() -> None:
+    machine = coordinator(name=OTHER)
+    told(machine, "n1", RingIs(leaving(FIRST)))
+    operation = number(read(machine))
+    holds(machine, COORDINATOR, operation, NOTHING)
+    holds(machine, FIRST, operation, NEW)
+    assert to(holds(machine, SECOND, operation, NEW), Store) == []
+
+
+def test_a_sloppy_read_still_asks_the_next_owners_if_just_r_of_them_are_alive() -> None:
+    machine = coordinator(name=OTHER)
+    told(machine, "n1", RingIs(leaving(FIRST)))
+    dead(machine, THIRD)
+    operation = number(read(machine))
+    holds(machine, FIRST, operation, OLD)
+    assert not is_told(holds(machine, SECOND, operation, OLD))
+    assert is_told(holds(machine, COORDINATOR, operation, OLD))
+
+
+def test_a_strict_read_in_a_new_epoch_needs_next_owners_even_if_they_seem_dead() -> None:
+    machine = coordinator(STRICT, OTHER)
+    read(machine)
+    dead(machine, THIRD, COORDINATOR)
+    operation = number(told(machine, "n1", RingIs(leaving(FIRST))))
+    holds(machine, FIRST, operation, OLD)
+    assert not is_told(holds(machine, SECOND, operation, OLD))
+
+
+@pytest.mark.parametrize(("quorum", "narrowest"), [(Quorum(r=1), 3), (Quorum(r=3), 1), (Quorum(n=2, r=2), 1)])
+def test_a_fetch_names_the_smallest_w_whose_writes_it_must_find(quorum: Quorum, narrowest: int) -> None:
+    assert {each.narrowest for _, each in sent(read(coordinator(), quorum), Fetch)} == {narrowest}
+
+
+def test_a_read_is_noted_with_its_replicas_and_as_having_siblings_only_if_it_has_two() -> None:
+    for other, rule, count in ((OLD, rules.READ, 1), (written("other", "c9.1"), rules.READ_SIBLINGS, 2)):
+        machine = coordinator()
+        operation = number(read(machine))
+        holds(machine, THIRD, operation, OLD)
+        effects = holds(machine, FIRST, operation, other)
+        assert explained(effects, rule) == [{"key": KEY, "owners": (THIRD, FIRST), "count": count}]
+
+
+def test_a_read_ends_with_the_last_answer_and_is_answered_once() -> None:
+    machine = coordinator()
+    operation = number(read(machine))
+    holds(machine, FIRST, operation, OLD)
+    holds(machine, SECOND, operation, OLD)
+    assert machine.view().coordinating == 1
+    assert not is_told(holds(machine, THIRD, operation, OLD))
+    assert machine.view().coordinating == 0
+
+
+def test_a_blocking_read_goes_on_when_all_have_answered_but_none_is_repaired_yet() -> None:
+    machine = coordinator(BLOCKING)
+    operation = number(read(machine))
+    for home, versions in zip(HOMES, (NEW, NOTHING, NOTHING), strict=True):
+        holds(machine, home, operation, versions)
+    assert has_it(machine, FIRST, operation) == []
+    assert response(has_it(machine, THIRD, operation)).versions == NEW
+    assert machine.view().read_repairs == 2
+
+
+def test_a_blocking_read_repairs_even_if_read_repair_is_off() -> None:
+    machine = coordinator(RingSettings(read_repair=False, blocking_read_repair=True))
+    operation = number(read(machine))
+    holds(machine, FIRST, operation, NEW)
+    assert to(holds(machine, SECOND, operation, NOTHING), Store) == [SECOND]
+
+
+def test_a_replica_that_was_repaired_only_once_is_believed_although_another_was_repaired_twice() -> None:
+    machine = coordinator(BLOCKING)
+    operation = number(read(machine))
+    holds(machine, FIRST, operation, OLD)
+    holds(machine, SECOND, operation, NOTHING)
+    holds(machine, THIRD, operation, NEW)
+    assert response(has_it(machine, FIRST, operation)).versions == join(OLD, NEW)
+
+
+def test_a_dead_node_does_not_stand_in_for_a_read_and_nobody_is_asked_twice() -> None:
+    machine = coordinator(name=OTHER)
+    dead(machine, FIRST, COORDINATOR)
+    assert to(read(machine), Fetch) == [OTHER, SECOND, THIRD]
+    machine = coordinator(name=OTHER)
+    told(machine, "n1", RingIs(leaving(FIRST)))
+    assert to(silence(machine, number(read(machine))), Fetch) == [OTHER]
+
+
+def test_a_sloppy_read_has_stand_ins_even_without_hinted_handoff() -> None:
+    machine = coordinator(RingSettings(hinted_handoff=False))
+    dead(machine, FIRST, SECOND)
+    assert to(read(machine), Fetch) == [COORDINATOR, OTHER, THIRD]
+
+
+@pytest.mark.parametrize(
+    ("settings", "name", "stores"), [(BLOCKING, FIRST, True), (BLOCKING, OTHER, False), (STRICT, FIRST, False)]
+)
+def test_a_home_stores_a_hinted_write_before_a_blocking_read_counts_it(
+    settings: RingSettings, name: str, stores: bool
+) -> None:
+    machine = coordinator(settings, name)
+    told(machine, "n1", Store(1, 5, KEY, NEW, SECOND))
+    effects = told(machine, "n1", Fetch(1, 6, KEY, 2))
+    assert saves(effects) == ({f"key/{KEY}": NEW} if stores else {})
+    assert effects[-1].message == Fetched(6, KEY, NEW)

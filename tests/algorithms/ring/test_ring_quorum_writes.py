@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 from helpers.ring.quorum_talk import (
+    AS_SET,
     CONTEXT,
     COORDINATOR,
     FIRST,
@@ -17,19 +18,23 @@ from helpers.ring.quorum_talk import (
     coordinator,
     dead,
     has_it,
+    leaving,
     number,
+    read,
     response,
     silence,
     to,
     write,
 )
-from helpers.ring.server_talk import notes, saves, sent, timers, told
+from helpers.ring.server_talk import booted, explained, notes, saves, sent, timers, told
 
 from algorithms.machine import CancelTimer, Effect, Received, Send
+from algorithms.ring import rules
 from algorithms.ring.commands import Quorum
 from algorithms.ring.hints import Hint
-from algorithms.ring.messages import RingResponse, Store, Stored
+from algorithms.ring.messages import Fetch, ReadRequest, RingIs, RingResponse, Store, Stored
 from algorithms.ring.settings import RingSettings
+from algorithms.ring.table import Ring
 from algorithms.ring.versions import Versions
 
 
@@ -304,3 +309,74 @@ def test_without_hinted_handoff_no_hints_are_kept() -> None:
     has_it(machine, FIRST, number(effects))
     has_it(machine, THIRD, number(effects))
     assert saves(silence(machine, number(effects))) == {}
+
+
+# ---------------------------------------------------------------- quorums at their edges
+
+
+@pytest.mark.parametrize(
+    ("quorum", "reason"),
+    [
+        (Quorum(n=1, w=1), ""),
+        (Quorum(n=2, w=2), ""),
+        (AS_SET, ""),
+        (Quorum(w=3), "W is 3, but the ring has only 2 nodes"),
+        (Quorum(w=4), "W is 4, but N is only 2"),
+        (Quorum(n=2, w=3), "W is 3, but N is only 2"),
+        (Quorum(n=3), "N is 3, but the ring has only 2 nodes"),
+        (Quorum(n=-1), "N must be at least 1, not -1"),
+        (Quorum(n=1, w=-2), "W must be at least 1, not -2"),
+    ],
+)
+def test_a_ring_of_two_blames_its_size_only_where_a_larger_one_would_do(quorum: Quorum, reason: str) -> None:
+    effects = write(booted(nodes=("n1", "n2")), quorum)
+    assert [each.reason for _, each in sent(effects, RingResponse)] == [reason] * bool(reason)
+    assert bool(sent(effects, Store)) != bool(reason)
+
+
+def test_reads_go_by_r_and_writes_by_w() -> None:
+    machine = coordinator(RingSettings(r=1, w=3, sloppy_quorum=False))
+    dead(machine, FIRST)
+    assert response(write(machine)).reason == "UnavailableException: 3 replicas required, 2 alive"
+    assert to(read(machine), Fetch) == [SECOND, THIRD]
+
+
+def test_all_next_owners_are_enough_if_they_are_fewer_than_w() -> None:
+    machine = booted(nodes=("n1", "n2", "n3"), settings=STRICT)
+    ring = machine.state.ring
+    told(machine, "n2", RingIs(Ring(2, ring.members, ring.members[:2])))
+    operation = number(write(machine, Quorum(w=3)))
+    has_it(machine, "n1", operation)
+    has_it(machine, "n2", operation)
+    assert response(has_it(machine, "n3", operation)).status == "ok"
+
+
+def test_the_same_request_from_another_node_or_the_next_request_is_no_duplicate() -> None:
+    machine = coordinator()
+    read(machine)
+    assert sent(told(machine, "c2", ReadRequest("c1.1", 9, KEY, AS_SET)), Fetch)
+    assert sent(told(machine, "c1", ReadRequest("c1.1", 10, KEY, AS_SET)), Fetch)
+
+
+def test_a_dead_node_stands_in_for_nobody_and_the_note_tells_who_stands_in_for_whom() -> None:
+    for name, rule in ((SECOND, rules.STAND_IN), (OTHER, rules.STANDS_IN_ITSELF)):
+        machine = coordinator(name=name)
+        dead(machine, FIRST, COORDINATOR)
+        assert explained(write(machine), rule) == [{"owner": FIRST, "stand_in": OTHER, "key": KEY}]
+
+
+def test_a_next_owner_stands_in_for_nobody() -> None:
+    machine = coordinator(name=SECOND)
+    told(machine, "n1", RingIs(leaving(FIRST)))
+    dead(machine, FIRST)
+    assert [(node, each.hint_for) for node, each in sent(write(machine), Store) if each.hint_for] == [(OTHER, FIRST)]
+
+
+def test_a_silent_stand_in_gets_no_stand_in_but_its_owner_gets_a_hint() -> None:
+    machine = coordinator(name=SECOND)
+    dead(machine, FIRST)
+    operation = number(write(machine))
+    has_it(machine, SECOND, operation)
+    assert [each.hint_for for _, each in sent(silence(machine, operation), Store)] == [THIRD]
+    hints = explained(silence(machine, operation, 500_000), rules.HINT)
+    assert hints == [{"key": KEY, "owner": FIRST}, {"key": KEY, "owner": THIRD}]

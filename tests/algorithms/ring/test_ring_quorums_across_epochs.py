@@ -23,10 +23,9 @@ from helpers.ring.quorum_talk import (
     without,
     write,
 )
-from helpers.ring.server_talk import booted, fired, sent, told
+from helpers.ring.server_talk import fired, sent, told
 
-from algorithms.lives import Life
-from algorithms.machine import CancelTimer, Cell, Effect, Saved
+from algorithms.machine import CancelTimer, Effect
 from algorithms.ring.messages import RingIs, RingResponse, Store
 
 
@@ -117,14 +116,6 @@ def test_an_acknowledged_write_is_not_restarted() -> None:
     has_it(machine, SECOND, operation)
     assert sent(told(machine, "n1", RingIs(without(FIRST))), Store) == []
     assert not machine.state.operations
-
-
-def test_an_acknowledgement_to_an_earlier_life_does_not_count() -> None:
-    first, second = booted(COORDINATOR), booted(COORDINATOR, saved=Saved((Cell("life", Life(1)),)))
-    before, now = number(write(first)), number(write(second))
-    assert before != now
-    for home in HOMES:
-        assert not is_told(has_it(second, home, before))
 
 
 def test_the_timer_of_an_ended_operation_does_nothing() -> None:

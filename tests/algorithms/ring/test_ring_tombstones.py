@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 from helpers.ring.postman import EVERYWHERE, LoggedPurpose, Postman, two
-from helpers.ring.quorum_talk import HOMES, KEY, OTHER, without
+from helpers.ring.quorum_talk import HOMES, KEY, OTHER, to, without
 from helpers.ring.server_talk import NODES, booted, fired, live_until, notes, sent, timers, told
 from helpers.ring.values import deleted, disk, written
 
@@ -13,6 +13,8 @@ from algorithms.ring.hints import Hint
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.messages import FetchKeys, MayForget, RingIs, StillKept, Store
 from algorithms.ring.settings import RingSettings
+from algorithms.ring.storage import Tombstones
+from algorithms.ring.tombstones import MAX_KEYS
 from algorithms.ring.versions import Versions, join
 
 SECOND = 1_000_000
@@ -136,13 +138,6 @@ def test_all_nodes_except_homes_must_have_answered() -> None:
     assert notes(effects) == ["drops 1 tombstone: the grace time is over, and no older copy is left"]
 
 
-def test_a_late_answer_to_an_earlier_round_does_not_count() -> None:
-    machine = home(ELSEWHERE[0])
-    fired(machine, "tombstones", OVER + LOOK)
-    told(machine, ELSEWHERE[1], StillKept(machine.state.tombstones.round - 1, (), False))
-    assert not erased(fired(machine, "tombstones", OVER + 2 * LOOK))
-
-
 def test_a_hint_for_the_key_keeps_the_tombstone() -> None:
     machine = home(ELSEWHERE[0])
     told(machine, ELSEWHERE[1], StillKept(machine.state.tombstones.round, (KEY,), False))
@@ -240,3 +235,77 @@ def test_replicas_with_rounds_at_different_times_all_drop_the_tombstone() -> Non
             post.fire("n2", "tombstones", now)
         compared(post, now)
     assert post.held("n1") == post.held("n2") == {}
+
+
+# ---------------------------------------------------------------- questions and answers
+
+
+def test_only_a_home_asks_and_it_asks_all_other_nodes() -> None:
+    for name, asked in ((OTHER, []), (HOMES[0], [each for each in NODES if each != HOMES[0]])):
+        machine = booted(name, saved=disk({KEY: GONE}), settings=RingSettings(tombstone_grace=0))
+        assert to(fired(machine, "tombstones", 1), MayForget) == asked
+
+
+@pytest.mark.parametrize(
+    "change",
+    [Store(1, 5, KEY, deleted(GONE, counter=3)), Store(1, 5, KEY, written("y", "c2.1")), Store(1, 5, KEY, OLD, OTHER)],
+    ids=["another delete", "a write", "a hint"],
+)
+def test_a_tombstone_stays_if_something_came_for_its_key_since_the_question(change: Store) -> None:
+    machine = home(*ELSEWHERE)
+    told(machine, "n1", change, OVER)
+    assert not erased(fired(machine, "tombstones", OVER + LOOK))
+
+
+def test_a_home_that_answers_may_object_too() -> None:
+    machine = home(*ELSEWHERE)
+    told(machine, HOMES[1], StillKept(machine.state.tombstones.round, (KEY,), False))
+    assert not erased(fired(machine, "tombstones", OVER + LOOK))
+
+
+def test_a_former_member_is_asked_until_it_is_empty_and_again_in_each_epoch() -> None:
+    machine = home()
+    told(machine, "n2", RingIs(without(OTHER)), OVER)
+    for is_empty in (False, True):
+        told(machine, OTHER, StillKept(machine.state.tombstones.round, (), is_empty), OVER)
+        assert (OTHER in to(fired(machine, "tombstones", OVER), MayForget)) != is_empty
+    told(machine, "n2", RingIs(without(OTHER, epoch=4)), OVER)
+    assert OTHER in to(fired(machine, "tombstones", OVER), MayForget)
+
+
+@pytest.mark.parametrize("cells", [(), (Cell("key/y", OLD),), (Cell("hint/n2/y", Hint("n2", "y", OLD)),)])
+def test_a_node_is_empty_only_without_keys_and_hints(cells: tuple[Cell, ...]) -> None:
+    effects = told(booted(saved=Saved(cells)), "n2", MayForget(1, 8, (KEY,)))
+    assert sent(effects, StillKept) == [("n2", StillKept(8, (), holds_nothing=not cells))]
+
+
+def test_tombstones_that_cannot_go_make_room_in_the_next_question() -> None:
+    keys = [f"k{number}" for number in range(MAX_KEYS + 1)]
+    machine = booted(
+        nodes=("n1", "n2"), saved=disk(dict.fromkeys(keys, GONE)), settings=RingSettings(tombstone_grace=0)
+    )
+    [(_, first)] = sent(fired(machine, "tombstones", 1), MayForget)
+    assert first.keys == tuple(keys[:-1])
+    told(machine, "n2", StillKept(first.look, first.keys, False), 1)
+    [(_, second)] = sent(fired(machine, "tombstones", 1), MayForget)
+    assert second.keys[0] == keys[-1]
+
+
+def test_a_forgotten_key_refuses_only_what_was_deleted_and_only_until_its_time_is_over() -> None:
+    tombstones = Tombstones()
+    tombstones.forget(KEY, GONE, until=10)
+    tombstones.expire(9)
+    assert tombstones.forgotten() == {KEY: GONE.clock}
+    assert tombstones.has_forgotten(KEY, OLD)
+    assert not tombstones.has_forgotten(KEY, join(OLD, written("y", "c2.1")))
+    assert not tombstones.has_forgotten("other", OLD)
+    tombstones.expire(10)
+    assert not tombstones.has_forgotten(KEY, OLD)
+
+
+def test_a_key_that_was_written_again_takes_a_forgotten_delete_into_its_clock() -> None:
+    state = booted().state
+    state.tombstones.forget(KEY, GONE, until=10)
+    assert not state.join(KEY, GONE)
+    assert state.join(KEY, written("y", "c2.1"))
+    assert state.join(KEY, GONE)

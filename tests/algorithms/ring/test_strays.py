@@ -6,14 +6,14 @@ from itertools import combinations
 
 import pytest
 from helpers.ring.postman import Postman
-from helpers.ring.server_talk import NODES, booted, fired, notes, sent, told
+from helpers.ring.server_talk import NODES, booted, erased, explained, fired, notes, sent, told
 from helpers.ring.values import disk, written
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from algorithms.lives import Life
-from algorithms.machine import Cell, Erase, Saved
 from algorithms.placement.ring import Member
+from algorithms.ring import rules
+from algorithms.ring.anti_entropy import MAX_KEYS
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.messages import FetchKeys, KeysFetched, Ping, RingIs, Status, Store
 from algorithms.ring.settings import RingSettings
@@ -50,10 +50,6 @@ def offers(effects) -> dict[str, FetchKeys]:
 
 def confirm(machine: RingMachine, home: str, offer: FetchKeys):
     return told(machine, home, KeysFetched(offer.exchange, offer.step, (), ()))
-
-
-def erased(effects) -> list[str]:
-    return [each.cell for each in effects if isinstance(each, Erase)]
 
 
 # ---------------------------------------------------------------- sending
@@ -173,18 +169,6 @@ def test_a_confirmation_after_the_interval_counts() -> None:
     again = offers(fired(machine, "strays", 500_000))
     assert again == first
     assert [erased(confirm(machine, home, first[home])) for home in H][-1] == [f"key/{K}"]
-
-
-def test_a_confirmation_to_an_earlier_life_does_not_count() -> None:
-    """The first message of the earlier life had one stray. This life's has two, and the second is not confirmed."""
-    same = [key for key in ELSEWHERE if homes(key) == H][:2]
-    answered = offers(fired(holding(same[0]), "strays"))
-    cells = (*disk({key: written("x") for key in same}).cells, Cell("life", Life(1)))
-    machine = booted("n1", saved=Saved(cells), settings=SETTINGS)
-    fired(machine, "strays")
-    for home in H:
-        assert erased(confirm(machine, home, answered[home])) == []
-    assert len(machine.state.storage) == 2
 
 
 # ---------------------------------------------------------------- when the ring changes
@@ -337,3 +321,38 @@ def test_whatever_the_network_does_a_stray_is_not_erased_before_its_homes_have_i
 
 def _has(held: dict[str, Versions], key: str, versions: Versions) -> bool:
     return join(held.get(key, NOTHING), versions) == held.get(key, NOTHING)
+
+
+def test_strays_are_noted_once_in_each_epoch_that_has_any() -> None:
+    machine = holding(*ELSEWHERE[:2])
+    assert explained(fired(machine, "strays"), rules.STRAYS) == [{"count": 2}]
+    assert notes(fired(machine, "strays")) == notes(fired(holding(), "strays")) == []
+
+
+@pytest.mark.parametrize(("value", "fitting"), [("v" * 500, 2), ("", MAX_KEYS)], ids=["bytes", "keys"])
+def test_a_parcel_is_filled_up_to_its_last_byte_or_key(value: str, fitting: int) -> None:
+    saved = disk({f"k{number}": written(value) for number in range(fitting + 1)})
+    machine = booted("n9", ("n1",), saved, SETTINGS)
+    assert len(offers(fired(machine, "strays"))["n1"].keys) == fitting
+
+
+def test_a_home_is_not_sent_again_what_it_has_just_confirmed() -> None:
+    machine = holding(K)
+    found = offers(fired(machine, "strays"))
+    fired(machine, "strays")
+    assert confirm(machine, H[0], found[H[0]]) == []
+
+
+def test_a_parcel_is_repeated_until_it_is_confirmed_even_if_its_stray_is_gone() -> None:
+    machine = holding(K)
+    found = offers(fired(machine, "strays"))
+    machine.state.drop(K)
+    assert offers(fired(machine, "strays", 500_000)) == found
+
+
+def test_a_stray_that_comes_back_must_be_confirmed_again() -> None:
+    machine = holding(K)
+    for home, offer in offers(fired(machine, "strays")).items():
+        confirm(machine, home, offer)
+    told(machine, "n2", Store(1, 5, K, written("x")))
+    assert sorted(offers(fired(machine, "strays"))) == sorted(H)

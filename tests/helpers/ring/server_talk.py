@@ -2,9 +2,24 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import TypeVar
 
-from algorithms.machine import Effect, Note, Received, Record, Save, Saved, Send, SetTimer, Started, TimerFired
+from algorithms.machine import (
+    CancelTimer,
+    Effect,
+    Erase,
+    Note,
+    Received,
+    Record,
+    Rule,
+    Save,
+    Saved,
+    Send,
+    SetTimer,
+    Started,
+    TimerFired,
+)
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.settings import RingSettings
 
@@ -61,3 +76,23 @@ def timers(effects: list[Effect]) -> dict[str, tuple[int, int]]:
 def notes(effects: list[Effect]) -> list[str]:
     """The texts of the notes."""
     return [each.text for each in effects if isinstance(each, Note)]
+
+
+def explained(effects: list[Effect], rule: Rule) -> list[dict[str, object]]:
+    """The values of each note with this rule's sentence."""
+    return [each.words.values for each in effects if isinstance(each, Note) and each.words and each.words.rule == rule]
+
+
+def cancelled(effects: list[Effect]) -> list[str]:
+    """The timers that are cancelled."""
+    return [each.name for each in effects if isinstance(each, CancelTimer)]
+
+
+def erased(effects: list[Effect]) -> list[str]:
+    """The cells that are erased."""
+    return [each.cell for each in effects if isinstance(each, Erase)]
+
+
+def told_by_all(machine: RingMachine, sources: Iterable[str], message: Record, now: int = 0) -> list[Effect]:
+    """The effects of the same message from each of the sources."""
+    return [effect for source in sources for effect in told(machine, source, message, now)]
