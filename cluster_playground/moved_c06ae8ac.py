@@ -21,7 +21,8 @@ OF_0_7_0 = {
     "playground.runs.listing": "playground.runs.scenarios.listing",
     "playground.runs.lives": "playground.runs.chaos.program_lives",
     "playground.runs.measuring": "playground.runs.playing.evidence",
-    "playground.runs.meter": "playground.runs.conditions.history_questions",
+    "playground.runs.meter": "playground.runs.conditions.history_questions playground.runs.checking.second_run",
+    "playground.runs.meter:Meter": "playground.runs.checking.second_run:SecondRun",
     "playground.runs.opening": "playground.runs.narration.opening",
     "playground.runs.predicates": "playground.runs.conditions.evaluation",
     "playground.runs.questions": "playground.runs.conditions.asked_by_tests",
@@ -44,7 +45,10 @@ OF_0_7_0 = {
     "playground.runs.run": "playground.runs.playing.run playground.runs.result playground.runs.settling",
     "playground.runs.scenario": "playground.runs.scenarios.scenario",
     "playground.runs.scenario_requests": "playground.runs.steps.request_outcomes",
-    "playground.runs.script": "playground.runs.steps.script",
+    "playground.runs.script": (
+        "playground.runs.steps.script playground.runs.steps.state playground.runs.steps.claims "
+        "playground.runs.steps.actions playground.runs.steps.loops_and_triggers"
+    ),
     "playground.runs.script_file": "playground.runs.scenarios.chaos_script",
     "playground.runs.settling": "playground.runs.playing.settling",
     "playground.runs.shares": "playground.runs.conditions.shares",
@@ -53,6 +57,7 @@ OF_0_7_0 = {
     "playground.runs.standing_faults": "playground.runs.commands.standing_faults",
     "playground.runs.statistics": "playground.runs.checking.statistics",
     "playground.runs.story": "playground.runs.narration.story",
+    "playground.runs.story.actions": "playground.runs.narration.story.actions playground.runs.commands.no_effect",
     "playground.runs.subjects": "playground.runs.conditions.subjects",
     "playground.runs.titles": "playground.runs.scenarios.built_in",
     "playground.runs.topology": "playground.runs.commands.topology",

@@ -76,6 +76,7 @@ PLANTS = {
         "playground.systems.ring.language.questions",
         "In the playground only a system's own",
     ),
+    "a step that knows its report": ("playground.runs.steps.show", "playground.runs.reports.strips", "The packages of"),
     "a system in another one's package": (
         "playground.systems.raft.system",
         "playground.systems.ring.language.spool",

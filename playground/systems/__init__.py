@@ -14,7 +14,7 @@ A new built-in system has the parts of a plug-in (`docs/guide/system-as-a-plug-i
    a `Messaging.log` with a chapter of the system's name. Its checks export `GUARANTEES`. Give a setting with an unusual
    range to `Machines.ranges` or `Machines.client_ranges`; a test tries both ends.
 3. Write a short scenario, `NAME-random-chaos` and a lesson. Add the short one to `QUICK` in
-   `tests/playground/runs/test_built_in_scenarios.py`.
+   `tests/playground/runs/playing/test_built_in_scenarios.py`.
 4. In `playground/session/plugin/catalogue.py`, add the name to `BUILT_IN`, and that scenario and lesson to
    `INTRODUCTIONS`. A system with `language/forms.py` also joins `LANGUAGE_PACKAGES`.
 5. Add a row to `HEADINGS` in `tui/systems/registry.py`. For a picture of its own, create `tui/systems/NAME`, whose

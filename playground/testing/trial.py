@@ -24,7 +24,8 @@ from playground.runs.playing.async_cluster import Cluster
 from playground.runs.playing.result import LIVENESS, STEPS, RunResult
 from playground.runs.playing.run import LOOK, Run
 from playground.runs.scenarios.scenario import Scenario
-from playground.runs.steps.script import Line, Script
+from playground.runs.steps.line import Line
+from playground.runs.steps.script import Script
 from playground.session.language import parse_step, write_duration
 from playground.session.recording import Recording
 from playground.session.session import Session

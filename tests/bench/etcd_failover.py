@@ -26,7 +26,7 @@ from tempfile import TemporaryDirectory
 
 from figures import Figure
 
-from playground.runs.checking.statistics import percentile
+from playground.figures.latencies import percentile
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import script_scenario
 

@@ -7,7 +7,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from playground.runs.chaos.schedule import Chaos, kinds_for, uniform_faults
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.language import parse_step, write, write_step
 from playground.session.language.steps import At
 from playground.session.language.values import Ask, Command, Named, OnNodes

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from playground.runs.playing.evidence import decided, evidence_of
 from playground.runs.playing.run import Run, RunResult
 from playground.runs.scenarios.scenario import Expectations, Scenario, load
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.language import parse_step
 from playground.session.own_code import hosting
 

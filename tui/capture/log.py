@@ -14,7 +14,7 @@ from algorithms.machine import Record
 from nodes.faults import StartService, StopService
 from nodes.observation import Injected, Lost, Observation, Turn
 from nodes.world import World
-from playground.runs.narration.story.actions import is_void
+from playground.runs.commands.no_effect import is_void
 from playground.session.events.happening import Happening, Sort
 from playground.session.events.log import EventLog, join
 from playground.session.events.selection import Selection

@@ -22,7 +22,7 @@ from nodes.random_streams import RandomStream
 from nodes.world import World
 from playground.runs.chaos.schedule import Chaos, kinds_for, uniform_faults
 from playground.runs.playing.run import Run
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.failure import Crash
 from playground.session.language import Ask, parse
 from playground.session.language.steps import At, StepAction, Wait

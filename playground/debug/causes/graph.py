@@ -32,7 +32,7 @@ from nodes.observation import Crashed, Injected, Observation, Turn, Watch
 from playground.debug.causes.sentences import contents_words, outcome_words, request_words
 from playground.debug.travel.keyframes import Keyframe
 from playground.io.job import checkpoint
-from playground.runs.narration.story.actions import is_void
+from playground.runs.commands.no_effect import is_void
 from playground.session.events.faults import fault_line
 from playground.session.events.sentences import note_clause
 from playground.session.plugin.catalogue import BUILT_IN, OWN_CODE

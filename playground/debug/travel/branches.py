@@ -14,7 +14,8 @@ from playground.debug.travel.same_faults import SameFaults
 from playground.io.browser import hint
 from playground.io.errors import BadInput
 from playground.runs.scenarios.scenario import Scenario
-from playground.runs.steps.script import LONGEST_WAIT, Script
+from playground.runs.steps.script import Script
+from playground.runs.steps.state import LONGEST_WAIT
 from playground.session.language import write
 from playground.session.language.names import no_such
 from playground.session.recording import Intervention, Recording

@@ -11,7 +11,7 @@ from nodes import faults
 from nodes.random_streams import RandomStream
 from playground.io.errors import BadInput
 from playground.runs.commands.implied_targets import in_view
-from playground.runs.narration.story.actions import is_void
+from playground.runs.commands.no_effect import condition_of, why_void
 from playground.session.language import Ask, Command, Form, faults_of, names_of, parse, resolve
 from playground.session.language.faults import description_of
 from playground.session.language.requests import nodes_of, verb_of
@@ -51,8 +51,7 @@ class Situation:
         return title_of(self.session.spec, service)
 
     def condition(self, name: str) -> str:
-        node = self.session.world.node(name)
-        return "down" if not node.up else "paused" if node.paused else "running"
+        return condition_of(self.session.world.node(name))
 
     def service_called(self, word: str) -> str:
         """The service that a person means by its name, its kind or a product such as Kafka; empty if there is none."""
@@ -107,24 +106,10 @@ class Situation:
                     return f"{name} already leads {self.title(command.service)}"
         # Any other command that changes nothing is harmless, and help would lose its examples.
         struck = faults_of(command) if isinstance(command, OnNodes) else ()
-        whys = [self.why_void(each) for each in struck if isinstance(each, faults.LifeFault | faults.ServiceFault)]
+        whys = [
+            why_void(each, self.session) for each in struck if isinstance(each, faults.LifeFault | faults.ServiceFault)
+        ]
         return whys[0] if whys and all(whys) else ""
-
-    def why_void(self, fault: faults.Fault) -> str:
-        """Why a fault that is about to strike changes nothing; empty if it may change something."""
-        if not is_void(fault, world := self.session.world):
-            return ""
-        if isinstance(fault, faults.ServiceFault) and self.condition(fault.node) != "down":
-            state = "stopped" if isinstance(fault, faults.StopService) else "started"
-            return f"{self.title(fault.service)} is already {state} on {fault.node}"
-        if isinstance(fault, faults.LifeFault | faults.ServiceFault):
-            return f"{fault.node} is {self.condition(fault.node)}"
-        kinds = isinstance(fault, faults.LinkFault) and world.network.link(fault.source, fault.target).kinds
-        if kinds or isinstance(fault, faults.OfKind):
-            return "the faults of a whole link and those of one kind of message are set and ended separately"
-        if isinstance(fault, faults.Calm):
-            return "there is no fault that calm ends"
-        return "all links work" if isinstance(fault, faults.Heal) else "that is so already"
 
 
 def example_of(form: Form) -> Command | None:

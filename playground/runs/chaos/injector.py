@@ -23,7 +23,8 @@ from playground.runs.chaos.moments import next_event
 from playground.runs.chaos.picker import Names, Picker
 from playground.runs.chaos.profiles import Chaos, profile_of
 from playground.runs.chaos.timetable import Timetable
-from playground.runs.steps.script import Line, Watchful
+from playground.runs.steps.line import Line
+from playground.runs.steps.loops_and_triggers import Watchful
 from playground.session.language.steps import At, StepAction
 from playground.session.language.values import Argument, Ask, Command, OnLinks, OnNodes, Partition
 from playground.session.plugin.faults import FaultDraws

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 
 from algorithms.machine import Record
 from nodes.random_streams import RandomStream
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.language.steps import At, StepAction, StepActions
 from playground.session.language.values import Command, Group, HealAll, Named, OnLinks, Partition
 

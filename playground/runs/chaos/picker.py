@@ -10,7 +10,7 @@ from playground.runs.chaos.choices import Choices
 from playground.runs.chaos.drawing import SwarmDraw
 from playground.runs.chaos.profiles import Chaos, profile_of
 from playground.runs.chaos.subject import LEADING, ExtraRequests, service_faults, spared_clients
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.language.steps import At
 from playground.session.language.values import Ask
 from playground.session.plugin.catalogue import HOSTS

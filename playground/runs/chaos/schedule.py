@@ -16,7 +16,7 @@ from playground.runs.chaos.rounds import in_rounds
 from playground.runs.chaos.subject import kinds_for
 from playground.runs.chaos.swarm import with_a_core
 from playground.runs.chaos.uniform import uniform
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.language.values import Ask
 from playground.session.spec import Spec
 

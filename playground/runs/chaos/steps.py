@@ -9,7 +9,7 @@ from algorithms.machine import Send
 from nodes.observation import Observation, Turn
 from playground.runs.chaos.injector import Injector
 from playground.runs.chaos.shapes import Shape, shape_of
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.plugin.registry import system_of
 from playground.session.spec import Spec
 

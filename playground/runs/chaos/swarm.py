@@ -19,7 +19,7 @@ from playground.runs.chaos.moments import Moment, Moments
 from playground.runs.chaos.picker import Names, minority_of
 from playground.runs.chaos.subject import has_leaders
 from playground.runs.chaos.timetable import Timetable
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.language.steps import At
 from playground.session.language.values import Calm, Command, OnLinks, OnNodes
 

@@ -13,7 +13,7 @@ from playground.runs.chaos.fault_kinds import KINDS, PARTITIONS, Kind, ending, n
 from playground.runs.chaos.injector import Injector, Lines, time_of
 from playground.runs.chaos.picker import Picker
 from playground.runs.chaos.subject import service_with_leader
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.language.names import IT
 from playground.session.language.steps import At, StepAction, StepActions
 from playground.session.language.values import (

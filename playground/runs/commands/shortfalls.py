@@ -12,10 +12,9 @@ from algorithms.machine import Record
 from nodes.node import Node
 from nodes.observation import Injected, Observation
 from nodes.world import World
-from playground.runs.advice.situation import Situation
 from playground.runs.commands.add_and_remove_nodes import farewells, removed_nodes, removes_node
+from playground.runs.commands.no_effect import ends_partition, is_void, why_void
 from playground.runs.commands.standing_faults import Standing, StandingFaults
-from playground.runs.narration.story.actions import ends_partition, is_void
 from playground.session.language import Ask, Command, faults_of, parse, write
 from playground.session.language.requests import nodes_of
 from playground.session.language.values import Choice, HealAll, OnLinks, Partition, Some, names_in
@@ -113,7 +112,7 @@ class Shortfalls:
             left = {name: trouble for name, node in world.nodes.items() if (trouble := trouble_of(node))}
             self._healed = line, world.now, left
         if is_void and not (isinstance(command, HealAll) and self._healed[2]):
-            why = Situation(self.session, self.session.spec.services[0].name, (), ()).why_void(faults_of(command)[0])
+            why = why_void(faults_of(command)[0], self.session)
             self.note(line, "no effect", f'"{_brief(command)}" changed nothing at {world.now / 1e6:.1f} s: {why}')
         if has_replaced:
             self.note(line, "replaced partition", "this partition ends the earlier one, since they do not add up")

@@ -5,11 +5,10 @@ from __future__ import annotations
 from typing import Any
 
 from playground.io.errors import BadInput
-from playground.runs.conditions.evaluation import Nodes, evaluate, explain, look_up, tell
+from playground.runs.conditions.evaluation import Nodes, evaluate, explain, look_up, named, tell
 from playground.runs.conditions.impossible import impossible
 from playground.runs.conditions.shares import Percent
 from playground.runs.conditions.unit_mistakes import UNITS, misread
-from playground.runs.steps.script import named
 from playground.session.language import Names, names_of, parse_condition
 from playground.session.language.conditions import Call, Condition, Constant, Sum, Word
 from playground.session.language.values import Group

@@ -26,16 +26,22 @@ from playground.session.language.conditions import (
     Word,
 )
 from playground.session.language.table import question_for
+from playground.session.language.values import Group, names_in
 from playground.session.language.write import write_term
 from playground.status.values import Health
 
 if TYPE_CHECKING:
     from playground.session.session import Session
 
-__all__ = ["Bound", "Nodes", "Value", "evaluate", "explain", "holds", "look_up", "tell"]
+__all__ = ["Bound", "Nodes", "Value", "evaluate", "explain", "holds", "look_up", "named", "tell"]
 
 Bound = Mapping[str, tuple[str, ...]]
 """Names given by a scenario, with the nodes that they denote."""
+
+
+def named(names: Mapping[str, Group]) -> dict[str, tuple[str, ...]]:
+    """The nodes that each of a script's names denotes, in the form that conditions use."""
+    return {name: names_in(group) for name, group in names.items()}
 
 
 def evaluate(condition: Condition, session: Session, bound: Bound | None = None) -> bool:

@@ -1,32 +1,23 @@
 """Answers questions about the run so far: its traffic, its operations, its faults and its verdicts.
 
-Nobody knows in advance whether such a question will come, from a step or a lesson, and to measure and check every
-session would slow all of them down. So the first question starts a second run of the same spec, seed and interventions,
-with all instruments attached, and each later one lets that run catch up. It has the same history. The figures of the
-report come from the session's own meters, if it has them.
+The figures of the report come from the session's own meters, if it has them. All else comes from its `SecondRun`.
 """
 
 from __future__ import annotations
 
 import re
-from collections import Counter
 from collections.abc import Callable
 from functools import partial
 from typing import NamedTuple
 from weakref import WeakKeyDictionary
 
 from algorithms.kv import Value
-from algorithms.machine import Received
 from algorithms.units import MS
-from nodes.observation import Observation, Turn
 from playground.figures.record import GroupFigures, ServiceFigures
 from playground.io.errors import BadInput
 from playground.runs.checking.checked_session import LOOK, CheckedSession
-from playground.runs.checking.traffic import Traffic
+from playground.runs.checking.second_run import SecondRun
 from playground.runs.conditions.subjects import Subjects
-from playground.session.events.faults import fault_line
-from playground.session.events.happening import Sort
-from playground.session.language import faults_of, parse
 from playground.session.language.names import no_such
 from playground.session.language.validity import checks_of
 from playground.session.session import Session
@@ -38,54 +29,13 @@ PERCENTILE = re.compile(r"p(100|\d\d?(\.\d{1,6})?)", re.ASCII)
 Answer = Callable[..., Value]
 
 
-class Meter:
-    """The second run of a session."""
-
-    def __init__(self, session: Session) -> None:
-        self._clients = session.spec.clients
-        self.traffic = Traffic(session.spec.services)
-        self.requests: Counter[tuple[str, str]] = Counter()
-        """By node and service: the messages from clients, without bare acknowledgements of a channel."""
-        self.faults = 0
-        self.run = CheckedSession(session.spec, session.seed, observers=(self.traffic.observe, self._observe))
-        self.run.session.given, self.run.session.kept = session.given, session.kept
-
-    def catch_up(self, session: Session) -> None:
-        """Repeat what has happened in `session` since the last time."""
-        new = session.interventions[len(self.run.session.interventions) :]
-        self.run.replay(new, session.world.now)
-        self.faults += sum(breaks_something(each.text) for each in new)
-
-    def _observe(self, seen: Observation) -> None:
-        if type(seen) is Turn and type(seen.event) is Received and seen.event.source in self._clients:
-            carried = self.run.session.system(seen.service).messaging.payload(seen.event.message)
-            self.requests[seen.node, seen.service] += carried is not None
-
-
-_METERS: WeakKeyDictionary[Session, Meter] = WeakKeyDictionary()
-
-
-def breaks_something(command: str) -> bool:
-    """Whether a resolved command counts in `faults()`: requests and repairs do not."""
-    return any(fault_line(each)[0] in (Sort.DOWN, Sort.TROUBLE) for each in faults_of(parse(command)))
-
-
-def second_run(session: Session) -> CheckedSession:
-    """A run with the history of `session` so far, with its operations and its checkers."""
-    return _meter(Subjects(session)).run
-
-
-def _meter(inquiry: Subjects) -> Meter:
-    session = inquiry.session
-    if session not in _METERS:
-        _METERS[session] = Meter(session)
-    _METERS[session].catch_up(session)
-    return _METERS[session]
+def _second(inquiry: Subjects) -> SecondRun:
+    return SecondRun.of(inquiry.session)
 
 
 def _sent(column: int, inquiry: Subjects, service: str, message: str = "") -> int:
     """`column` is 0 for the number of messages and 1 for their bytes."""
-    sent = _meter(inquiry).traffic.sent[inquiry.service(service)]
+    sent = _second(inquiry).traffic.sent[inquiry.service(service)]
     known = sorted(each.__name__ for each in inquiry.system(service).messaging.types)
     if message and known and message not in known:
         raise BadInput(no_such(f"message of {service}", message, known, known))
@@ -93,15 +43,16 @@ def _sent(column: int, inquiry: Subjects, service: str, message: str = "") -> in
 
 
 def _requests(inquiry: Subjects, node: str, service: str = "") -> int:
-    meter, services = _meter(inquiry), inquiry.services(service)
+    second = _second(inquiry)
+    services = inquiry.services(service)
     if inquiry.node(node) not in inquiry.session.spec.clients:
-        return sum(meter.requests[node, each] for each in services)
-    operations = (operation for each in services for operation in meter.run.histories[each])
+        return sum(second.requests[node, each] for each in services)
+    operations = (operation for each in services for operation in second.run.histories[each])
     return sum(each.client == node for each in operations)
 
 
 def _run(inquiry: Subjects) -> CheckedSession:
-    return CheckedSession.around(inquiry.session) or _meter(inquiry).run
+    return CheckedSession.around(inquiry.session) or _second(inquiry).run
 
 
 def _rate(inquiry: Subjects, service: str) -> int:
@@ -189,7 +140,7 @@ def _broken(inquiry: Subjects, check: str) -> bool:
     known = checks_of(inquiry.session.spec)
     if check not in known:
         raise BadInput(no_such("check", check, known, known))
-    return _meter(inquiry).run.is_broken(check)
+    return _second(inquiry).run.is_broken(check)
 
 
 class _Count(NamedTuple):
@@ -205,9 +156,11 @@ _COUNTS: WeakKeyDictionary[Session, dict[tuple[Answer, tuple[str, ...]], _Count]
 def _sampled(answer: Answer, inquiry: Subjects, *arguments: str) -> Value:
     """A figure takes a pass over the whole history. For a step that keeps asking, it is counted once per `LOOK`."""
     counts = _COUNTS.setdefault(inquiry.session, {})
-    last, now, commands = counts.get((answer, arguments)), inquiry.world.now, len(inquiry.session.interventions)
+    last = counts.get((answer, arguments))
+    now = inquiry.world.now
+    commands = len(inquiry.session.interventions)
     if last is None or last.commands != commands or now - last.counted_at >= LOOK or now - last.asked_at >= POLLING:
-        last = _Count(answer(inquiry, *arguments), commands, now, now)
+        last = _Count(value=answer(inquiry, *arguments), commands=commands, counted_at=now, asked_at=now)
     counts[answer, arguments] = last._replace(asked_at=now)
     return last.value
 
@@ -215,7 +168,7 @@ def _sampled(answer: Answer, inquiry: Subjects, *arguments: str) -> Value:
 ANSWERS: dict[str, Answer] = {
     "messages": partial(_sent, 0),
     "bytes": partial(_sent, 1),
-    "lost": lambda inquiry, cause: _meter(inquiry).traffic.lost[cause],
+    "lost": lambda inquiry, cause: _second(inquiry).traffic.lost[cause],
     "requests": _requests,
     "rate": _rate,
     "latency": _latency,
@@ -227,6 +180,6 @@ ANSWERS: dict[str, Answer] = {
     "lost-writes": partial(_sampled, _lost_writes),
     "stale-reads": partial(_sampled, _stale_reads),
     "recovery": _recovery,
-    "faults": lambda inquiry: _meter(inquiry).faults,
+    "faults": lambda inquiry: _second(inquiry).faults,
     "broken": _broken,
 }

@@ -1,14 +1,13 @@
 """Answers the questions in conditions.
 
-A few questions apply to any cluster. They are answered here, or in `meter` if they are about the run so far. The others
-are declared in the forms of a system's package and answered by the table `ANSWERS` in the package's module `questions`,
-which is loaded when one of them is first asked. Answering a question changes nothing.
+A few questions apply to any cluster. They are answered here, or in `history_questions` if they are about the run so
+far. The others are declared in the forms of a system's package, and the catalogue of systems finds their answers.
+Answering a question changes nothing.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
-from importlib import import_module
 from typing import TYPE_CHECKING
 
 from algorithms import kv
@@ -17,7 +16,7 @@ from playground.runs.conditions.history_questions import ANSWERS as OF_THE_HISTO
 from playground.runs.conditions.subjects import Subjects
 from playground.session.language.table import language, question_for
 from playground.session.language.values import Ask
-from playground.session.plugin.catalogue import all_forms, cached_per_language
+from playground.session.plugin.catalogue import answer_to, cached_per_language
 from playground.session.requests import comparable, reason_of
 from playground.status.values import Health
 
@@ -71,7 +70,8 @@ class Inquiry(Subjects):
             return (ANSWERS.get(function) or OF_THE_HISTORY[function])(self, *words)
         names_one = len(words) > question.most or (len(words) > question.least and words[-1] in self._kinds)
         inquiry = Inquiry(self.session, self.service(words.pop())) if names_one else self
-        return _answer_of_a_system(function)(inquiry, *words)
+        answer: Answer = answer_to(function)
+        return answer(inquiry, *words)
 
     def _of_service(self, function: str, service: str) -> Value:
         """A question of a system from another package, or the nodes in a role."""
@@ -84,14 +84,6 @@ class Inquiry(Subjects):
 @cached_per_language
 def _is_of_a_system(question: Question) -> bool:
     return question in language().of_systems
-
-
-@cached_per_language
-def _answer_of_a_system(question: str) -> Answer:
-    """The function that answers a question about one system."""
-    module = next(own.answers for own in all_forms().values() if any(each.name == question for each in own.questions))
-    found: Answer = import_module(module).ANSWERS[question]
-    return found
 
 
 # ---------------------------------------------------------------- questions about any cluster

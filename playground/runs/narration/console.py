@@ -15,10 +15,11 @@ from nodes.observation import Crashed, Injected, Observation
 from playground.runs.advice.situation import Situation, capital, sentence
 from playground.runs.commands.add_and_remove_nodes import after_removal, removes_node
 from playground.runs.commands.implied_targets import in_view, read
+from playground.runs.commands.no_effect import ends_partition, why_void, worth_telling
 from playground.runs.commands.shortfalls import Shortfall, Shortfalls, kept_by
 from playground.runs.narration.captions.commands import command_clause
 from playground.runs.narration.captions.naming import Naming
-from playground.runs.narration.story.actions import action_lines, ends_partition, worth_telling
+from playground.runs.narration.story.actions import action_lines
 from playground.session.events.sentences import in_all
 from playground.session.language import Ask, Command, concerned, faults_of, parse, write
 from playground.session.language.requests import done as no_value
@@ -62,7 +63,7 @@ def carry_out(situation: Situation, line: str, do: Callable[[str], Done]) -> str
     def watch(seen: Observation) -> None:
         """Selectors choose their machines only when the line is carried out."""
         if isinstance(seen, Injected):
-            void.setdefault(seen.fault, situation.why_void(seen.fault))
+            void.setdefault(seen.fault, why_void(seen.fault, situation.session))
             if ends_partition(seen.fault, session.world):
                 results.append("This ends the earlier partition.")
         elif isinstance(seen, Crashed):

@@ -10,9 +10,10 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from algorithms.machine import Failed, Unknown
+from playground.runs.conditions.evaluation import named
 from playground.runs.narration.story.monitor import Monitor
 from playground.runs.scenarios.scenario import Scenario
-from playground.runs.steps.script import Script, named
+from playground.runs.steps.script import Script
 from playground.session.language import Ask, parse, verb_of
 from playground.session.own_code import hosting, is_hosted, programs_of
 from playground.session.recording import Intervention

@@ -32,7 +32,9 @@ from playground.io.errors import BadInput
 from playground.runs.commands.add_and_remove_nodes import carry_out, is_shutting_down
 from playground.runs.conditions.asked_by_tests import TextQuestion, names_now
 from playground.runs.scenarios.chaos_script import read_steps, without_comments
-from playground.runs.steps.script import Script, failed_steps, until_elected
+from playground.runs.steps.actions import until_elected
+from playground.runs.steps.claims import failed_steps
+from playground.runs.steps.script import Script
 from playground.session.language import STEPS, Ask, Command, bind, parse, parse_step
 from playground.session.language.names import IT, no_such
 from playground.session.language.steps import is_one_command

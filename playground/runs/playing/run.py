@@ -35,7 +35,9 @@ from playground.runs.playing.scoreboard import Tally, scoreboard
 from playground.runs.playing.settling import wait_until_settled, with_core
 from playground.runs.playing.weaknesses import DesignFinding, design_findings, weaknesses_of
 from playground.runs.scenarios.scenario import Scenario
-from playground.runs.steps.script import Line, Script, failed_steps
+from playground.runs.steps.claims import failed_steps
+from playground.runs.steps.line import Line
+from playground.runs.steps.script import Script
 from playground.runs.steps.show import GAP, ReportBlock
 from playground.session.digest import Digest
 from playground.session.failure import crash_handler

@@ -9,7 +9,7 @@ from playground.checks.histories.history import Operation
 from playground.checks.verdict import CheckResult, Finding
 from playground.runs.chaos.drawing import CORE_TIMEOUTS
 from playground.runs.playing.result import LIVENESS
-from playground.runs.steps.script import Watchful
+from playground.runs.steps.loops_and_triggers import Watchful
 from playground.session.language import write_duration
 from playground.session.session import Session
 

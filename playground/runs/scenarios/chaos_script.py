@@ -21,7 +21,7 @@ from playground.runs.conditions.evaluation import calls_in
 from playground.runs.conditions.impossible import asks_nothing
 from playground.runs.conditions.unit_mistakes import misread
 from playground.runs.scenarios.compared_designs import Alternatives, first_design, read_alternatives, undecided
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.default_cluster import FOR_SCRIPTS, named_cluster
 from playground.session.language import Names, Step, introduced, names_of, parse_step, write_duration
 from playground.session.language.names import next_name

@@ -37,7 +37,7 @@ from playground.runs.scenarios.chaos_script import (
     without_comments,
 )
 from playground.runs.scenarios.compared_designs import Alternatives, first_design
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.default_cluster import CLUSTERS, named_cluster
 from playground.session.language import introduced, write_step
 from playground.session.language.names import no_such

@@ -19,7 +19,8 @@ from nodes.observation import Observation, Turn
 from nodes.world import MachineFailed
 from playground.io.errors import BadInput
 from playground.runs.conditions.evaluation import evaluate
-from playground.runs.steps.script import Line, Script
+from playground.runs.steps.line import Line
+from playground.runs.steps.script import Script
 from playground.search.director import WHERE, Director
 from playground.search.model_checking.model import Directions, Envelope, Model, Situation
 from playground.search.model_checking.space import CRASH, CRASH_IN_TURN, TICK, Move

@@ -14,7 +14,7 @@ from playground.io.errors import BadInput
 from playground.runs.playing.run import played
 from playground.runs.scenarios.chaos_script import read_steps
 from playground.runs.scenarios.scenario import Scenario
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.search.shrinking.halving import stretches
 from playground.session.language import write_step
 from playground.session.language.steps import Wait, WaitUntil

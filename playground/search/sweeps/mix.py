@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from playground.runs.chaos.drawing import all_fixed, kept_for_fairness, usual_duration
 from playground.runs.chaos.profiles import BLACKOUTS, OUTAGES, RECOVERY, RETRIES, ROUNDS, SWARM, profile_of
 from playground.runs.scenarios.scenario import Scenario
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.search.sweeps.behaviour import Reach
 from playground.session.language.steps import After, At, Expect, ExpectFor, Wait, WaitUntil
 from playground.session.own_code import programs_of

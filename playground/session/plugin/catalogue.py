@@ -217,6 +217,13 @@ def cached_per_language(function: Function) -> Function:
     return cast(Function, _CACHES[-1])
 
 
+@cached_per_language
+def answer_to(question: str) -> Any:
+    """The function that answers a question of one system's forms. Its module is loaded when it is first asked."""
+    module = next(own.answers for own in all_forms().values() if any(each.name == question for each in own.questions))
+    return import_module(module).ANSWERS[question]
+
+
 def forget_plugins() -> None:
     """Take the plug-ins' forms out of the language, until they are used again."""
     _JOINED.clear()

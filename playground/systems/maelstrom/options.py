@@ -19,7 +19,7 @@ from playground.runs.chaos.fault_kinds import GROUPS
 from playground.runs.chaos.nemesis import Nemesis
 from playground.runs.chaos.schedule import UNIFORM, Chaos, kinds_for
 from playground.runs.scenarios.scenario import Scenario
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.language import read_duration, write_duration
 from playground.session.language.steps import Now, StepAction, StepActions, Wait
 from playground.session.language.values import Named, OnLinks

@@ -17,11 +17,12 @@ from algorithms.units import MS
 from playground.checks.verdict import CheckResult
 from playground.io.escaping import visible
 from playground.io.wording import listed
+from playground.runs.conditions.evaluation import named
 from playground.runs.conditions.inquiry import Inquiry, tell
 from playground.runs.playing.result import EXERCISED, LIVENESS, STEPS
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import Scenario
-from playground.runs.steps.script import Claim, named
+from playground.runs.steps.line import Claim
 from playground.search.own_nodes import Counterexample
 from playground.session.language import write_condition
 from playground.session.language.conditions import asks

@@ -15,9 +15,8 @@ from msgspec import Struct, field
 from msgspec.structs import replace
 
 from playground.io.errors import BadInput
-from playground.runs.conditions.evaluation import calls_in, explain
+from playground.runs.conditions.evaluation import calls_in, explain, named
 from playground.runs.conditions.impossible import impossible
-from playground.runs.steps.script import named
 from playground.session.failure import crash_handler
 from playground.session.language import write_condition
 from playground.session.language.conditions import Both, Condition, Either, Negation, ValueComparison, Word, asks

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from algorithms.machine import Record
 from playground.runs.chaos.schedule import Chaos
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.language.conditions import Condition, Term
 from playground.session.language.values import Who
 from playground.session.spec import Spec

@@ -18,7 +18,7 @@ from msgspec.structs import replace
 
 from nodes.random_streams import RandomStream
 from playground.io.errors import BadInput
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.language import Command, bind, names_of, parse, parse_step, resolve, write
 from playground.session.language.steps import is_one_command
 from playground.session.plugin.running import Done

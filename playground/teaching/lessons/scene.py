@@ -18,9 +18,11 @@ from msgspec.structs import replace
 from nodes.random_streams import RandomStream
 from playground.io.errors import BadInput
 from playground.runs.chaos.schedule import uniform_faults
-from playground.runs.conditions.evaluation import Value, evaluate, look_up
-from playground.runs.conditions.history_questions import breaks_something
-from playground.runs.steps.script import GRID, Claim, Line, Script, named
+from playground.runs.checking.second_run import breaks_something
+from playground.runs.conditions.evaluation import Value, evaluate, look_up, named
+from playground.runs.steps.line import Claim, Line
+from playground.runs.steps.script import Script
+from playground.runs.steps.state import GRID
 from playground.session.language.conditions import Condition, Term, asks
 from playground.session.language.resolve import bind_node, resolve_node
 from playground.session.language.values import Group, Who

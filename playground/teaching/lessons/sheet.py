@@ -16,10 +16,9 @@ from playground.debug.causes.graph import Graph
 from playground.io.amounts import duration
 from playground.io.browser import IN_BROWSER
 from playground.io.escaping import brief
-from playground.runs.conditions.evaluation import calls_in
-from playground.runs.conditions.history_questions import second_run
+from playground.runs.checking.second_run import second_run
+from playground.runs.conditions.evaluation import calls_in, named
 from playground.runs.narration.captions.steps import captions
-from playground.runs.steps.script import named
 from playground.session.language.conditions import Condition
 from playground.session.language.steps import Let
 from playground.session.language.values import Group

@@ -16,7 +16,7 @@ from algorithms.machine import Record
 from playground.io.amounts import read_whole
 from playground.io.errors import BadInput
 from playground.io.ranges import Range
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.language import Names, Term, introduced, parse_condition, parse_step, read_duration, read_share
 from playground.session.language.conditions import Both, Call, Condition, Constant, Negation
 from playground.session.language.names import no_such

@@ -7,7 +7,7 @@ from functools import lru_cache
 
 from msgspec.structs import replace
 
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.language import STEPS, Ask, Command, parse, write, write_step
 from playground.session.language.steps import Acting, Expect, ExpectFor, Now, Show, Wait, WaitUntil, commands_in
 from playground.session.language.table import language

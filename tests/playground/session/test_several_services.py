@@ -25,7 +25,8 @@ from playground.runs.conditions.evaluation import evaluate
 from playground.runs.playing.async_cluster import open_cluster
 from playground.runs.playing.async_cluster import run as run_cluster
 from playground.runs.playing.evidence import run_scenario as run
-from playground.runs.playing.run import Run, as_json, check_names
+from playground.runs.playing.run import Run, check_names
+from playground.runs.reports.json_report import as_json
 from playground.runs.scenarios.scenario import Scenario, read_scenario
 from playground.session.digest import Digest
 from playground.session.language import parse_condition

@@ -9,7 +9,7 @@ from playground.io.errors import BadInput
 from playground.runs.commands.implied_targets import in_view
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import read_scenario
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.default_cluster import APPLICATION, showcase, side_by_side
 from playground.session.digest import Digest
 from playground.session.language import parse_step

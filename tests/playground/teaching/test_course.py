@@ -6,7 +6,7 @@ from contextlib import closing
 
 import pytest
 
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.language import parse_step
 from playground.teaching.lessons import load
 from playground.teaching.lessons.library import Course

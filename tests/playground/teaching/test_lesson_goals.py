@@ -8,7 +8,7 @@ import pytest
 from helpers.lesson_texts import AIM, ELECT, lesson, on_the_page
 
 from playground.io.errors import BadInput
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.language import parse_step
 from playground.teaching.lessons import LessonPlayer, Stage
 from playground.teaching.lessons.catalogue import id_of, translated

@@ -5,10 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from functools import lru_cache
 
+from playground.runs.conditions.evaluation import named
 from playground.runs.narration.captions.conditions import condition_clause
 from playground.runs.narration.captions.naming import Naming
 from playground.runs.narration.captions.steps import Caption, captions
-from playground.runs.steps.script import Claim, Line, Script, named
+from playground.runs.steps.line import Claim, Line
+from playground.runs.steps.script import Script
 from playground.session.language import parse, write
 from playground.session.language.names import IT
 from playground.session.language.steps import After, At, Expect, ExpectFor, Let, Now, WaitUntil

@@ -13,7 +13,8 @@ from msgspec.structs import replace
 from algorithms.machine import Received, Started
 from nodes.faults import Fault, When
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn, Watch
-from playground.runs.narration.story.actions import action_lines, fired, is_void, worth_telling
+from playground.runs.commands.no_effect import is_void, worth_telling
+from playground.runs.narration.story.actions import action_lines, fired
 from playground.session.plugin.followed import Carrier, Followed, Remark, Step
 from playground.session.plugin.following import Following, Reaction, Tracer, Trail
 from playground.session.plugin.system import System

@@ -2,16 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from itertools import chain, permutations
+from collections.abc import Sequence
 
 from msgspec.structs import replace
 
 from nodes import faults
 from nodes.faults import Fault, LinkFault
-from nodes.network import NO_TIME, Link
-from nodes.node import Node
-from nodes.world import World
 from playground.session.events.faults import fault_line, values_of
 from playground.session.events.happening import Sort
 from playground.session.language.faults import wording_of
@@ -22,84 +18,6 @@ LONGEST_SIDE = 6
 """The most machines that a sentence names on one side of a partition."""
 
 TRIGGERS = {"receives": "received", "sends": "sent", "saves": "saved", "syncs": "synced"}
-
-
-def is_void(fault: Fault, world: World) -> bool:
-    """Whether a fault that is about to strike changes nothing, as `resume all` does to a node that runs."""
-    if isinstance(fault, LinkFault):
-        return not world.held and _link_has(world.network.link(fault.source, fault.target), fault)
-    match fault:
-        case faults.Mute(name) | faults.Deafen(name):
-            ways = ((name, each) if type(fault) is faults.Mute else (each, name) for each in world.names)
-            return all(is_void(faults.Cut(one, other), world) for one, other in ways if one != other)
-        case faults.Partition():
-            return bool(parted := _parted(world)) and parted == _parted_by(fault)
-        case faults.Heal():
-            return not (world.held or any(each.blocked or each.is_disturbed for each in world.network.links()))
-        case faults.Calm():
-            return not world.awaits() and is_void(faults.Heal(), world) and all(map(_is_calm, world.nodes.values()))
-    return hasattr(fault, "node") and _node_has(world.node(fault.node), fault)
-
-
-def _node_has(node: Node, fault: Fault) -> bool:
-    if isinstance(fault, faults.ServiceFault):
-        return not node.up or (fault.service in node.machines) == isinstance(fault, faults.StartService)
-    name, disk = node.name, node.disk
-    is_damaged = disk.lying or disk.fails_next or disk.full or disk.unreadable or disk.flipped
-    return fault in (
-        not node.up and faults.Kill(name),
-        (not node.up or node.is_shutting_down) and faults.ShutDown(name),
-        (not node.up or node.paused) and faults.Pause(name),
-        not node.paused and faults.Resume(name),
-        faults.SlowNode(name, None if node.service_time == node.usual_service_time else node.service_time),
-        faults.Drift(name, node.clock.ppm),
-        faults.LyingDisk(name, disk.lying),
-        faults.SlowDisk(name, disk.latency),
-        disk.full and faults.FullDisk(name),
-        not is_damaged and disk.latency == disk.usual_latency and faults.MendDisk(name),
-    )
-
-
-def _is_calm(node: Node) -> bool:
-    name = node.name
-    repairs = faults.Resume(name), faults.MendDisk(name), faults.SlowNode(name, None), faults.Drift(name, 0)
-    return node.up and len(node.machines) == len(node.factories) and all(_node_has(node, each) for each in repairs)
-
-
-def _link_has(link: Link, fault: LinkFault) -> bool:
-    ends = link.source, link.target
-    if isinstance(fault, faults.OfKind):
-        return _link_has(link.kinds.get(fault.kind) or Link(*ends, NO_TIME, 0), fault.fault)
-    return fault in (
-        link.cut and faults.Cut(*ends),
-        faults.Hold(*ends) if link.held else not link.kinds and faults.Release(*ends),
-        faults.Delay(*ends, None if link.latency == link.usual else link.latency),
-        faults.Slow(*ends, link.extra),
-        faults.Lose(*ends, link.loss),
-        faults.Duplicate(*ends, link.duplicate),
-        faults.Reorder(*ends, link.reorder, link.window),
-        not link.limit and faults.Limit(*ends, 0),  # Any other limit empties the queue.
-        not (link.blocked or link.is_disturbed) and faults.HealLink(*ends),
-    )
-
-
-def worth_telling(void: Mapping[Fault, object]) -> list[Fault]:
-    """Takes `is_void` for each fault of a command. Its links go together, or a cut might seem to be one way only."""
-    return [] if all(void.values()) else [each for each in void if isinstance(each, LinkFault) or not void[each]]
-
-
-def ends_partition(fault: Fault, world: World) -> bool:
-    """Whether a partition that is about to strike opens a link of the one that it replaces."""
-    return isinstance(fault, faults.Partition) and not _parted(world) <= _parted_by(fault)
-
-
-def _parted(world: World) -> set[tuple[str, str]]:
-    return {(link.source, link.target) for link in world.network.links() if link.parted}
-
-
-def _parted_by(fault: faults.Partition) -> set[tuple[str, str]]:
-    sides = {name: {at for at, side in enumerate(fault.groups) if name in side} for name in chain(*fault.groups)}
-    return {(one, other) for one, other in permutations(sides, 2) if sides[one].isdisjoint(sides[other])}
 
 
 def continues(earlier: Fault, fault: Fault) -> bool:

@@ -23,14 +23,8 @@ from playground.figures.recent import RecentRequests
 from playground.figures.record import Outage
 from playground.figures.trend import Trend
 from playground.figures.wording import what_is_down
-from playground.runs.narration.story.actions import (
-    action_line,
-    continues,
-    ends_partition,
-    fired,
-    is_void,
-    worth_telling,
-)
+from playground.runs.commands.no_effect import ends_partition, is_void, worth_telling
+from playground.runs.narration.story.actions import action_line, continues, fired
 from playground.runs.narration.story.losses import Losses
 from playground.session.load import load_of
 from playground.session.plugin.registry import system_of

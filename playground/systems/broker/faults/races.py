@@ -33,7 +33,7 @@ from playground.runs.chaos.injector import ECHO, Lines, Outcome
 from playground.runs.chaos.races import general_races
 from playground.runs.chaos.stage import GLANCE, PATIENCE, ROUND_TRIP, Race, Stage
 from playground.runs.chaos.steps import Awaited
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.language.values import Ask, Named, OnLinks
 from playground.systems.broker import lookup
 from playground.systems.broker.faults.sequences import plain_producers

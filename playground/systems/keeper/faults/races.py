@@ -21,7 +21,7 @@ from nodes.observation import Turn
 from playground.runs.chaos.injector import ECHO, Lines
 from playground.runs.chaos.picker import Names, minority_of
 from playground.runs.chaos.stage import GLANCE, PATIENCE, ROUND_TRIP, Race, Stage
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.language.values import Ask
 from playground.systems.keeper import lookup
 from playground.systems.keeper.lookup import carried

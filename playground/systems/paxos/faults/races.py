@@ -18,7 +18,7 @@ from algorithms.units import MS
 from playground.runs.chaos.injector import Lines
 from playground.runs.chaos.picker import Names, minority_of
 from playground.runs.chaos.stage import GLANCE, MOMENT, PATIENCE, ROUND_TRIP, Race, Sides, Stage
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.language.values import Ask, Named
 from playground.session.spec import ServiceSpec
 from playground.systems.replicated.language.verbs import Members

@@ -14,7 +14,7 @@ from algorithms.ring.table import Ring, placement
 from playground.runs.chaos.injector import Lines, Outcome
 from playground.runs.chaos.picker import Names
 from playground.runs.chaos.stage import GLANCE, MOMENT, PATIENCE, Stage
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.language.steps import At, StepAction
 from playground.session.language.values import Ask, Named, Reach
 from playground.systems.ring import lookup

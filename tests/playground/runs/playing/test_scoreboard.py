@@ -11,8 +11,8 @@ from algorithms.machine import Send, TimerFired
 from nodes.observation import Turn
 from playground.figures.record import ServiceFigures
 from playground.runs.playing.evidence import run_scenario as run
-from playground.runs.playing.run import as_json
 from playground.runs.playing.scoreboard import COLUMNS, Tally, scoreboard
+from playground.runs.reports.json_report import as_json
 from playground.runs.scenarios.scenario import read_scenario
 from playground.session.plugin.catalogue import names as systems
 from playground.session.plugin.registry import system_of

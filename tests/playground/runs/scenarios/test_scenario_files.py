@@ -9,7 +9,7 @@ import pytest
 from playground.io.errors import BadInput
 from playground.runs.chaos.schedule import Chaos, kinds_for
 from playground.runs.scenarios.scenario import Expectations, Scenario, built_in, load, read_scenario
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.language import write_step
 from playground.session.language.steps import At, Let, Wait
 from playground.session.spec import Spec

@@ -3,10 +3,11 @@
 import pytest
 
 from playground.io.errors import BadInput
-from playground.runs.narration.story.actions import is_void
+from playground.runs.commands.no_effect import is_void
 from playground.runs.narration.story.steps import coming_step
 from playground.runs.scenarios.chaos_script import read_steps, without_comments
-from playground.runs.steps.script import Line, Script
+from playground.runs.steps.line import Line
+from playground.runs.steps.script import Script
 from playground.session.language import faults_of, parse, parse_step, write_step
 from playground.session.language.faults import DESCRIPTIONS
 from playground.session.language.steps import Now

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from playground.runs.steps.script import Line, Script
+from playground.runs.steps.line import Line
+from playground.runs.steps.script import Script
 from playground.session.language import parse_step
 from playground.session.session import Session
 from playground.session.spec import Spec

@@ -8,7 +8,8 @@ import re
 from rich.console import Console
 
 from playground.runs.playing.evidence import run_scenario as run
-from playground.runs.playing.run import RunResult, as_json
+from playground.runs.playing.run import RunResult
+from playground.runs.reports.json_report import as_json
 from playground.runs.reports.terminal import print_report
 from playground.runs.scenarios.scenario import Scenario, read_scenario
 

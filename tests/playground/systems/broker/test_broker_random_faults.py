@@ -8,7 +8,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from algorithms.broker.commands import Consume, CreateTopic
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.language import write
 from playground.session.language.steps import At
 from playground.session.language.values import Ask, OnNodes

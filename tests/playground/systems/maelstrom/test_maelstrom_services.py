@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from algorithms.maelstrom.protocol import WORKLOADS
 from playground.checks.histories.history import Compound, Operation
 from playground.runs.playing.evidence import run_scenario as run
-from playground.runs.playing.run import as_json
+from playground.runs.reports.json_report import as_json
 from playground.systems.maelstrom.report import staleness
 from playground.systems.maelstrom.server import topology
 from playground.systems.maelstrom.shared_services import Services

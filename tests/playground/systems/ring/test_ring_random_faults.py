@@ -16,7 +16,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from playground.runs.scenarios.scenario import read_scenario
-from playground.runs.steps.script import Line
+from playground.runs.steps.line import Line
 from playground.session.language import write_step
 from playground.session.language.values import Ask, Named
 from playground.systems.ring.faults.kinds import NEWCOMERS, RingFaults

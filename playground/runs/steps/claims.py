@@ -1,0 +1,93 @@
+"""Records the result of each step, and words those that have failed."""
+
+from __future__ import annotations
+
+from operator import attrgetter
+
+from msgspec.structs import replace
+
+from playground.checks.verdict import Finding
+from playground.runs.conditions.impossible import impossible
+from playground.runs.steps.line import Claim, Line
+from playground.runs.steps.request_outcomes import complaint
+from playground.runs.steps.state import LONGEST_WAIT, ScriptState
+from playground.session.language import write_duration, write_step
+from playground.session.language.conditions import Condition, asks
+from playground.session.language.steps import Expect, ExpectFor, Wait, WaitUntil, introduced
+
+MOST_NAMED = 1_000
+"""How many failed steps a report names. The limit is only for generated scenarios."""
+
+OF_THE_NEWEST = ("answer", "reason")
+"""Questions about the outcome of the newest request."""
+
+
+def claim(script: ScriptState, line: Line, held: bool, detail: str) -> None:
+    """Record the result of a step. A condition whose outcome could never change fails, even if it has held."""
+    step = line.step
+    if isinstance(step, Expect | ExpectFor | WaitUntil):
+        if held and script.asked and asks(step.condition, OF_THE_NEWEST):
+            # The script has looked at this request's outcome, so a refusal is no surprise to it.
+            script.asked[-1] = replace(script.asked[-1], is_expected=True)
+        if mistake := why_impossible(script, step.condition):
+            held = False
+            detail = mistake
+        elif not held and isinstance(step, Expect) and _has_just_acted(script):
+            patient = write_step(WaitUntil(step.condition, LONGEST_WAIT))
+            detail += f"; no time has passed since the last command, so try: {patient}"
+    if isinstance(step, Expect) and script.session.spec.script_rules:
+        detail += _about_the_loop(script, line, held)
+    at = script.now - script.start
+    script.claims.append(Claim(line=line.number, text=write_step(step), at=at, held=held, detail=detail))
+
+
+def why_impossible(script: ScriptState, condition: Condition) -> str:
+    """Why no state can change the outcome; empty if one can. Ask when the step ends, since it may add nodes."""
+    later = (name for line in script.left for name in introduced(line.step))
+    return impossible(condition, script.session, (*script.names, *later))
+
+
+def _has_just_acted(script: ScriptState) -> bool:
+    session = script.session
+    return session.spec.script_rules and any(each.at == script.now for each in session.interventions[-1:])
+
+
+def _about_the_loop(script: ScriptState, line: Line, held: bool) -> str:
+    """What to add to an expectation that comes before a loop above it has done anything."""
+    loop = script.latest_loop
+    if loop.start != script.now or loop.stop <= script.now:
+        return ""
+    wait = write_step(Wait(loop.stop - script.now))
+    if not held:
+        return f'; the loop above has not begun, so put "{wait}" before this line'
+    text = "this was checked before the loop above it had begun"
+    script.shortfalls.note(line.number, "early", text, "check it afterwards, put before it", wait)
+    return ""
+
+
+def with_requests(script: ScriptState) -> list[Claim]:
+    """All claims so far by time, and one for each request whose outcome its step either forbids or requires."""
+    world = script.session.world
+    answers = script.session.answers
+    answers.look(world)
+    claims = list(script.claims)
+    for each in script.asked:
+        wrong = complaint(each, answers)
+        if wrong or each.refused:
+            text = f"{each.text} refused" if each.refused else each.text
+            at = world.answered_at.get(each.request_id, script.now) - script.start
+            claims.append(Claim(line=each.line, text=text, at=at, held=not wrong, detail=wrong or "refused"))
+    return sorted(claims, key=attrgetter("at"))
+
+
+def failed_steps(wrong: list[Claim], where: str) -> tuple[str, tuple[Finding, ...]]:
+    """A sentence that names the failed steps of the file `where` with their times, and a finding for each."""
+    clauses = []
+    findings = []
+    for each in wrong[:MOST_NAMED]:
+        text = f"line {each.line}: {each.text} ({each.detail})"
+        clauses.append(f"{text}, at {write_duration(each.at)}")
+        findings.append(Finding(f"{where}, {text}", each.at, which=f"line {each.line}"))
+    if len(wrong) > MOST_NAMED:
+        clauses.append(f"and {len(wrong) - MOST_NAMED} more")
+    return f"{where}, {'; '.join(clauses)}", tuple(findings)

@@ -1,0 +1,28 @@
+"""A step with its place in the file, and what has come of it."""
+
+from __future__ import annotations
+
+from algorithms.machine import Record
+from playground.session.language.steps import Step
+
+
+class Line(Record, frozen=True):
+    """A step and its position; `number` is the line of its file, or 0 for a generated step."""
+
+    number: int
+    step: Step
+    kind: str = ""
+    """The kind of fault, if it is one of a system's own. The commands do not tell that."""
+
+
+class Claim(Record, frozen=True):
+    """The result of a step: whether it could be carried out, or whether its expectation was met.
+
+    `at` counts from the start of the script (us).
+    """
+
+    line: int
+    text: str
+    at: int
+    held: bool
+    detail: str = ""

@@ -1,0 +1,125 @@
+"""What a running script knows: its threads, its names, how far it has come, and the results of its steps."""
+
+from __future__ import annotations
+
+from collections import Counter, deque
+from collections.abc import Generator
+from heapq import heappush
+from typing import TYPE_CHECKING
+
+from playground.runs.commands.shortfalls import Shortfalls
+from playground.runs.commands.standing_faults import StandingFaults
+from playground.runs.conditions.evaluation import Bound, explain, holds, named
+from playground.runs.conditions.inquiry import Inquiry
+from playground.runs.steps.line import Claim, Line
+from playground.runs.steps.request_outcomes import StepRequest
+from playground.runs.steps.show import ReportBlock
+from playground.session.language.conditions import Condition
+from playground.session.language.resolve import bind_node
+from playground.session.language.values import Group, Who
+
+if TYPE_CHECKING:
+    from playground.session.session import Session
+
+GRID = 1_000
+"""The minimum time between two checks of a waiting step (microseconds of virtual time)."""
+
+LONGEST_WAIT = 5_000_000
+"""How long a command of a chaos script waits for the leader that it names, or for its answer, microseconds."""
+
+Thread = Generator[int, None, None]
+"""Yields the time at which it wants to resume."""
+
+
+class ScriptState:
+    """The part of a `Script` on which the functions of its steps work. All times are true time, in microseconds."""
+
+    def __init__(self, session: Session, lines: tuple[Line, ...], where: str, names: dict[str, Group]) -> None:
+        self.session = session
+        self.inquiry = Inquiry(session)
+        self.where = where
+        self.start = session.world.now
+        self.names = names
+        """The names given by `let` so far, and `it`."""
+        self.threads: list[tuple[int, int, Thread]] = []
+        """A heap, by when each is due and then by when it was put there."""
+        self._tickets = 0
+
+        # How far the steps have come.
+        self.left = deque(lines)
+        """The steps that have not ended."""
+        self.actions_done = 0
+        """How many commands the first of them has run."""
+        self.since = self.start
+        """When it began, or ran its latest command."""
+        self.ended_at: list[int] = []
+        """When each of the steps before it ended."""
+        self.has_ended = False
+        """Whether the last step has ended. What it and others began may still continue."""
+        self.latest_loop = range(self.start, self.start)
+        """From when the latest `every` was reached to when its last repetition ends."""
+
+        # The faults.
+        has_durations = any(action.lasts for line in lines for action in getattr(line.step, "actions", ()))
+        self.follows_faults = has_durations or session.spec.script_rules
+        """Only durations and a chaos script's shortfalls need to know which faults are in force."""
+        self.standing = StandingFaults.of(session) if has_durations else StandingFaults()
+        self.undone_at = self.start
+        """When the last fault with a duration ends."""
+        self.awaited: list[tuple[Line, str]] = []
+        """The commands that wait for a point, resolved, with their lines."""
+        self.killed_by_chaos: dict[Who, bool] = {}
+        """By node: whether it is down because of a random fault. No step is to blame if it refuses a request."""
+        self.own_faults = Counter[str]()
+        """By kind: how many of the systems' own faults have begun."""
+
+        # The results.
+        self.claims: list[Claim] = []
+        """One for each `wait until` and `expect`, and one for each step that could not be carried out."""
+        self.asked: list[StepRequest] = []
+        """The client requests of the steps, without those of the fault schedule."""
+        self.sometimes: dict[str, bool] = {}
+        """Whether the condition of each `sometimes` step has held so far, by the step's text."""
+        self.shown: list[ReportBlock] = []
+        """The results of `show` steps."""
+        self.shortfalls = Shortfalls(session, self.standing)
+        """What the steps of a chaos script have left undone."""
+        self.left_out = 0
+        """The number of the schedule's commands that were impossible when they were due."""
+
+    @property
+    def now(self) -> int:
+        return self.session.world.now
+
+    # ------------------------------------------------------------ threads
+
+    def begin(self, at: int, thread: Thread) -> None:
+        """Let a thread start, or resume, at this time."""
+        self._tickets += 1
+        heappush(self.threads, (at, self._tickets, thread))
+
+    def next_look(self, latest: int) -> int:
+        """When a waiting step should look again: once the world or another thread has acted, or at the `latest`."""
+        world = self.session.world
+        change = world.next_at()
+        if self.threads and (change is None or self.threads[0][0] < change):
+            change = self.threads[0][0]
+        if change is None:
+            return latest
+        return min(latest, max(world.now + GRID, change))
+
+    # ------------------------------------------------------------ conditions and selectors, with the script's names
+
+    @property
+    def bound(self) -> Bound:
+        return named(self.names)
+
+    def holds(self, condition: Condition) -> bool:
+        return holds(condition, self.inquiry, self.bound)
+
+    def explain(self, condition: Condition) -> str:
+        return explain(condition, self.session, self.bound)
+
+    def node_meant_by(self, who: Who) -> str:
+        """Raises BadInput if there is none."""
+        return self.session.pick(bind_node(who, self.names))
