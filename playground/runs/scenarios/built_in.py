@@ -9,8 +9,8 @@ from pathlib import Path
 
 from playground.io.input_file import read_text
 
-FOLDER = Path(__file__).parents[1] / "scenarios"
-LABS = Path(__file__).parents[1] / "teaching" / "labs"
+FOLDER = Path(__file__).parents[2] / "scenarios"
+LABS = Path(__file__).parents[2] / "teaching" / "labs"
 """It has a folder for each built-in lab, whose tests are scenarios too."""
 SUFFIX = ".toml"
 HANDOUT, RULES = "README.md", "rules.py"
