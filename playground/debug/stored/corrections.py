@@ -83,6 +83,8 @@ CORRECTIONS = (
     Correction("0.7.0", ("program",), "gRPC's back-off of new channels, its dropped futures and its reuse of ports"),
     # Wrong programs passed for each of these.
     Correction("0.7.0", ("program",), "the checks of Raft's leaders, votes and logs, and tasks that lack a file"),
+    # PSETEX rounded down to a whole second, so a lease could end early.
+    Correction("0.8.0", ("redis_server",), "PSETEX, RESTORE, COMMAND, errors of arity and other replies of fakeredis"),
 )
 
 

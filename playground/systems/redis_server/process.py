@@ -6,6 +6,7 @@ new process all of them again when it is first needed.
 
 from __future__ import annotations
 
+from importlib.metadata import distributions
 from importlib.util import find_spec
 from typing import Any
 
@@ -18,6 +19,8 @@ from playground.systems.redis_server.engine.calls import Orders, Result, decode_
 
 MAIN = "playground.systems.redis_server.engine.main"
 LIBRARIES = ("fakeredis", "lupa", "msgpack")
+FAKEREDIS = "2.42.1"
+"""The engine overrides its private members, and its replies are part of a run. Even a patch release changes both."""
 PATIENCE = 10.0
 """Seconds of processor time for one question. Steps cannot be counted inside one call of C, such as `string.find`."""
 
@@ -28,6 +31,9 @@ def require_libraries() -> None:
         raise BadInput("redis-server runs in a process of its own, and a browser has no processes")
     if missing := next((each for each in LIBRARIES if find_spec(each) is None), None):
         raise BadInput(f"redis-server needs the package {missing}; {how_to_install('redis')}")
+    installed = next((package.version for package in distributions(name="fakeredis")), "an unknown version")
+    if installed != FAKEREDIS:
+        raise BadInput(f"redis-server needs fakeredis {FAKEREDIS}, not {installed}; {how_to_install('redis')}")
 
 
 class EngineProcess:

@@ -201,11 +201,6 @@ class Connection(FakeSocket):
         self._take_unblock_reason()
         return result if shape is None else shape(result)
 
-    def _unsubscribe(self, channels: Any, subscribers: dict[bytes, Any], mtype: bytes) -> NoResponse:
-        if not channels and not any(self in each for each in subscribers.values()):
-            self.put_response([mtype, None, self._pubsub])  # Clients wait for this, and fakeredis sends nothing.
-        return super()._unsubscribe(channels, subscribers, mtype)
-
     # ------------------------------------------------------------ commands
 
     def _name_to_func(self, cmd_name: str) -> tuple[Callable[[Any], Any] | None, Signature]:
@@ -214,6 +209,12 @@ class Connection(FakeSocket):
             raise refusal
         client: Client = self
         return partial(OWN[cmd_name], client) if cmd_name in OWN else function, signature
+
+    def _unknown_subcommand(self, fields: list[bytes]) -> None:
+        """It gets the error of an unknown command, which is part of stored runs and which the gateway reports."""
+
+    def _hello_auth(self, username: bytes, password: bytes) -> None:
+        """Any password will do, as for AUTH."""
 
     def _refusal(self, name: str) -> SimpleError | None:
         if self.is_early and (info := get_command_info(name.encode())) and b"loading" not in info.flags:
@@ -290,7 +291,7 @@ class Connection(FakeSocket):
         self._script_resp = protocol
         try:
             function, signature = self._name_to_func(name)
-            signature.check_arity(arguments, self.version)
+            signature.check_arity(arguments)
             if is_read_only and _writes(name):
                 return SimpleError("ERR Write commands are not allowed from read-only scripts.")
             return self._run_command(function, signature, arguments, True)
@@ -324,6 +325,9 @@ class Connection(FakeSocket):
             return {"connected_clients": sum(bool(client.number) for client in self.data.sockets)}
         persistence = {"aof_enabled": 1} | ({"loading": 1} if self.is_early else {})
         return super()._info_fields(name) | (persistence if name == b"persistence" else {})
+
+    def add_key_event(self, event: bytes, key: bytes) -> None:
+        """fakeredis would publish it whatever `notify-keyspace-events` says, and beside the one of `changes`."""
 
     def _keyspace_notifications(self, command_items: list[CommandItem], event: bytes) -> None:
         """Without `exact_commands`, an event has the name of its command."""

@@ -132,6 +132,9 @@ class Data(FakeServer):
         for each in self.keyspaces.values():
             each.time = now / 1e6
 
+    def remove_expired_keys(self) -> None:
+        """The engine removes them itself: only on the primary, and with an entry in the log."""
+
     def note_expiring_fields(self, value: object) -> None:
         if isinstance(value, Hash) and value._expiry_heap:
             due = (value._expiry_heap[0][0] + 1) * 1_000 + 1  # fakeredis rounds the time down to a millisecond.

@@ -11,7 +11,8 @@ import pytest
 from helpers.redis_commands import COMPARED, OTHERS, any_command, patterns
 from helpers.whole_redis import NOTHING, SERVICE, Cluster
 
-from playground.systems.redis_server import served
+from playground.io.errors import BadInput
+from playground.systems.redis_server import process, served
 
 NOT_GENERATED = {"function delete", "function flush", "function load", "function restore", "himport set"}
 """Functions have a test of their own, and HIMPORT is refused."""
@@ -112,6 +113,21 @@ def test_keyspace_events_have_the_names_and_classes_of_redis(cluster):
     assert heard() == "expire"
 
 
+@pytest.mark.parametrize("is_exact", [True, False])
+def test_no_event_is_published_until_its_class_is_switched_on(is_exact):
+    cluster = Cluster(exact_commands=is_exact)
+    client, heard = cluster.connect(), listening(cluster, "")
+    client("SETEX a 100 1"), client("SET b 1 PX 10")
+    cluster.wait(0.1)
+    assert (client("GET b"), heard()) == (None, "")
+
+
+def test_psetex_keeps_the_milliseconds(cluster):
+    client = cluster.connect()
+    client("PSETEX lease 1500 me")
+    assert 1_400 < client("PTTL lease") <= 1_500
+
+
 def test_a_hash_goes_with_its_last_field(cluster):
     client, heard = cluster.connect(), listening(cluster, "EA")
     client("HSET h f 1 g 2"), client("HPEXPIRE h 100 FIELDS 1 f"), client("HPEXPIRE h 200 FIELDS 1 g")
@@ -138,6 +154,23 @@ def test_reset_ends_tracking_and_clients_are_listed_by_type(cluster):
     (line,) = client("CLIENT LIST TYPE pubsub").splitlines()
     assert {b"flags=P", b"sub=1"} <= set(line.split())
     assert (client("CLIENT KILL TYPE normal"), len(client("CLIENT LIST").splitlines())) == (0, 2)
+
+
+def test_unsubscribing_from_nothing_is_confirmed_once(cluster):
+    client = cluster.connect()
+    assert (client("UNSUBSCRIBE"), client.reply()) == ([b"unsubscribe", None, 0], NOTHING)
+
+
+def test_the_tested_version_of_fakeredis_is_the_one_that_the_extra_installs():
+    project = (Path(__file__).parents[4] / "pyproject.toml").read_text(encoding="utf-8")
+    assert f'"fakeredis=={process.FAKEREDIS}"' in project
+
+
+def test_another_version_of_fakeredis_is_refused_before_it_can_fail_a_program(monkeypatch):
+    installed = process.FAKEREDIS
+    monkeypatch.setattr(process, "FAKEREDIS", "9.0")
+    with pytest.raises(BadInput, match=f"needs fakeredis 9.0, not {installed}; to get it, run pip install"):
+        process.require_libraries()
 
 
 def test_a_pause_holds_requests_back_until_it_ends(cluster):
