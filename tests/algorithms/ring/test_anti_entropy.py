@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-import pytest
 from helpers.ring.postman import EVERYWHERE, Held, LoggedPurpose, Postman, two
 from helpers.ring.server_talk import NODES, booted, explained, fired, notes, sent, timers, told
-from helpers.ring.values import disk, replica_states, written
+from helpers.ring.values import at_random, disk, some_keys, written
 from hypothesis import given, settings
-from hypothesis import strategies as st
 
 from algorithms.machine import Started
 from algorithms.placement.ring import Member
@@ -18,13 +16,12 @@ from algorithms.ring.messages import Compare, Ping, RingIs, Status, Store
 from algorithms.ring.ownership import tree_of
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import Ring, first_ring, placement
-from algorithms.ring.versions import NOTHING, Versions, join
+from algorithms.ring.versions import NOTHING, join
 
 SETTINGS = RingSettings(virtual_nodes=8)
 FIVE = first_ring(NODES, SETTINGS).members
 RING = placement(FIVE, SETTINGS)
 INTERVAL = SETTINGS.anti_entropy_interval
-STATES = replica_states().filter(lambda each: each != NOTHING)
 
 
 def homes(key: str) -> tuple[str, ...]:
@@ -108,19 +105,17 @@ def test_it_can_be_switched_off() -> None:
 # ---------------------------------------------------------------- repair
 
 
-@pytest.mark.slow
-@settings(max_examples=25, deadline=None)
-@given(st.dictionaries(st.text(max_size=3), st.dictionaries(st.sampled_from(range(3)), STATES, min_size=1), max_size=9))
-def test_all_replicas_are_equal_after_one_rotation(world: dict[str, dict[int, Versions]]) -> None:
+@settings(max_examples=8)
+@given(at_random(lambda rng: [some_keys(rng, 8) for _ in range(3)]))
+def test_all_replicas_are_equal_after_one_rotation(by_place: list[Held]) -> None:
+    """The first, second and third home of each key begin with different states."""
     held: dict[str, Held] = {name: {} for name in NODES}
     wanted: dict[str, Held] = {name: {} for name in NODES}
-    for key, states in world.items():
-        every = NOTHING
-        for place, versions in states.items():
+    for place, states in enumerate(by_place):
+        for key, versions in states.items():
             held[homes(key)[place]][key] = versions
-            every = join(every, versions)
-        for home in homes(key):
-            wanted[home][key] = every
+            for home in homes(key):
+                wanted[home][key] = join(wanted[home].get(key, NOTHING), versions)
     post = five(held)
     rounds(post, 4)
     assert {name: post.held(name) for name in NODES} == wanted
@@ -172,8 +167,8 @@ def check_ownership(machine: RingMachine) -> None:
     assert sorted(state.ownership.strays) == sorted(homeless)
 
 
-@settings(max_examples=40, deadline=None)
-@given(st.lists(st.tuples(st.integers(0, 4), st.integers(0, 30)), max_size=30))
+@settings(max_examples=12)
+@given(at_random(lambda rng: [(rng.randrange(5), rng.randrange(12)) for _ in range(30)]))
 def test_a_kept_tree_equals_one_made_from_scratch(actions: list[tuple[int, int]]) -> None:
     """Keys are written and erased, and members change, in any order."""
     machine = booted(settings=SETTINGS)

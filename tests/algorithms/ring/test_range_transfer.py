@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from helpers.ring.server_talk import NODES, booted, fired, saves, sent, told
+from helpers.ring.values import A_QUARTER, at_random
 from hypothesis import given
-from hypothesis import strategies as st
 
 from algorithms.machine import Cell, Saved
 from algorithms.placement.ring import Member
@@ -35,16 +35,14 @@ def test_when_a_node_leaves_the_others_gain_its_ranges() -> None:
     assert all("n6" in unit.owners for units in gained.values() for unit in units)
 
 
-@given(st.text(min_size=1, max_size=12))
-def test_a_key_is_gained_by_the_new_nodes_of_its_preference_list(key: str) -> None:
+KEYS = [f"k{number}" for number in range(100)]
+
+
+def test_a_key_is_gained_by_the_new_nodes_of_its_preference_list() -> None:
     old, new = placement(FIVE, SETTINGS), placement(SIX, SETTINGS)
-    position = old.position(key)
-    gained = gains(FIVE, SIX, SETTINGS)["n6"]
-    wanted = "n6" in new.preference_list(key, 3)
-    assert any(unit.span.has(position) for unit in gained) == wanted
-    for unit in gained:
-        if unit.span.has(position):
-            assert unit.owners == old.preference_list(key, 3)
+    for key in KEYS:
+        owners = [unit.owners for unit in gains(FIVE, SIX, SETTINGS)["n6"] if unit.span.has(old.position(key))]
+        assert owners == [old.preference_list(key, 3)] * ("n6" in new.preference_list(key, 3))
 
 
 def test_a_range_is_taken_from_the_owner_that_loses_it() -> None:
@@ -56,16 +54,20 @@ def test_a_range_is_taken_from_the_owner_that_loses_it() -> None:
     assert all(owner == units[compare.span] for owner, compare in compares)
 
 
-@given(st.text(min_size=1, max_size=12), st.permutations(SIX), st.integers(3, 5), st.integers(3, 5))
+MEMBERS = at_random(lambda rng: tuple(sorted(rng.sample(SIX, rng.randint(3, 5)), key=lambda each: each.name)))
+
+
+@A_QUARTER
+@given(MEMBERS, MEMBERS)
 def test_each_gainer_of_a_key_takes_the_place_of_another_loser(
-    key: str, members: list[Member], few: int, many: int
+    old: tuple[Member, ...], new: tuple[Member, ...]
 ) -> None:
     """So a write has as many copies afterwards as before, whatever W was."""
-    old, new = (tuple(sorted(chosen, key=lambda each: each.name)) for chosen in (members[:few], members[-many:]))
-    position = placement(old, SETTINGS).position(key)
-    before, after = (placement(ring, SETTINGS).preference_list(key, 3) for ring in (old, new))
-    units = [unit for gained in gains(old, new, SETTINGS).values() for unit in gained if unit.span.has(position)]
-    assert sorted(unit.loser for unit in units) == sorted(set(before) - set(after))
+    units = [unit for gained in gains(old, new, SETTINGS).values() for unit in gained]
+    for key in KEYS[:10]:
+        position = placement(old, SETTINGS).position(key)
+        before, after = (placement(ring, SETTINGS).preference_list(key, 3) for ring in (old, new))
+        assert sorted(unit.loser for unit in units if unit.span.has(position)) == sorted(set(before) - set(after))
 
 
 def test_each_owner_is_asked_for_one_range_at_a_time() -> None:

@@ -2,42 +2,40 @@
 
 from __future__ import annotations
 
+from functools import reduce
 from itertools import pairwise
 
-from helpers.ring.values import DOTS, EVERY_DOT, clock
+from helpers.ring.values import A_QUARTER, EVERY_DOT, at_random, clock, some_dots
 from hypothesis import given
-from hypothesis import strategies as st
 
 from algorithms.ring.versions import Dot, Interval, VectorClock, add, covers, union
 
-SETS = st.frozensets(DOTS, max_size=9)
+LISTS = at_random(lambda rng: [some_dots(rng, 12) for _ in range(4)])
+"""Four lists of dots, each in a random order."""
 
 
-def of(dots: frozenset[Dot]) -> VectorClock:
-    return clock(*((dot.actor, dot.counter) for dot in sorted(dots, key=lambda dot: (dot.actor, dot.counter))))
+def of(dots: list[Dot]) -> VectorClock:
+    return reduce(add, dots, VectorClock())
 
 
-@given(SETS)
-def test_a_clock_covers_exactly_its_dots(dots: frozenset[Dot]) -> None:
-    assert {dot for dot in EVERY_DOT if covers(of(dots), dot)} == dots
+@A_QUARTER
+@given(LISTS)
+def test_a_clock_covers_exactly_its_dots_in_whatever_order_they_were_added(lists: list[list[Dot]]) -> None:
+    for dots in lists:
+        made = of(dots)
+        assert made == of(sorted(dots))
+        assert {dot for dot in EVERY_DOT if covers(made, dot)} == set(dots)
 
 
-@given(SETS, SETS)
-def test_a_union_covers_the_dots_of_both_clocks(one: frozenset[Dot], other: frozenset[Dot]) -> None:
-    assert union(of(one), of(other)) == of(one | other)
-
-
-@given(st.permutations(EVERY_DOT))
-def test_the_order_in_which_dots_are_added_does_not_matter(dots: list[Dot]) -> None:
-    assert clock(*((dot.actor, dot.counter) for dot in dots)) == of(frozenset(EVERY_DOT))
-
-
-@given(SETS, SETS)
-def test_intervals_are_sorted_and_none_touches_the_next(one: frozenset[Dot], other: frozenset[Dot]) -> None:
-    intervals = union(of(one), of(other)).intervals
-    assert all(each.first <= each.last for each in intervals)
-    for before, after in pairwise(intervals):
-        assert (before.actor, before.last + 1) < (after.actor, after.first)
+@A_QUARTER
+@given(LISTS)
+def test_a_union_has_the_dots_of_both_clocks_in_sorted_intervals_that_do_not_touch(lists: list[list[Dot]]) -> None:
+    for one, other in pairwise(lists):
+        both = union(of(one), of(other))
+        assert both == of(one + other)
+        assert all(each.first <= each.last for each in both.intervals)
+        for before, after in pairwise(both.intervals):
+            assert (before.actor, before.last + 1) < (after.actor, after.first)
 
 
 def test_a_gap_stays_a_gap() -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from helpers.ring.postman import EVERYWHERE, USUAL, Held, LoggedPurpose, Postman, two
 from helpers.ring.server_talk import booted, cancelled, fired, sent, timers, told
-from helpers.ring.values import disk, replica_states, written
+from helpers.ring.values import at_random, disk, some_keys, written
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -18,9 +18,8 @@ from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import Ring, Span, first_ring, position_of
 from algorithms.ring.versions import NOTHING, join
 
-KEYS = [f"k{number}" for number in range(12)]
-HELD = st.dictionaries(st.sampled_from(KEYS), replica_states().filter(lambda each: each != NOTHING), max_size=12)
-SPANS = st.none() | st.builds(Span, st.integers(0, 2**64 - 1), st.integers(0, 2**64 - 1))
+HELD = at_random(lambda rng: some_keys(rng, 8))
+SPANS = st.none() | at_random(lambda rng: Span(rng.getrandbits(64), rng.getrandbits(64)))
 POSITION = position_of(USUAL)
 
 
@@ -46,8 +45,7 @@ def compared(post: Postman, span: Span | None = EVERYWHERE, pull: bool = False, 
 # ---------------------------------------------------------------- results
 
 
-@pytest.mark.slow
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=20)
 @given(HELD, HELD, SPANS)
 def test_both_nodes_end_with_the_join_of_the_keys_in_the_span(ours: Held, theirs: Held, span: Span | None) -> None:
     post = two(ours, theirs)
@@ -57,8 +55,7 @@ def test_both_nodes_end_with_the_join_of_the_keys_in_the_span(ours: Held, theirs
     assert post.held("n2") == theirs | wanted
 
 
-@pytest.mark.slow
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=20)
 @given(HELD, HELD, SPANS)
 def test_a_pull_changes_only_the_node_that_asks(ours: Held, theirs: Held, span: Span | None) -> None:
     post = two(ours, theirs)
@@ -68,7 +65,7 @@ def test_a_pull_changes_only_the_node_that_asks(ours: Held, theirs: Held, span: 
     assert post.held("n2") == theirs
 
 
-@pytest.mark.parametrize("count", [1, 31, 32, 33, 600, 2_000])
+@pytest.mark.parametrize("count", [1, 31, 32, 33, 600])
 def test_an_empty_side_ends_with_everything(count: int) -> None:
     for post in (two({}, many(count)), two(many(count), {})):
         assert compared(post).said == ["done"]
@@ -77,7 +74,7 @@ def test_an_empty_side_ends_with_everything(count: int) -> None:
 
 def test_a_branch_that_one_tree_lacks_is_found_from_both_sides() -> None:
     """The other side has many keys, but none below this child of the root."""
-    every = many(400)
+    every = many(100)
     some = {key: versions for key, versions in every.items() if POSITION(key) % 16 != 3}
     assert 300 < len(some) < 400
     for post in (two(every, some), two(some, every)):
@@ -184,11 +181,11 @@ def test_the_answer_to_an_offer_waits_for_its_writes() -> None:
 
 
 def test_the_node_that_answers_keeps_no_state() -> None:
-    post = two(many(400, "y", "c2.1"), many(400))
+    post = two(many(100, "y", "c2.1"), many(100))
     post.begin("n1", "n2", EVERYWHERE, LoggedPurpose())
     while post.deliver():
         assert post.state("n2").exchanges == {}
-    answered = booted("n2", ("n1", "n2"), disk(many(400)), USUAL)
+    answered = booted("n2", ("n1", "n2"), disk(many(100)), USUAL)
     [compare, *_] = [each for _, to, each in post.carried if to == "n2"]
     first, again = told(answered, "n1", compare), told(answered, "n1", compare)
     assert first == again

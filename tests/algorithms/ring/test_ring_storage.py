@@ -7,9 +7,14 @@ import sys
 
 import pytest
 from helpers.ring.server_talk import booted, saves
-from helpers.ring.values import deleted, disk, written
+from helpers.ring.values import (
+    A_QUARTER,
+    at_random,
+    deleted,
+    disk,
+    written,
+)
 from hypothesis import given
-from hypothesis import strategies as st
 
 from algorithms.machine import Cell, Erase, Save, Saved
 from algorithms.ring.settings import RingSettings
@@ -18,9 +23,10 @@ from algorithms.ring.table import Span, position_of
 from algorithms.ring.versions import NOTHING, Version, Versions, join
 
 POSITION = position_of(RingSettings())
-KEYS = st.text(max_size=3)
-TOP = 2**64 - 1
-ENDS = st.integers(0, TOP)
+NAMES = ["", "a", "ä", "\U0010ffff", *map(str, range(8))]
+KEYS = at_random(lambda rng: rng.choices(NAMES, k=rng.randrange(12)))
+PAIRS = at_random(lambda rng: [(rng.choice(NAMES), rng.choice(NAMES)) for _ in range(rng.randrange(12))])
+SPANS = at_random(lambda rng: Span(rng.getrandbits(64), rng.getrandbits(64)))
 
 
 def fresh(held: dict[str, Versions] | None = None):
@@ -87,8 +93,8 @@ def test_only_keys_are_loaded_whatever_their_names() -> None:
     assert list(storage.keys) == ["a/b", ""]
 
 
-@pytest.mark.slow
-@given(st.dictionaries(KEYS, st.text(max_size=4)), st.lists(st.tuples(KEYS, st.text(max_size=4)), max_size=12))
+@A_QUARTER
+@given(PAIRS.map(dict), PAIRS)
 def test_keys_and_bytes_are_counted_correctly(before: dict[str, str], later: list[tuple[str, str]]) -> None:
     state = fresh({key: written(value) for key, value in before.items()})
     for number, (key, value) in enumerate(later):
@@ -101,12 +107,10 @@ def test_keys_and_bytes_are_counted_correctly(before: dict[str, str], later: lis
     assert len(state.storage) == len(state.storage.keys)
 
 
-@given(st.lists(KEYS, unique=True), ENDS, ENDS, st.lists(KEYS, max_size=6))
-def test_the_keys_of_a_span_are_in_the_order_of_the_ring(
-    keys: list[str], first: int, last: int, later: list[str]
-) -> None:
+@A_QUARTER
+@given(KEYS, SPANS, KEYS)
+def test_the_keys_of_a_span_are_in_the_order_of_the_ring(keys: list[str], span: Span, later: list[str]) -> None:
     state = fresh({key: written("x") for key in keys})
-    span = Span(first, last)
     state.storage.keys_in(span)
     for key in later:  # the order is known already, and must be kept up
         if key in state.storage.keys:
@@ -114,7 +118,9 @@ def test_the_keys_of_a_span_are_in_the_order_of_the_ring(
         else:
             state.join(key, written("y"))
     inside = [key for key in state.storage.keys if span.has(POSITION(key))]
-    assert state.storage.keys_in(span) == sorted(inside, key=lambda key: ((POSITION(key) - first - 1) % 2**64, key))
+    assert state.storage.keys_in(span) == sorted(
+        inside, key=lambda key: ((POSITION(key) - span.first - 1) % 2**64, key)
+    )
 
 
 @pytest.mark.parametrize("key", ["k", "", "\U0010ffff\U0010ffff"])
@@ -170,11 +176,9 @@ def test_a_digest_is_the_same_in_every_process() -> None:
         "from algorithms.ring.storage import digest_of; "
         "print(digest_of('k', delta(VectorClock(), Version(Dot('c1.1', 1), 'x', 0))))"
     )
-    told = [
-        subprocess.run([sys.executable, "-c", code], env={"PYTHONHASHSEED": seed}, capture_output=True, text=True)
-        for seed in ("1", "2")
-    ]
-    assert [each.stdout.strip() for each in told] == [str(digest_of("k", written("x")))] * 2, told[0].stderr
+    # This process has a random seed for `hash`.
+    other = subprocess.run([sys.executable, "-c", code], env={"PYTHONHASHSEED": "1"}, capture_output=True, text=True)
+    assert other.stdout.strip() == str(digest_of("k", written("x"))), other.stderr
 
 
 def test_a_second_try_of_a_write_changes_nothing() -> None:

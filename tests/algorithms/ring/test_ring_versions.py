@@ -3,9 +3,20 @@
 from __future__ import annotations
 
 from functools import reduce
+from itertools import product
 
 import pytest
-from helpers.ring.values import clock, deleted, deltas, replica_states, version, written
+from helpers.ring.values import (
+    A_QUARTER,
+    EVERY_DOT,
+    at_random,
+    clock,
+    deleted,
+    replica_state,
+    some_writes,
+    version,
+    written,
+)
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -24,10 +35,10 @@ from algorithms.ring.versions import (
     size_of,
 )
 
-STATES = replica_states()
-WRITES = st.lists(deltas(), max_size=6)
-LATEST = st.lists(deltas(), max_size=4).map(lambda writes: reduce(joined_late, writes, NOTHING))
-"""The possible states of a key with last-write-wins."""
+STATES = at_random(lambda rng: [replica_state(rng) for _ in range(4)])
+WRITES = at_random(some_writes)
+LATEST = at_random(lambda rng: [reduce(joined_late, some_writes(rng), NOTHING) for _ in range(4)])
+"""Possible states of a key with last-write-wins."""
 
 
 def joined_late(one: Versions, other: Versions) -> Versions:
@@ -37,53 +48,26 @@ def joined_late(one: Versions, other: Versions) -> Versions:
 # ---------------------------------------------------------------- the laws
 
 
-@given(STATES, STATES)
-def test_join_is_commutative(one: Versions, other: Versions) -> None:
-    assert join(one, other) == join(other, one)
-
-
-@given(STATES, STATES, STATES)
-def test_join_is_associative(one: Versions, other: Versions, third: Versions) -> None:
-    assert join(join(one, other), third) == join(one, join(other, third))
-
-
-@pytest.mark.slow
-@given(STATES, STATES)
-def test_join_is_idempotent(one: Versions, other: Versions) -> None:
-    both = join(one, other)
-    assert join(one, one) == one
-    assert join(both, other) == join(both, one) == both
-
-
-@given(STATES)
-def test_nothing_changes_nothing(one: Versions) -> None:
-    assert join(one, NOTHING) == join(NOTHING, one) == one
-
-
-@pytest.mark.slow
-@given(LATEST, LATEST)
-def test_last_write_wins_is_commutative(one: Versions, other: Versions) -> None:
-    assert joined_late(one, other) == joined_late(other, one)
-
-
-@pytest.mark.slow
-@given(LATEST, LATEST, LATEST)
-def test_last_write_wins_is_associative(one: Versions, other: Versions, third: Versions) -> None:
-    assert joined_late(joined_late(one, other), third) == joined_late(one, joined_late(other, third))
-
-
-@given(LATEST, LATEST)
-def test_last_write_wins_is_idempotent(one: Versions, other: Versions) -> None:
-    both = joined_late(one, other)
-    assert joined_late(one, one) == one
-    assert joined_late(both, other) == joined_late(both, one) == both
+@pytest.mark.parametrize(("joined", "drawn"), [(join, STATES), (joined_late, LATEST)], ids=["siblings", "latest"])
+@A_QUARTER
+@given(data=st.data())
+def test_a_join_is_commutative_associative_and_idempotent(joined, drawn, data) -> None:
+    states = [*data.draw(drawn), NOTHING]
+    for one, other in product(states, repeat=2):
+        both = joined(one, other)
+        assert both == joined(other, one)
+        assert joined(both, other) == joined(both, one) == both
+        for third in states[:2]:
+            assert joined(both, third) == joined(one, joined(other, third))
+    assert [joined(each, NOTHING) for each in states] == [joined(each, each) for each in states] == states
 
 
 # ---------------------------------------------------------------- meaning
 
 
-@given(WRITES, st.randoms(use_true_random=False))
-def test_a_version_is_replaced_exactly_by_writes_that_had_seen_it(writes: list[Versions], rng) -> None:
+@A_QUARTER
+@given(WRITES)
+def test_a_version_is_replaced_exactly_by_writes_that_had_seen_it(writes: list[Versions]) -> None:
     known = [join(NOTHING, each).clock for each in writes]
     every = {each.siblings[0].dot: each.siblings[0] for each in writes}
     left = [
@@ -91,29 +75,27 @@ def test_a_version_is_replaced_exactly_by_writes_that_had_seen_it(writes: list[V
         for dot, each in every.items()
         if not any(covers(clock, dot) for clock, of in zip(known, writes, strict=True) if of.siblings[0].dot != dot)
     ]
-    rng.shuffle(writes)
     found = reduce(join, writes, NOTHING)
     assert list(found.siblings) == sorted(left, key=lambda each: (each.dot.actor, each.dot.counter))
 
 
-@given(STATES, STATES)
-def test_the_clock_of_a_join_is_the_union(one: Versions, other: Versions) -> None:
-    both = join(one, other)
-    for dot in (Dot(actor, counter) for actor in "abcd" for counter in range(6)):
-        assert covers(both.clock, dot) == (covers(one.clock, dot) or covers(other.clock, dot))
+@A_QUARTER
+@given(STATES)
+def test_the_clock_of_a_join_is_the_union_and_has_each_sibling(states: list[Versions]) -> None:
+    for one, other in product(states, repeat=2):
+        both = join(one, other)
+        for dot in EVERY_DOT:
+            assert covers(both.clock, dot) == (covers(one.clock, dot) or covers(other.clock, dot))
+        assert all(covers(both.clock, each.dot) for each in both.siblings)
 
 
-@given(STATES, STATES)
-def test_each_sibling_is_in_the_clock(one: Versions, other: Versions) -> None:
-    both = join(one, other)
-    assert all(covers(both.clock, each.dot) for each in both.siblings)
-
-
-@given(STATES, STATES)
-def test_a_sibling_stays_unless_the_other_side_knows_that_it_was_replaced(one: Versions, other: Versions) -> None:
-    both = join(one, other)
-    for each in one.siblings:
-        assert (each in both.siblings) == (each in other.siblings or not covers(other.clock, each.dot))
+@A_QUARTER
+@given(STATES)
+def test_a_sibling_stays_unless_the_other_side_knows_that_it_was_replaced(states: list[Versions]) -> None:
+    for one, other in product(states, repeat=2):
+        both = join(one, other)
+        for each in one.siblings:
+            assert (each in both.siblings) == (each in other.siblings or not covers(other.clock, each.dot))
 
 
 def test_concurrent_writes_are_siblings_4_4() -> None:

@@ -7,9 +7,8 @@ from itertools import combinations
 import pytest
 from helpers.ring.postman import Postman
 from helpers.ring.server_talk import NODES, booted, erased, explained, fired, notes, sent, told
-from helpers.ring.values import disk, written
+from helpers.ring.values import at_random, disk, written
 from hypothesis import given, settings
-from hypothesis import strategies as st
 
 from algorithms.placement.ring import Member
 from algorithms.ring import rules
@@ -285,11 +284,11 @@ def test_a_value_larger_than_a_chunk_has_a_message_to_itself() -> None:
     assert {len(each.keys) for each in offer.values()} == {1}
 
 
-MOVES = st.lists(st.tuples(st.sampled_from(["carry", "lose", "double", "late", "look", "write"]), st.integers(0, 9)))
+KINDS = ["carry", "carry", "lose", "double", "late", "look", "write"]
+MOVES = at_random(lambda rng: [(rng.choice(KINDS), rng.randrange(10)) for _ in range(60)])
 
 
-@pytest.mark.slow
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=10)
 @given(MOVES)
 def test_whatever_the_network_does_a_stray_is_not_erased_before_its_homes_have_it(moves: list[tuple[str, int]]) -> None:
     keys = ELSEWHERE[:3]

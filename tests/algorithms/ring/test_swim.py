@@ -6,9 +6,8 @@ import pytest
 from helpers.ring.change_talk import FOUR, STEADY, server
 from helpers.ring.quorum_talk import dead, to
 from helpers.ring.server_talk import NODES, booted, cancelled, explained, fired, notes, sent, timers, told
-from helpers.ring.values import written
+from helpers.ring.values import A_QUARTER, at_random, written
 from hypothesis import given
-from hypothesis import strategies as st
 
 from algorithms.lives import Life
 from algorithms.machine import Cell, Saved
@@ -149,7 +148,11 @@ def test_a_late_answer_from_another_node_is_not_passed_on() -> None:
     assert (asker, ack.node) == ("n2", "n3")
 
 
-@given(st.lists(st.tuples(st.sampled_from(["publish", "take", "take", "withdraw"]), st.sampled_from("abcde"))))
+STEPS = ["publish", "take", "take", "withdraw"]
+
+
+@A_QUARTER
+@given(at_random(lambda rng: [(rng.choice(STEPS), rng.choice("abcde")) for _ in range(30)]))
 def test_news_that_was_sent_least_often_goes_first(steps: list[tuple[str, str]]) -> None:
     news = News()
     for node in "dcba":

@@ -1,19 +1,34 @@
-"""Dots, versions and states of keys, made by hand or drawn by Hypothesis."""
+"""Dots, versions and states of keys, made by hand or at random."""
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from functools import reduce
+from random import Random
+from typing import TypeVar
+
+from hypothesis import settings
 from hypothesis import strategies as st
 
 from algorithms.machine import Cell, Saved
-from algorithms.ring.versions import Dot, Value, VectorClock, Version, Versions, add, delta
+from algorithms.ring.versions import NOTHING, Dot, Value, VectorClock, Version, Versions, add, delta
 
 ACTORS = ("a", "b", "c")
 MOST = 4
 """The most dots of one actor in drawn histories."""
 EVERY_DOT = tuple(Dot(actor, counter) for actor in ACTORS for counter in range(1, MOST + 1))
-DOTS = st.sampled_from(EVERY_DOT)
-SEEN, KNOWN = (st.lists(DOTS, unique=True, max_size=most) for most in (8, 5))
-IS_LIVE = st.booleans()
+Made = TypeVar("Made")
+A_QUARTER = settings(max_examples=settings().max_examples // 4)
+"""Of the profile's examples. Those of `at_random` are full from the first, where Hypothesis begins with empty ones."""
+
+
+def at_random(make: Callable[[Random], Made]) -> st.SearchStrategy[Made]:
+    """What `make` builds from a drawn seed. That costs a fraction of drawing each part, but it does not shrink."""
+    return st.integers(0, 2**32).map(lambda seed: make(Random(seed)))
+
+
+def some_dots(rng: Random, most: int = 8) -> list[Dot]:
+    return rng.sample(EVERY_DOT, rng.randint(0, most))
 
 
 def clock(*dots: tuple[str, int]) -> VectorClock:
@@ -30,21 +45,26 @@ def version(dot: Dot) -> Version:
     return Version(dot, None if deleted else f"{dot.actor}{dot.counter}", dot.counter % 3, deleted)
 
 
-@st.composite
-def replica_states(draw: st.DrawFn) -> Versions:
-    """Possible states of a key: some dots were seen, and some of these are not replaced."""
-    seen = draw(SEEN)
-    live = [dot for dot in seen if draw(IS_LIVE)]
-    held = tuple(version(dot) for dot in sorted(live, key=lambda dot: (dot.actor, dot.counter)))
-    return Versions(clock(*((dot.actor, dot.counter) for dot in seen)), held)
+def replica_state(rng: Random) -> Versions:
+    """A possible state of a key: some dots were seen, and some of these are not replaced."""
+    seen = sorted(some_dots(rng))
+    held = tuple(version(dot) for dot in seen if rng.random() < 0.5)
+    return Versions(reduce(add, seen, VectorClock()), held)
 
 
-@st.composite
-def deltas(draw: st.DrawFn) -> Versions:
-    """The delta of one write. Its context cannot contain its own dot."""
-    dot = draw(DOTS)
-    known = [each for each in draw(KNOWN) if each != dot]
-    return delta(clock(*((each.actor, each.counter) for each in known)), version(dot))
+def some_keys(rng: Random, most: int) -> dict[str, Versions]:
+    """The states of up to so many of the keys k0 to k11."""
+    states = {f"k{rng.randrange(12)}": replica_state(rng) for _ in range(most)}
+    return {key: state for key, state in states.items() if state != NOTHING}
+
+
+def some_writes(rng: Random) -> list[Versions]:
+    """The deltas of up to six writes. A context cannot contain its own write's dot."""
+    writes = []
+    for dot in rng.choices(EVERY_DOT, k=rng.randint(0, 6)):
+        known = [each for each in some_dots(rng, 5) if each != dot]
+        writes.append(delta(reduce(add, known, VectorClock()), version(dot)))
+    return writes
 
 
 def written(value: Value, actor: str = "c1.1", counter: int = 1, at: int = 0) -> Versions:
