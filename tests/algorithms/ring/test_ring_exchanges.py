@@ -74,7 +74,7 @@ def test_an_empty_side_ends_with_everything(count: int) -> None:
 
 def test_a_branch_that_one_tree_lacks_is_found_from_both_sides() -> None:
     """The other side has many keys, but none below this child of the root."""
-    every = many(100)
+    every = many(400)
     some = {key: versions for key, versions in every.items() if POSITION(key) % 16 != 3}
     assert 300 < len(some) < 400
     for post in (two(every, some), two(some, every)):
