@@ -1,25 +1,44 @@
-"""A broker's life: its boot, its controlled shutdown, and its time as the active controller (KIP-631)."""
+"""A broker's life: its boot, its heartbeats, and its controlled shutdown (KIP-631)."""
 
 from __future__ import annotations
 
-from helpers.broker.talk import NODES, ORDERS, Talk, batch, sent
+import pytest
+from helpers.broker.talk import NODES, ORDERS, Talk, batch, leading, sent, timers
+from helpers.raft.server_talk import is_behind
 
-from algorithms.broker import rules
 from algorithms.broker.errors import Error
-from algorithms.broker.machine import BrokerMachine
+from algorithms.broker.machine import CONTROLLER_RETRY, BrokerMachine
 from algorithms.broker.messages import (
     AdministrationResponse,
+    BrokerHeartbeatRequest,
     BrokerHeartbeatResponse,
-    CreateTopicsRequest,
-    DeleteTopicsRequest,
+    BrokerRegistrationResponse,
     MetadataQuorum,
     ShutDownRequest,
 )
+from algorithms.broker.metadata import RegisterBrokerRecord
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.storage import Checkpoint, CleanShutdown
 from algorithms.lives import Life
-from algorithms.machine import Append, Cell, Effect, Journal, Note, Save, Saved, Send, Started, Torn
-from algorithms.raft.messages import AppendEntriesResponse, RequestVoteResponse, TimeoutNow
+from algorithms.machine import (
+    Answer,
+    Append,
+    Asked,
+    Cell,
+    Effect,
+    Erase,
+    Failed,
+    Journal,
+    Ok,
+    Save,
+    Saved,
+    Send,
+    SetTimer,
+    Started,
+    Terminate,
+    Torn,
+)
+from algorithms.raft.messages import AppendEntries, RequestVote, RequestVoteResponse
 
 
 def boot(saved: Saved) -> list[Effect]:
@@ -48,42 +67,99 @@ def test_the_mark_of_a_clean_shutdown_is_on_disk_before_the_answer() -> None:
     assert answer == Send("c1", AdministrationResponse("c1.1", 1))
 
 
-# ---------------------------------------------------------------- as the active controller
+def registration(effects):
+    (request,) = [each.message for each in effects if isinstance(each, Send)]
+    return request
 
 
-def elected() -> Talk:
-    """n1 leads the metadata quorum, and has committed nothing yet."""
+def with_a_controller():
+    """n1 knows that n2 is the active controller."""
     talk = Talk()
-    talk.hear("n2", MetadataQuorum(TimeoutNow(0)))
-    for name in ("n1", "n2"):
-        talk.hear(name, MetadataQuorum(RequestVoteResponse(1, True)))
+    talk.hear("n2", MetadataQuorum(AppendEntries(1, "n2", 0, 0, (), 0, 1)))
     return talk
 
 
-def commit(talk: Talk) -> None:
-    """The other voters have the whole metadata log."""
-    for name in ("n2", "n3"):
-        talk.hear(name, MetadataQuorum(AppendEntriesResponse(1, True, talk.state.raft.log.last_index, 1)))
+def test_the_mark_of_a_clean_shutdown_counts_for_one_boot() -> None:
+    effects = boot(Saved((Cell("clean shutdown", CleanShutdown(1)),)))
+    assert registration(effects).is_clean
+    assert is_behind(effects, Send, Erase)
+    assert not registration(boot(Saved())).is_clean
 
 
-def hands_over(talk: Talk) -> bool:
-    """Whether the controller's next tick begins a hand-over."""
-    return any(isinstance(each, Note) and each.rule == rules.HAND_OVER.id for each in talk.fire("controller"))
+@pytest.mark.parametrize(
+    ("name", "racks", "rack"),
+    [("n2", (), ""), ("n2", ("a", "b", "c"), "b"), ("n2", ("n2=c", "n1=a"), "c"), ("n9", ("a", "b", "c"), "")],
+)
+def test_a_broker_registers_with_its_rack(name, racks, rack):
+    effects = BrokerMachine(name, NODES, BrokerSettings(racks=racks)).handle(Started(), 0)
+    assert registration(effects).rack == rack
 
 
-def test_a_controller_is_active_as_soon_as_the_first_entry_of_its_term_is_applied() -> None:
-    talk, request = elected(), DeleteTopicsRequest("c1.1", 1, "orders")
-    assert sent(talk.hear("c1", request), "c1") == [AdministrationResponse("c1.1", 1, Error.NOT_CONTROLLER, hint="n1")]
-    commit(talk)
-    assert sent(talk.hear("c1", request), "c1") == [AdministrationResponse("c1.1", 1, Error.UNKNOWN_TOPIC_OR_PARTITION)]
+def test_a_registration_is_repeated_to_other_voters_until_the_controller_answers() -> None:
+    talk = Talk()
+    asked = [each.target for _ in NODES for each in talk.fire("controller 1") if isinstance(each, Send)]
+    assert sorted(asked) == list(NODES)
+    refused = talk.hear("n2", BrokerRegistrationResponse("n1.1", 1, Error.NOT_CONTROLLER))
+    assert timers(refused) == {"controller 1": CONTROLLER_RETRY}
+    assert "heartbeat" in timers(talk.hear("n3", BrokerRegistrationResponse("n1.1", 1, broker_epoch=9)))
+    assert talk.fire("controller 1") == []
 
 
-def test_a_controller_that_was_shut_down_finishes_its_draft_and_then_hands_over_once() -> None:
-    talk = elected()
-    commit(talk)
+def test_a_heartbeat_goes_to_the_controller_if_one_is_known() -> None:
+    assert sent(with_a_controller().fire("heartbeat"), "n2") == [BrokerHeartbeatRequest("n1.1", 2, "n1", 1, 0)]
+    assert [type(each) for each in Talk().fire("heartbeat")] == [SetTimer]
+
+
+def test_a_broker_is_fenced_as_the_controller_says_and_a_refusal_says_nothing() -> None:
+    talk = Talk()
+    talk.hear("n2", BrokerHeartbeatResponse("n1.1", 2, is_fenced=False))
+    talk.hear("n2", BrokerHeartbeatResponse("n1.1", 3, Error.NOT_CONTROLLER))
+    assert not talk.state.is_fenced
+    talk.hear("n2", BrokerHeartbeatResponse("n1.1", 4, is_fenced=True))
+    assert talk.state.is_fenced
+
+
+@pytest.mark.parametrize(("broker_epoch", "wishes"), [(-1, []), (0, [True])])
+def test_a_registered_broker_asks_to_shut_down_at_once_and_only_once(broker_epoch, wishes):
+    talk = with_a_controller()
+    talk.state.broker_epoch = broker_epoch
+    assert [each.want_shut_down for each in sent(talk.hear("c1", ShutDownRequest("c1.1", 1)), "n2")] == wishes
+    assert talk.hear("c1", ShutDownRequest("c1.1", 2)) == []
+
+
+def test_a_broker_that_has_stopped_serves_nobody_and_sends_no_heartbeat() -> None:
+    talk = leading()
     shut_down(talk)
-    talk.hear("c1", CreateTopicsRequest("c1.1", 2, "orders", 1, 3))
-    assert not hands_over(talk)
-    commit(talk)
-    assert hands_over(talk)
-    assert not hands_over(talk)
+    assert talk.produce("a") == []
+    assert talk.fire("heartbeat") == []
+    assert talk.fire("isr") == []
+    assert talk.hear("n2", BrokerHeartbeatResponse("n1.1", 2, should_shut_down=True)) == []
+
+
+def test_a_broker_that_has_stopped_still_confirms_that_and_votes_on_the_metadata() -> None:
+    talk = Talk()
+    shut_down(talk)
+    assert sent(talk.hear("c1", ShutDownRequest("c1.1", 2)), "c1") == [AdministrationResponse("c1.1", 2)]
+    vote = sent(talk.hear("n2", MetadataQuorum(RequestVote(1, "n2", 0, 0))), "n2")
+    assert vote == [MetadataQuorum(RequestVoteResponse(1, True))]
+
+
+def test_a_broker_agrees_to_end_only_when_it_has_stopped() -> None:
+    talk = Talk()
+    assert not any(isinstance(each, Answer) for each in talk.machine.handle(Asked(7, Terminate()), 0))
+    assert Answer(7, Ok()) in talk.hear("n2", BrokerHeartbeatResponse("n1.1", 2, should_shut_down=True))
+
+
+def test_a_broker_takes_no_other_command() -> None:
+    (answer,) = Talk().machine.handle(Asked(7, ShutDownRequest("c1.1", 1)), 0)
+    assert isinstance(answer.result, Failed)
+
+
+def test_a_broker_takes_no_role_before_its_metadata_include_this_life() -> None:
+    talk = Talk()
+    talk.state.broker_epoch = 9
+    talk.topic()
+    talk.partition()
+    assert talk.state.replicas == {}
+    talk.decide(RegisterBrokerRecord("n1", 2, ""))
+    assert talk.replica.leading is not None

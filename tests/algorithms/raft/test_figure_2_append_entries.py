@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import pytest
-from helpers.raft.server_talk import append_entries, entries, hear, is_behind, notes, server, terms, told, writes
+from helpers.raft.server_talk import append_entries, cites, entries, hear, is_behind, notes, server, terms, told, writes
 
 from algorithms.machine import Append, Send
+from algorithms.raft import rules
 from algorithms.raft.messages import AppendEntriesResponse
 
 
@@ -107,3 +108,30 @@ def test_a_reply_repeats_the_round_so_that_it_proves_leadership() -> None:
     reply = told(hear(follower, "n2", message), "n2")
     assert isinstance(reply, AppendEntriesResponse)
     assert reply.round == message.round
+
+
+def test_5_a_log_that_has_diverged_learns_no_commit_index() -> None:
+    follower = server(log=(1, 1), term=2)
+    hear(follower, "n2", append_entries(2, (2, 2), commit=2))
+    assert follower.state.commit_index == 0
+
+
+def test_5_a_heartbeat_about_the_past_does_not_take_the_commit_index_back() -> None:
+    follower = server(log=(1, 1, 1), term=1)
+    hear(follower, "n2", append_entries(1, (2, 1), commit=2))
+    hear(follower, "n2", append_entries(1, (1, 1), commit=3))
+    assert follower.state.commit_index == 2
+
+
+def test_2_the_last_entry_that_a_snapshot_covers_is_checked_like_any_other() -> None:
+    follower = server(log=(1, 1), term=2, snapshot_after=2, keep_entries=0)
+    hear(follower, "n2", append_entries(2, (2, 1), commit=2))
+    assert not told(hear(follower, "n2", append_entries(2, (2, 2), (2,))), "n2").success
+
+
+@pytest.mark.parametrize(("commit", "is_lost"), [(1, False), (2, True)])
+def test_3_a_follower_says_so_if_the_entry_that_it_deletes_was_committed(commit, is_lost):
+    follower = server(log=(1, 1), term=1)
+    hear(follower, "n2", append_entries(1, (2, 1), commit=commit))
+    effects = hear(follower, "n3", append_entries(2, (1, 1), (2,), leader_id="n3"))
+    assert cites(effects, rules.LOST_COMMIT) is is_lost

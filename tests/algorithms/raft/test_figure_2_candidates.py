@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from helpers.raft.server_talk import FIVE, append_entries, candidate, fire, hear, notes, sends, server
+from helpers.raft.server_talk import FIVE, append_entries, candidate, fire, hear, notes, sends, server, told, writes
 
 from algorithms.machine import Save, Send, SetTimer
-from algorithms.raft.messages import HardState, RequestVote, RequestVoteResponse
+from algorithms.raft.messages import AppendEntries, Configuration, Entry, HardState, RequestVote, RequestVoteResponse
 
 
 def test_on_conversion_current_term_is_incremented_and_the_vote_is_its_own() -> None:
@@ -66,8 +66,11 @@ def test_refusals_count_for_nothing() -> None:
 def test_votes_of_an_earlier_campaign_do_not_count() -> None:
     machine = candidate()
     fire(machine, "election")
+    hear(machine, "n1", RequestVoteResponse(2, True))
     hear(machine, "n2", RequestVoteResponse(1, True))
     assert (machine.state.role, machine.state.current_term) == ("candidate", 2)
+    hear(machine, "n2", RequestVoteResponse(2, True))
+    assert machine.state.role == "leader"
 
 
 def test_votes_of_servers_that_are_no_voters_do_not_count() -> None:
@@ -93,3 +96,43 @@ def test_when_the_timer_runs_out_a_new_election_begins() -> None:
     effects = fire(machine, "election")
     assert machine.state.current_term == 2
     assert ("n2", RequestVote(2, "n1", 0, 0)) in sends(effects)
+
+
+def test_votes_that_were_counted_in_an_earlier_campaign_are_forgotten() -> None:
+    machine = candidate(voters=FIVE)
+    hear(machine, "n2", RequestVoteResponse(1, True))
+    fire(machine, "election")
+    for name in ("n1", "n3"):
+        hear(machine, name, RequestVoteResponse(2, True))
+    assert machine.state.role == "candidate"
+    hear(machine, "n4", RequestVoteResponse(2, True))
+    assert machine.state.role == "leader"
+
+
+def test_half_of_the_votes_are_no_majority() -> None:
+    machine = candidate(voters=FIVE[:4])
+    hear(machine, "n2", RequestVoteResponse(1, True))
+    assert machine.state.role == "candidate"
+    hear(machine, "n3", RequestVoteResponse(1, True))
+    assert machine.state.role == "leader"
+
+
+def test_a_refusal_does_not_take_back_a_vote_that_has_overtaken_it() -> None:
+    machine = candidate(voters=FIVE)
+    hear(machine, "n2", RequestVoteResponse(1, True))
+    hear(machine, "n2", RequestVoteResponse(1, False))
+    hear(machine, "n3", RequestVoteResponse(1, True))
+    assert machine.state.role == "leader"
+
+
+def test_a_candidate_that_loses_keeps_its_vote_in_that_term() -> None:
+    machine = candidate()
+    assert writes(hear(machine, "n2", append_entries(1))) == []
+    assert told(hear(machine, "n3", RequestVote(1, "n3", 0, 0)), "n3") == RequestVoteResponse(1, False)
+
+
+def test_learners_are_not_asked_for_votes() -> None:
+    machine = server()
+    with_a_learner = Entry(1, Configuration(("n1", "n2"), learners=("n3",)))
+    hear(machine, "n2", AppendEntries(1, "n2", 0, 0, (with_a_learner,), 1, 1))
+    assert [target for target, _ in sends(fire(machine, "election"), RequestVote)] == ["n2"]

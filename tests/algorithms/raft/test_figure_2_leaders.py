@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from helpers.raft.server_talk import (
     FIVE,
     acknowledge,
@@ -19,7 +20,14 @@ from helpers.raft.server_talk import (
 )
 
 from algorithms.machine import Append, CancelTimer, Send, SetTimer
-from algorithms.raft.messages import AppendEntries, AppendEntriesResponse, Entry, LogSaved, RequestVoteResponse
+from algorithms.raft.messages import (
+    AppendEntries,
+    AppendEntriesResponse,
+    Entry,
+    InstallSnapshotResponse,
+    LogSaved,
+    RequestVoteResponse,
+)
 from algorithms.replicated.messages import ClientResponse, NoOp
 
 
@@ -122,12 +130,6 @@ def test_if_the_leader_has_no_entry_of_the_conflicting_term_all_of_it_is_passed_
     assert sent.prev_log_index == 1
 
 
-def test_an_old_refusal_changes_nothing() -> None:
-    machine = settled_leader((1, 1))
-    assert hear(machine, "n2", AppendEntriesResponse(2, False, 2, 0, 0, 1)) == []
-    assert machine.state.leading.progress["n2"].next_index == 4  # type: ignore[union-attr]
-
-
 def test_an_entry_of_its_own_term_on_a_majority_is_committed_with_all_before_it() -> None:
     machine = leader((1, 1), voters=FIVE)
     save_own_log(machine)
@@ -162,8 +164,51 @@ def test_a_leader_never_overwrites_its_own_log() -> None:
     assert (terms(machine), machine.state.role) == (before, "leader")
 
 
-def test_answers_of_another_term_are_not_counted() -> None:
-    machine = leader((1, 1))
+def test_an_election_timer_that_ran_out_just_before_the_victory_does_nothing() -> None:
+    assert fire(leader(), "election") == []
+
+
+@pytest.mark.parametrize("answer", [AppendEntriesResponse(1, True, 1, 1), InstallSnapshotResponse(1, 1, 0, True, 1)])
+def test_answers_of_a_server_that_is_no_member_are_ignored(answer):
+    machine = leader()
     save_own_log(machine)
-    hear(machine, "n2", AppendEntriesResponse(1, True, 3, 9))
+    assert hear(machine, "n9", answer) == []
+
+
+def test_half_of_the_servers_commit_nothing() -> None:
+    machine = leader(voters=FIVE[:4])
+    save_own_log(machine)
+    acknowledge(machine, "n2")
     assert machine.state.commit_index == 0
+    acknowledge(machine, "n3")
+    assert machine.state.commit_index == 1
+
+
+def test_a_follower_whose_log_has_diverged_does_not_count_as_a_copy() -> None:
+    machine = leader((1,))
+    hear(machine, "c1", put("a"))
+    save_own_log(machine)
+    hear(machine, "n2", AppendEntriesResponse(2, False, 3, 1, conflict_term=1, conflict_index=1))
+    assert machine.state.commit_index == 0
+
+
+def test_a_refusal_does_not_send_the_leader_back_behind_what_the_follower_has_acknowledged() -> None:
+    machine = settled_leader((1, 1))
+    for sequence in (1, 2):
+        hear(machine, "c1", put("a", sequence))
+    assert told(hear(machine, "n2", AppendEntriesResponse(2, False, 4, 1, 0, 1)), "n2").prev_log_index == 3
+
+
+def test_each_follower_gets_the_heartbeat_for_its_own_place_in_the_log() -> None:
+    machine = leader((1, 1))
+    acknowledge(machine, "n2")
+    effects = fire(machine, "heartbeat")
+    assert told(effects, "n2") == AppendEntries(2, "n1", 3, 2, (), 0, 2)
+    assert told(effects, "n3") == AppendEntries(2, "n1", 2, 1, (), 0, 2)
+
+
+def test_a_leader_that_steps_down_stops_its_timers_and_waits_for_an_election() -> None:
+    effects = hear(leader(), "n2", RequestVoteResponse(5, False))
+    stopped = {each.name for each in effects if isinstance(each, CancelTimer)}
+    assert stopped == {"heartbeat", "check_quorum", "transfer", "catch_up"}
+    assert SetTimer("election", 150_000, 300_000) in effects

@@ -24,7 +24,8 @@ from helpers.raft.server_talk import (
 from algorithms.machine import Effect, SetTimer
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import AppendEntries, AppendEntriesResponse, Configuration, Entry, RequestVoteResponse
-from algorithms.replicated.messages import ChangeConfiguration, ClientResponse
+from algorithms.replicated.changes import CLIENT_PATIENCE
+from algorithms.replicated.messages import ChangeConfiguration, ClientResponse, TransferLeadership
 
 OLD, NEW = ("n1", "n2", "n3"), ("n1", "n4", "n5")
 
@@ -345,3 +346,127 @@ def test_a_removed_server_keeps_its_vote_for_others() -> None:
     machine = server(name="n9")
     assert told(hear(machine, "n2", append_entries(1, (0, 0), (1,))), "n2") == AppendEntriesResponse(1, True, 1, 1)
     assert machine.state.log.entry(1) == entry(1, 1)
+
+
+def inherited(configuration, **settings):
+    """A new leader of term 2, whose predecessor has appended this configuration."""
+    machine = server(**settings)
+    hear(machine, "n2", AppendEntries(1, "n2", 0, 0, (Entry(1, configuration),), 0, 1))
+    fire(machine, "election")
+    for name in ("n1", "n2", "n4"):
+        hear(machine, name, RequestVoteResponse(2, True))
+    return machine
+
+
+@pytest.mark.parametrize("configuration", [Configuration(NEW, OLD), Configuration(("n1", "n2"))])
+def test_no_change_begins_while_one_of_an_earlier_leader_is_undecided(configuration):
+    machine = inherited(configuration, commit_before_change=False)
+    assert told(ask(machine, "n1"), "c1") == refused("another change is under way", retriable=True)
+
+
+def test_no_transfer_begins_while_the_configuration_of_an_earlier_leader_is_joint() -> None:
+    answer = told(hear(inherited(Configuration(NEW, OLD)), "c1", TransferLeadership(1, "n4", "admin")), "c1")
+    assert answer == refused("the configuration is being changed", retriable=True)
+
+
+def test_without_commit_before_change_a_new_leader_changes_the_voters_at_once() -> None:
+    machine = leader(commit_before_change=False)
+    ask(machine, *NEW)
+    assert machine.state.configuration.joining == ("n4", "n5")
+
+
+@pytest.mark.parametrize(
+    "other",
+    [ChangeConfiguration(2, NEW, "admin"), ChangeConfiguration(1, NEW, "other"), ChangeConfiguration(1, OLD, "admin")],
+    ids=["sequence", "client", "voters"],
+)
+def test_only_the_same_request_is_a_retry(other):
+    machine = settled_leader()
+    ask(machine, *NEW)
+    assert told(hear(machine, "c1", other), "c1").retriable
+
+
+def test_the_joint_phase_waits_for_every_new_server() -> None:
+    machine = settled_leader()
+    ask(machine, *NEW)
+    acknowledge(machine, "n4")
+    fire(machine, "heartbeat")
+    answer_round(machine, "n4")
+    assert machine.state.configuration.old_voters == ()
+    acknowledge(machine, "n5")
+    answer_round(machine, "n5")
+    assert machine.state.configuration == Configuration(NEW, OLD)
+
+
+def test_a_learner_that_makes_progress_gets_more_time() -> None:
+    machine = settled_leader()
+    ask(machine, "n1", "n2", "n4")
+    fire(machine, "catch_up")
+    acknowledge(machine, "n4", index=1)
+    assert fire(machine, "catch_up") == [SetTimer("catch_up", 1_200_000, 1_200_000)]
+
+
+def test_a_change_that_is_joint_is_never_given_up() -> None:
+    assert fire(joint(), "catch_up") == []
+
+
+def test_the_new_configuration_does_not_follow_the_commitment_of_an_earlier_entry() -> None:
+    machine = settled_leader()
+    hear(machine, "c2", put("a"))
+    hear(machine, "c1", ChangeConfiguration(1, ("n1", "n2"), "admin", force=True))
+    save_own_log(machine)
+    acknowledge(machine, "n2", index=2)
+    assert machine.state.commit_index == 2
+    assert machine.state.configuration == Configuration(("n1", "n2"), OLD)
+
+
+def test_the_commitment_of_the_learners_neither_ends_nor_cancels_the_change() -> None:
+    machine = settled_leader()
+    ask(machine, *NEW)
+    save_own_log(machine)
+    assert sends(acknowledge(machine, "n2"), ClientResponse) == []
+    assert machine.state.commit_index == machine.state.log.last_index
+    assert machine.state.configuration.joining == ("n4", "n5")
+
+
+def test_every_try_of_a_change_that_is_given_up_is_refused_and_so_is_a_late_one() -> None:
+    machine = settled_leader()
+    for _ in range(2):
+        ask(machine, "n1", "n3")
+    first, second = sends(fire(machine, "catch_up"), ClientResponse)
+    assert first == second
+    assert sends(ask(machine, "n1", "n3")) == [first]
+
+
+def test_a_late_try_of_a_change_does_not_undo_the_next_one() -> None:
+    machine = settled_leader()
+    assert told(ask(machine, *OLD, sequence=2), "c1") == ok(2)
+    assert told(ask(machine, *NEW, sequence=1), "c1") == refused("a later change of this client is done")
+
+
+def test_a_late_try_of_a_change_that_is_done_does_not_undo_that_of_another_client() -> None:
+    machine = settled_leader()
+    ask(machine, *OLD)
+    hear(machine, "c2", ChangeConfiguration(1, ("n1", "n2"), "other", force=True))
+    for _ in range(2):
+        settle(machine)
+    assert told(ask(machine, *OLD), "c1") == ok()
+    assert machine.state.configuration == Configuration(("n1", "n2"))
+
+
+def test_a_client_is_asked_to_wait_on_just_before_it_would_give_up_on_a_silent_learner() -> None:
+    machine = settled_leader()
+    ask(machine, "n1", "n2", "n4")
+    answer_round(machine, "n4")  # That round began before the change.
+    last_but_one = CLIENT_PATIENCE - machine.state.settings.heartbeat_interval
+    assert sends(fire(machine, "heartbeat", last_but_one), ClientResponse) == []
+    assert told(fire(machine, "heartbeat", last_but_one + 1), "c1").status == "in_progress"
+    assert sends(fire(machine, "heartbeat", CLIENT_PATIENCE), ClientResponse) == []
+
+
+def test_a_client_is_not_asked_to_wait_on_for_a_learner_that_answers() -> None:
+    machine = settled_leader()
+    ask(machine, "n1", "n2", "n4")
+    fire(machine, "heartbeat")
+    answer_round(machine, "n4")
+    assert sends(fire(machine, "heartbeat", CLIENT_PATIENCE), ClientResponse) == []

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from helpers.raft.server_talk import acknowledge, fire, hear, leader, put, sends, settled_leader, told
+from helpers.raft.server_talk import acknowledge, entry, fire, hear, leader, put, sends, settled_leader, told
 
 from algorithms.machine import Effect
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import AppendEntries, AppendEntriesResponse
+from algorithms.replicated.window import size_of
 
 
 def write(machine: RaftMachine, count: int) -> list[Effect]:
@@ -78,3 +79,44 @@ def test_equal_messages_are_one_value() -> None:
     """Records are frozen, so followers may share them, which saves most of a heartbeat's cost."""
     effects = fire(settled_leader(), "heartbeat")
     assert told(effects, "n2") is told(effects, "n3")
+
+
+def test_a_batch_is_filled_to_its_last_byte_and_no_further() -> None:
+    two = size_of(entry(1, 1)) + size_of(entry(2, 1))
+    for max_batch_bytes, count in ((two, 2), (two - 1, 1), (1, 1)):
+        machine = leader((1, 1, 1), max_batch_bytes=max_batch_bytes)
+        assert batches(hear(machine, "n2", AppendEntriesResponse(2, False, 3, 1, 0, 1)), "n2") == [(0, count)]
+
+
+def test_an_entry_that_is_larger_than_the_window_waits_until_nothing_else_is_in_flight() -> None:
+    machine = settled_leader()
+    write(machine, 1)
+    assert batches(hear(machine, "c1", put("a" * 5_000, 2)), "n2") == []
+    assert batches(acknowledge(machine, "n2", 2), "n2") == [(2, 1)]
+
+
+def test_a_batch_that_is_used_again_has_the_latest_round_and_commit_index() -> None:
+    machine = settled_leader(max_in_flight=1)
+    write(machine, 2)
+    acknowledge(machine, "n2", 2)
+    fire(machine, "heartbeat")
+    assert told(acknowledge(machine, "n3", 2), "n3").round == 2
+
+    machine = settled_leader(max_in_flight=1)
+    write(machine, 2)
+    assert told(acknowledge(machine, "n2", 2), "n2").leader_commit == 1
+    assert told(acknowledge(machine, "n3", 2), "n3").leader_commit == 2
+
+
+def test_a_batch_is_not_used_again_if_the_log_has_grown_since() -> None:
+    machine = leader((1,))
+    refusal = AppendEntriesResponse(2, False, 1, 1, 0, 1)
+    assert batches(hear(machine, "n2", refusal), "n2") == [(0, 2)]
+    write(machine, 1)
+    assert batches(hear(machine, "n3", refusal), "n3") == [(0, 3)]
+
+
+def test_a_probe_whose_entries_were_lost_is_ended_by_the_answer_to_a_heartbeat() -> None:
+    machine = leader()
+    fire(machine, "heartbeat")
+    assert batches(acknowledge(machine, "n2", 0), "n2") == [(0, 1)]

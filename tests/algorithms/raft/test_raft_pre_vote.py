@@ -60,8 +60,11 @@ def test_with_a_majority_of_pre_votes_it_campaigns() -> None:
 def test_a_pre_vote_is_no_vote() -> None:
     machine = asking(voters=("n1", "n2", "n3"))
     hear(machine, "n2", RequestVoteResponse(2, True, True))
-    hear(machine, "n3", RequestVoteResponse(2, True, True))
+    hear(machine, "n1", RequestVoteResponse(2, True))
+    assert hear(machine, "n3", RequestVoteResponse(2, True, True)) == []
     assert machine.state.role == "candidate"
+    hear(machine, "n3", RequestVoteResponse(2, True))
+    assert machine.state.role == "leader"
 
 
 def test_pre_votes_for_another_term_do_not_count() -> None:
@@ -191,6 +194,27 @@ def test_a_leader_that_hears_a_majority_leads_on() -> None:
     assert machine.state.role == "leader"
 
 
-def test_without_check_quorum_nobody_looks() -> None:
+def test_without_check_quorum_a_leader_that_hears_nobody_leads_on() -> None:
     machine = settled_leader(check_quorum=False)
-    assert not any(isinstance(each, SetTimer) and each.name == "check_quorum" for each in fire(machine, "heartbeat"))
+    for _ in range(3):
+        fire(machine, "check_quorum")
+    assert machine.state.role == "leader"
+
+
+def test_a_refused_pre_vote_of_a_voter_in_an_older_term_is_shown() -> None:
+    machine = asking()
+    hear(machine, "n2", RequestVoteResponse(0, False, True))
+    assert [peer.vote for peer in machine.view().peers] == [False, None, None, None]
+
+
+def test_a_vote_in_this_term_does_not_forbid_a_pre_vote_for_the_next() -> None:
+    voter = server((1,), voted_for="n2")
+    assert told(hear(voter, "n3", pre_vote(2)), "n3") == RequestVoteResponse(2, True, True)
+
+
+def test_pre_votes_that_come_after_a_leader_was_heard_start_no_campaign() -> None:
+    machine = asking()
+    hear(machine, "n2", HEARTBEAT)
+    for name in FIVE[1:]:
+        hear(machine, name, RequestVoteResponse(2, True, True))
+    assert (machine.state.role, machine.state.current_term) == ("follower", 1)

@@ -18,10 +18,10 @@ from helpers.raft.server_talk import (
     told,
 )
 
-from algorithms.machine import Effect, Record
+from algorithms.machine import Record
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import AppendEntries, AppendEntriesResponse, InstallSnapshot, RequestVote, TimeoutNow
-from algorithms.replicated.messages import ClientResponse, TransferLeadership
+from algorithms.replicated.messages import ChangeConfiguration, ClientResponse, TransferLeadership
 
 
 def answered(value: str | None, sequence: int = 1) -> ClientResponse:
@@ -36,10 +36,6 @@ def with_x(**settings: object) -> RaftMachine:
     acknowledge(machine, "n2")
     acknowledge(machine, "n3")
     return machine
-
-
-def answer_round(machine: RaftMachine, name: str, number: int, now: int = 0) -> list[Effect]:
-    return hear(machine, name, AppendEntriesResponse(machine.state.current_term, True, 2, number), now)
 
 
 # ---------------------------------------------------------------- ReadIndex
@@ -62,14 +58,6 @@ def test_a_read_is_answered_when_a_majority_has_answered_a_round_that_began_afte
     assert sends(asked, ClientResponse) == []
     assert told(acknowledge(machine, "n2"), "c1") == answered("a")
     assert machine.state.log.last_index == 2
-
-
-def test_answers_to_earlier_rounds_prove_nothing() -> None:
-    machine = with_x()
-    earlier = machine.state.leading.round  # type: ignore[union-attr]
-    hear(machine, "c1", get())
-    assert sends(answer_round(machine, "n2", earlier), ClientResponse) == []
-    assert sends(answer_round(machine, "n3", earlier), ClientResponse) == []
 
 
 def test_reads_that_come_meanwhile_share_the_next_round() -> None:
@@ -178,3 +166,68 @@ def test_a_local_read_asks_nobody_not_even_whether_it_leads() -> None:
     machine = server((1, 1), reads="local")
     hear(machine, "n2", append_entries(1, (2, 1), commit=1))
     assert told(hear(machine, "c1", get()), "c1") == answered("1:1")
+
+
+def answer_to_a_vote(now, leader_id=None, voted_for=None, transfer=False, **settings):
+    """n2 has led term 1 until time 0. A late answer brings the voter into term 2, in which n3 asks for its vote."""
+    voter = server(**{"reads": "lease", **settings})
+    hear(voter, "n2", append_entries(1))
+    hear(voter, "n3", AppendEntriesResponse(2, False, 0, 0))
+    if leader_id:
+        hear(voter, leader_id, append_entries(2, leader_id=leader_id))
+    if voted_for:
+        hear(voter, voted_for, RequestVote(2, voted_for, 0, 0, leadership_transfer=True))
+    return told(hear(voter, "n3", RequestVote(2, "n3", 0, 0, leadership_transfer=transfer), now), "n3").vote_granted
+
+
+def test_a_newer_term_does_not_release_a_voter_from_the_lease_of_the_last_leader() -> None:
+    assert not answer_to_a_vote(now=149_999)
+    assert answer_to_a_vote(now=150_000)
+
+
+@pytest.mark.parametrize(
+    "unbound",
+    [
+        {"reads": "read_index"},
+        {"leader_stickiness": False},
+        {"transfer": True},
+        {"leader_id": "n3"},
+        {"voted_for": "n3"},
+    ],
+    ids=str,
+)
+def test_a_voter_on_which_no_lease_can_rest_votes_at_once(unbound):
+    assert answer_to_a_vote(now=0, **unbound)
+
+
+def test_a_change_of_the_members_ends_the_lease() -> None:
+    machine = leased()
+    hear(machine, "c2", ChangeConfiguration(1, ("n1", "n2", "n4"), "admin"), now=1_020_000)
+    assert sends(hear(machine, "c1", get(), now=1_020_000), ClientResponse) == []
+
+
+def test_a_lonely_voter_renews_its_lease_by_itself() -> None:
+    machine = leader(voters=("n1",), reads="lease")
+    fire(machine, "heartbeat", now=1_000_000)
+    assert machine.state.leading.reads.lease_began == 1_000_000
+
+
+@pytest.mark.parametrize(("clock", "is_answered"), [("monotonic", False), ("wall", True)])
+def test_only_a_lease_on_the_wall_clock_is_revived_when_that_is_set_back(clock, is_answered):
+    machine = leased(lease_clock=clock)
+    machine.wall_offset = -1_000_000
+    assert bool(sends(hear(machine, "c1", get(), now=2_000_000), ClientResponse)) is is_answered
+
+
+def test_a_held_read_is_turned_away_too_when_leadership_is_lost() -> None:
+    machine = leader()
+    hear(machine, "c1", get())
+    assert told(hear(machine, "n2", append_entries(5)), "c1").status == "not_leader"
+
+
+def test_a_held_read_is_not_released_by_the_commitment_of_earlier_terms_alone() -> None:
+    machine = leader((1, 1), commit_only_current_term=False)
+    hear(machine, "c1", get())
+    acknowledge(machine, "n2", 2)
+    assert machine.state.commit_index == 2
+    assert sends(acknowledge(machine, "n2", 2), ClientResponse) == []

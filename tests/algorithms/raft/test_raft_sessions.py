@@ -94,3 +94,26 @@ def test_nobody_knows_what_becomes_of_a_write_in_the_log_when_its_leader_falls()
     machine = settled_leader()
     hear(machine, "c1", put("a"))
     assert sends(hear(machine, "n2", append_entries(5)), ClientResponse) == []
+
+
+def test_a_retry_of_a_command_in_the_log_only_changes_where_the_answer_goes() -> None:
+    machine = settled_leader()
+    hear(machine, "c2", put("a"))
+    effects = commit(machine, put("a"))
+    assert machine.state.log.last_index == 2
+    assert [target for target, _ in sends(effects, ClientResponse)] == ["c1"]
+
+
+def test_a_leader_does_not_answer_a_command_whose_client_has_moved_on() -> None:
+    machine = settled_leader()
+    commit(machine, put("b", sequence=2, first_unanswered=2))
+    assert sends(commit(machine, put("a")), ClientResponse) == []
+
+
+def test_a_session_that_has_expired_stays_expired_after_a_snapshot() -> None:
+    one = StateMachine(1)
+    one.apply(command(1, client_id="a"), 1)
+    one.apply(command(1, client_id="b"), 2)
+    other = StateMachine(1)
+    other.restore(one.contents())
+    assert other.apply(command(1, client_id="a"), 3) == Applied("session_expired")

@@ -24,12 +24,13 @@ from helpers.raft.server_talk import (
 )
 
 from algorithms import kv
-from algorithms.machine import Append, Effect, Save, Send, Started, Trim
+from algorithms.machine import Append, Effect, Save, Send, SetTimer, Started, Trim
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import (
     AppendEntries,
     AppendEntriesResponse,
     Configuration,
+    Entry,
     InstallSnapshot,
     InstallSnapshotResponse,
     Snapshot,
@@ -307,3 +308,85 @@ def test_the_last_entry_that_a_snapshot_covers_is_never_replaced() -> None:
     machine = server(term=3, snapshot=SNAPSHOT, first=10)
     message = append_entries(3, (8, 2), (3, 3))
     assert writes(hear(machine, "n2", message)) == [Append("log", 10, message.entries[1:])]
+
+
+def test_no_snapshot_is_taken_one_entry_early() -> None:
+    machine = server((1, 1, 1, 1), snapshot_after=2)
+    indexes = []
+    for commit in (1, 2, 3, 4):
+        hear(machine, "n2", append_entries(1, (4, 1), commit=commit))
+        indexes.append(machine.state.snapshot_index)
+    assert indexes == [0, 2, 2, 4]
+
+
+def test_a_snapshot_has_the_configuration_of_its_last_entry_and_not_a_later_one() -> None:
+    machine = server((1,), snapshot_after=1)
+    hear(machine, "n2", AppendEntries(1, "n2", 1, 1, (Entry(1, Configuration(("n1",))),), 1, 1))
+    assert machine.state.snapshot.configuration == Configuration(THREE)
+
+
+@pytest.mark.parametrize(("checks", "first_index"), [(1, 2), (2, 4)])
+def test_a_leader_keeps_entries_only_for_a_follower_that_it_has_heard_lately(checks, first_index):
+    machine = settled_leader(snapshot_after=3, keep_entries=0, check_quorum=False)
+    for _ in range(checks):
+        fire(machine, "check_quorum")
+    for number in (1, 2):
+        hear(machine, "c1", put("a", number))
+    save_own_log(machine)
+    acknowledge(machine, "n2")
+    assert machine.state.log.first_index == first_index
+
+
+def test_a_snapshot_that_ends_at_the_commit_index_is_not_installed_again() -> None:
+    machine = server(term=3, snapshot=SNAPSHOT, first=10)
+    effects = hear(machine, "n2", FIRST)
+    assert told(effects, "n2") == answer(0, installed=True)
+    assert writes(effects) == []
+
+
+def test_6_the_kept_log_is_cut_on_disk_behind_the_snapshots_own_write() -> None:
+    effects = hear(server((2,) * 10, term=3), "n2", WHOLE)
+    on_disk = [each for each in effects if isinstance(each, Save | Append | Trim)]
+    assert on_disk == [Save("snapshot", SNAPSHOT), Trim("log", 10, sync=False)]
+
+
+def test_a_chunk_puts_the_election_off() -> None:
+    assert SetTimer("election", 150_000, 300_000) in hear(server(term=3), "n2", FIRST)
+
+
+@pytest.mark.parametrize(("next_index", "kind"), [(3, InstallSnapshot), (4, AppendEntries)])
+def test_the_snapshot_is_sent_exactly_if_it_covers_the_next_entry(next_index, kind):
+    machine = compacted()
+    hear(machine, "c1", put("a"))
+    acknowledge(machine, "n3")
+    refusal = AppendEntriesResponse(2, False, 4, 9, 0, next_index)
+    assert type(told(hear(machine, "n3", refusal), "n3")) is kind
+
+
+def test_a_chunk_stands_for_a_heartbeat_for_one_interval() -> None:
+    machine = sending()
+    assert [target for target, _ in sends(fire(machine, "heartbeat", 49_999))] == ["n2"]
+    assert told(fire(machine, "heartbeat", 50_000), "n3").prev_log_index == 0
+
+
+def test_no_entries_go_to_a_follower_that_is_getting_the_snapshot() -> None:
+    machine = compacted()
+    hear(machine, "n3", AppendEntriesResponse(2, False, 3, 9, 0, 1))
+    assert [target for target, _ in sends(hear(machine, "c1", put("a")), AppendEntries, InstallSnapshot)] == ["n2"]
+
+
+@pytest.mark.parametrize(("arrived", "index"), [(0, 9), (50, 6)])
+def test_a_newer_snapshot_replaces_a_lost_one_only_if_nothing_of_that_has_arrived(arrived, index):
+    machine = sending()
+    hear(machine, "n3", InstallSnapshotResponse(2, 6, arrived, False, 1))
+    for number in (4, 5, 6):
+        hear(machine, "c1", put("a", number))
+    save_own_log(machine)
+    acknowledge(machine, "n2")
+    fire(machine, "heartbeat", 50_000)
+    _, first = sends(hear(machine, "n3", AppendEntriesResponse(2, True, 0, 2), 60_000), InstallSnapshot)[0]
+    assert (first.last_included_index, first.offset) == (index, arrived)
+
+
+def test_an_answer_that_comes_after_the_snapshot_is_installed_changes_nothing() -> None:
+    assert hear(compacted(), "n3", InstallSnapshotResponse(2, 3, 0, True, 1)) == []

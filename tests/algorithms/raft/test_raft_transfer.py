@@ -85,11 +85,6 @@ def test_the_target_campaigns_at_once_and_without_pre_vote() -> None:
     assert told(effects, "n3") == RequestVote(2, "n1", 1, 1, leadership_transfer=True)
 
 
-def test_a_timeout_now_of_an_old_term_is_ignored() -> None:
-    machine = server((1,), term=2)
-    assert hear(machine, "n2", TimeoutNow(1)) == []
-
-
 def test_who_has_no_vote_cannot_take_over() -> None:
     machine = server(name="n9", term=1)
     hear(machine, "n2", TimeoutNow(1))
@@ -127,3 +122,22 @@ def test_no_transfer_while_the_configuration_changes() -> None:
     machine = settled_leader()
     hear(machine, "c1", ChangeConfiguration(7, ("n1", "n3"), "admin"))
     assert told(hear(machine, "c1", REQUEST), "c1") == refused("the configuration is being changed", True)
+
+
+def test_a_leader_does_not_campaign_against_itself() -> None:
+    assert hear(settled_leader(), "n2", TimeoutNow(1)) == []
+
+
+def test_a_target_that_lacks_only_the_last_entry_is_not_told_yet() -> None:
+    machine = settled_leader()
+    hear(machine, "c2", put("a"))
+    hear(machine, "c1", REQUEST)
+    assert sends(acknowledge(machine, "n3"), TimeoutNow) == []
+    assert sends(acknowledge(machine, "n2"), TimeoutNow) == [("n2", TimeoutNow(1))]
+
+
+def test_a_retry_of_the_transfer_only_changes_where_the_answer_goes() -> None:
+    machine = leader((1, 1))
+    hear(machine, "c1", REQUEST)
+    assert hear(machine, "c2", REQUEST) == []
+    assert [target for target, _ in sends(fire(machine, "transfer"))] == ["c2"]

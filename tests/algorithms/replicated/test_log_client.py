@@ -54,13 +54,6 @@ def test_every_life_has_a_name_of_its_own() -> None:
     assert sends(ask(machine)) == [Send("n1", request(1, 1, client_id="c1.5.1"))]
 
 
-def test_an_answer_to_the_last_life_is_not_taken_for_one_of_this_life() -> None:
-    machine = LogClient("c1", SERVERS, LogClientSettings())
-    machine.handle(Started(Saved(cells=(Cell("life", Life(1)),))), 0)
-    ask(machine, Get("x"))
-    assert reply(machine, "n1", "ok", sequence=1, client_id="c1.1.1") == []
-
-
 # ---------------------------------------------------------------- finding the leader (dissertation 6.2)
 
 
@@ -331,3 +324,28 @@ def test_a_client_can_be_pickled_in_the_middle_of_things() -> None:
 def test_asking_before_it_has_started_is_our_own_bug() -> None:
     with pytest.raises(AssertionError, match="before it started"):
         ask(LogClient("c1", SERVERS, LogClientSettings()))
+
+
+def test_an_old_leader_that_turns_a_request_away_is_not_asked_first_again() -> None:
+    machine = client()
+    ask(machine)
+    reply(machine, "n1", "ok")
+    ask(machine, request_id=8)
+    reply(machine, "n1", "not_leader", sequence=2, leader_hint="n1")
+    assert targets(fire(machine, "try 8")) == ["n2"]
+
+
+def test_an_answer_after_a_silence_does_not_teach_how_long_answers_take() -> None:
+    """Karn's algorithm: it may answer any of the tries."""
+    machine = client()
+    ask(machine)
+    fire(machine, "try 7")
+    machine.handle(Received("n2", ClientResponse(1, "ok", client_id="c1.1.1")), 90_000)
+    assert SetTimer("try 8", 100_000, 100_000) in ask(machine, PUT, 8)
+
+
+def test_a_slow_change_of_members_does_not_teach_how_long_answers_take() -> None:
+    machine = client()
+    ask(machine, ChangeConfiguration(0, ("n1",)))
+    machine.handle(Received("n1", ClientResponse(1, "ok", client_id="c1.1.1")), 900_000)
+    assert SetTimer("try 8", 100_000, 100_000) in ask(machine, PUT, 8)

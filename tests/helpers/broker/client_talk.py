@@ -9,18 +9,58 @@ from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.commands import ProduceRecord
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
+    AddOffsetsToTxnRequest,
+    AddOffsetsToTxnResponse,
+    AddPartitionsToTxnRequest,
+    AddPartitionsToTxnResponse,
+    AdministrationResponse,
+    ConsumerGroupHeartbeatRequest,
+    ConsumerGroupHeartbeatResponse,
+    DeleteTopicsRequest,
+    DescribeProducersRequest,
+    DescribeProducersResponse,
+    EndTxnRequest,
+    EndTxnResponse,
+    FetchRequest,
+    FetchResponse,
     FindCoordinatorRequest,
     FindCoordinatorResponse,
+    HeartbeatRequest,
+    HeartbeatResponse,
     InitProducerIdRequest,
     InitProducerIdResponse,
+    JoinGroupRequest,
+    JoinGroupResponse,
+    ListOffsetsRequest,
+    ListOffsetsResponse,
     MetadataRequest,
     MetadataResponse,
+    OffsetCommitRequest,
+    OffsetCommitResponse,
+    OffsetFetchRequest,
+    OffsetFetchResponse,
     ProduceRequest,
     ProduceResponse,
     Request,
     Response,
+    SyncGroupRequest,
+    SyncGroupResponse,
+    TxnOffsetCommitRequest,
+    TxnOffsetCommitResponse,
+    WriteTxnMarkersRequest,
+    WriteTxnMarkersResponse,
 )
-from algorithms.broker.messages.data import PartitionMetadata, PartitionProduceResponse, TopicMetadata
+from algorithms.broker.messages.consumer_group import AssignedPartition
+from algorithms.broker.messages.data import (
+    FetchedPartition,
+    OffsetListed,
+    PartitionMetadata,
+    PartitionProduceResponse,
+    TopicMetadata,
+)
+from algorithms.broker.messages.group import CommittedOffset
+from algorithms.broker.messages.transaction import ProducerState
+from algorithms.broker.records import KeyValue, RecordBatch
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Answer, Asked, Effect, Event, Received, Record, Send, SetTimer, Started, TimerFired
 
@@ -34,6 +74,40 @@ def partition(number: int, topic: str = "orders") -> TopicPartition:
 
 def record(key: str | None = None, value: str = "v", number: int | None = 0, acks: str = "") -> ProduceRecord:
     return ProduceRecord("orders", key, value, number, acks)
+
+
+_FIRST = partition(0)
+_TOPIC = TopicMetadata("orders", Error.NONE, (PartitionMetadata(_FIRST, Error.NONE, "n1", 1, SERVERS, SERVERS),))
+_FETCHED = FetchedPartition(_FIRST, Error.NONE, 4, 4, 0, (RecordBatch((KeyValue("k", "v"),), 3, 1),))
+_PRODUCER = {"producer_id": 7, "producer_epoch": 0}
+_MEMBER = {"member_id": "m", "member_epoch": 5, "heartbeat_interval": 500_000}
+
+USUAL: dict[type[Request], tuple[type[Response], dict[str, object]]] = {
+    MetadataRequest: (MetadataResponse, {"brokers": SERVERS, "controller": "n1", "topics": (_TOPIC,)}),
+    FindCoordinatorRequest: (FindCoordinatorResponse, {"hint": "n2"}),
+    InitProducerIdRequest: (InitProducerIdResponse, _PRODUCER),
+    ProduceRequest: (ProduceResponse, {"partitions": (PartitionProduceResponse(_FIRST, Error.NONE, 0),)}),
+    JoinGroupRequest: (JoinGroupResponse, {"generation": 5, "protocol": "range", "leader": "x", "member_id": "m"}),
+    SyncGroupRequest: (SyncGroupResponse, {"partitions": (_FIRST,)}),
+    HeartbeatRequest: (HeartbeatResponse, {"error": Error.REBALANCE_IN_PROGRESS}),
+    ConsumerGroupHeartbeatRequest: (
+        ConsumerGroupHeartbeatResponse,
+        {**_MEMBER, "assignment": (AssignedPartition(_FIRST, 0),)},
+    ),
+    OffsetFetchRequest: (OffsetFetchResponse, {"offsets": (CommittedOffset(_FIRST, 3),)}),
+    ListOffsetsRequest: (ListOffsetsResponse, {"partitions": (OffsetListed(_FIRST, offset=3),)}),
+    FetchRequest: (FetchResponse, {"partitions": (_FETCHED,)}),
+    OffsetCommitRequest: (OffsetCommitResponse, {}),
+    AddPartitionsToTxnRequest: (AddPartitionsToTxnResponse, {}),
+    AddOffsetsToTxnRequest: (AddOffsetsToTxnResponse, {}),
+    TxnOffsetCommitRequest: (TxnOffsetCommitResponse, {}),
+    EndTxnRequest: (EndTxnResponse, {**_PRODUCER, "producer_epoch": 1}),
+    DeleteTopicsRequest: (AdministrationResponse, {}),
+    DescribeProducersRequest: (DescribeProducersResponse, {"producers": (ProducerState(7, 0, 3, 0, 1),)}),
+    WriteTxnMarkersRequest: (WriteTxnMarkersResponse, {}),
+}
+"""The answers of a cluster where n1 leads the only partition of `orders`. It has one record, at offset 3, where the
+group stands. The group is in generation 5, and a classic heartbeat hears of the next rebalance."""
 
 
 class Talk:
@@ -97,6 +171,24 @@ class Talk:
         return any(isinstance(request, kind) for _, request in self.requests)
 
     # ------------------------------------------------------------ usual responses
+
+    def serve(self, request: Request) -> list[Effect]:
+        """A broker gives the answer that `USUAL` has for this request."""
+        response, fields = USUAL[type(request)]
+        return self.answer(request, response, **fields)
+
+    def until(self, kind: type[Kind]) -> Kind:
+        """Serve other requests, except long polls, and let time pass, until there is one of this kind. Take that."""
+        for _ in range(50):
+            if self.has(kind):
+                return self.take(kind)
+            others = [each for _, each in self.requests if type(each) in USUAL and type(each) is not FetchRequest]
+            if others:
+                self.serve(self.take(type(others[0])))
+            else:
+                pauses = [name for name in self.timers if not name.startswith("request")]
+                self.fire(min(pauses, key=self.timers.__getitem__))
+        raise AssertionError(f"the client sends no {kind.__name__}")
 
     def metadata(
         self, leaders: tuple[str, ...] = ("n1", "n2", "n3"), topic: str = "orders", topic_id: int = 0

@@ -1,10 +1,10 @@
-"""The metadata of a cluster of five brokers, and drafts of changes to them."""
+"""The metadata of a cluster of five brokers, and drafts of changes to them; and an active controller under test."""
 
 from __future__ import annotations
 
 from algorithms.broker.controller.draft import Draft
 from algorithms.broker.image import Image
-from algorithms.broker.messages import AlterPartitionRequest
+from algorithms.broker.messages import AlterPartitionRequest, MetadataQuorum
 from algorithms.broker.messages.administration import PartitionAlteration
 from algorithms.broker.metadata import (
     BrokerRegistrationChangeRecord,
@@ -14,6 +14,9 @@ from algorithms.broker.metadata import (
 )
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicPartition
+from algorithms.machine import Effect
+from algorithms.raft.messages import AppendEntriesResponse, LogSaved, RequestVoteResponse, TimeoutNow
+from helpers.broker.talk import Talk
 
 NODES = ("n1", "n2", "n3", "n4", "n5")
 ORDERS = TopicPartition("orders", 0)
@@ -56,3 +59,23 @@ def alteration(
     return AlterPartitionRequest(
         f"{broker}.1", 1, broker, number, (PartitionAlteration(ORDERS, epoch, partition_epoch, isr),)
     )
+
+
+class Active(Talk):
+    """n1 has won term 1 of the metadata quorum. With `is_settled` it has committed its first entry, and is active."""
+
+    def __init__(self, is_settled: bool = True, **settings: object) -> None:
+        super().__init__(BrokerSettings(**settings))  # type: ignore[arg-type]
+        self.hear("n2", MetadataQuorum(TimeoutNow(0)))
+        for name in ("n1", "n2"):
+            self.hear(name, MetadataQuorum(RequestVoteResponse(1, True)))
+        if is_settled:
+            self.commit()
+
+    def commit(self) -> list[Effect]:
+        """All voters have the whole metadata log."""
+        term, last = self.state.raft.current_term, self.state.raft.log.last_index
+        effects = self.hear("n1", MetadataQuorum(LogSaved(term, last)))
+        for name in ("n2", "n3"):
+            effects += self.hear(name, MetadataQuorum(AppendEntriesResponse(term, True, last, 1)))
+        return effects

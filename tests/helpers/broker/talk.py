@@ -14,11 +14,11 @@ from algorithms.broker.metadata import (
     RegisterBrokerRecord,
     TopicRecord,
 )
-from algorithms.broker.records import KeyValue, RecordBatch
+from algorithms.broker.records import ExternalBatch, KeyValue, RecordBatch
 from algorithms.broker.replica import Replica
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicConfig, TopicPartition
-from algorithms.machine import Effect, Received, Record, Send, Started, TimerFired
+from algorithms.machine import Effect, Received, Record, Send, SetTimer, Started, TimerFired
 
 NODES = ("n1", "n2", "n3")
 ORDERS = TopicPartition("orders", 0)
@@ -94,8 +94,13 @@ class Talk:
 
     def produce(self, *values: str, acks: int = -1, number: int = 1, **fields: object) -> list[Effect]:
         """c1 produces a batch."""
-        data = (PartitionBatch(ORDERS, batch(*values, **fields)),)
-        return self.hear("c1", ProduceRequest("c1.1", number, acks, SECOND, "", data))
+        return self.send_batch(batch(*values, **fields), acks, number)
+
+    def send_batch(self, records: RecordBatch, acks: int = -1, number: int = 1, date: int = 0) -> list[Effect]:
+        """c1 produces this batch."""
+        return self.hear(
+            "c1", ProduceRequest("c1.1", number, acks, SECOND, "", (PartitionBatch(ORDERS, records),), date)
+        )
 
     def follower_fetches(
         self, follower: str, offset: int, epoch: int = 0, last: int = -1, number: int = 1
@@ -136,3 +141,24 @@ def fetched(effects: Sequence[Effect], target: str = "c1") -> list[FetchedPartit
 def values(found: FetchedPartition) -> list[str]:
     """The values of the fetched records."""
     return [str(record.value) for each in found.batches for record in each.records]
+
+
+def real_batch(*keys: str | None, timestamp: int = 0, size: int = 100, **fields: object) -> ExternalBatch:
+    """A real producer's batch of `size` bytes."""
+    records = tuple(KeyValue(key, "v", timestamp) for key in keys)
+    return ExternalBatch(records, data=bytes(size), count=len(keys), received_at=0, **fields)  # type: ignore[arg-type]
+
+
+def leading(
+    config: TopicConfig | None = None, isr: tuple[str, ...] = ("n1",), epoch: int = 0, **settings: object
+) -> Talk:
+    """n1 as the leader of `orders-0`, by default alone in its ISR."""
+    talk = Talk(BrokerSettings(**settings))  # type: ignore[arg-type]
+    talk.topic(config)
+    talk.partition(isr=isr, epoch=epoch)
+    return talk
+
+
+def timers(effects: Sequence[Effect]) -> dict[str, int]:
+    """The timers that are set, with their waits."""
+    return {each.name: each.shortest for each in effects if isinstance(each, SetTimer)}

@@ -10,24 +10,26 @@ from algorithms.broker.messages import (
     AddPartitionsToTxnRequest,
     AllocateProducerIdsRequest,
     AllocateProducerIdsResponse,
+    DeleteRecordsRequest,
     EndTxnRequest,
     EndTxnResponse,
     FetchRequest,
     InitProducerIdRequest,
     InitProducerIdResponse,
+    ProduceRequest,
     Request,
     Response,
     WriteTxnMarkersRequest,
     WriteTxnMarkersResponse,
 )
-from algorithms.broker.messages.data import FetchPartition
+from algorithms.broker.messages.data import FetchPartition, PartitionBatch
 from algorithms.broker.messages.group import PartitionError
 from algorithms.broker.metadata import PartitionRecord, TopicRecord
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import OFFSETS_TOPIC, TRANSACTIONS_TOPIC, TopicConfig, TopicPartition
 from algorithms.broker.transactions.transaction import Transaction
 from algorithms.machine import Effect, Send
-from helpers.broker.talk import NODES, ORDERS, Talk, sent
+from helpers.broker.talk import NODES, ORDERS, Talk, batch, sent
 
 STATE = TopicPartition(TRANSACTIONS_TOPIC, 0)
 OFFSETS = TopicPartition(OFFSETS_TOPIC, 0)
@@ -124,6 +126,18 @@ class Coordinator(Talk):
             self.init()
         self.add(*(partitions or (PAYMENTS,)), epoch=epoch)
         return self
+
+    def with_deleted_records(self) -> Coordinator:
+        """`orders-0` begins at offset 1, so its leader may have forgotten producers."""
+        self.produce("deleted")
+        self.ask(DeleteRecordsRequest("c1.1", 0, ORDERS, 1))
+        return self
+
+    def produce_in_transaction(self, producer_id: int = 1_000, sequence: int = 0) -> list[Effect]:
+        """A client writes a record of its transaction to `orders-0`."""
+        self.number += 1
+        records = batch("a", producer_id=producer_id, producer_epoch=0, base_sequence=sequence, is_transactional=True)
+        return self.ask(ProduceRequest("c1.1", self.number, -1, TIMEOUT, APP, (PartitionBatch(ORDERS, records),)))
 
     def allocate(self, first: int) -> list[Effect]:
         """The controller allocates a block of ten producer ids."""

@@ -14,6 +14,7 @@ from algorithms.machine import (
     Note,
     Received,
     Record,
+    Rule,
     Save,
     Saved,
     Send,
@@ -181,6 +182,11 @@ def terms(machine: RaftMachine) -> tuple[int, ...]:
 
 def notes(effects: list[Effect]) -> str:
     return "\n".join(f"{effect.text} [{effect.source}]" for effect in effects if isinstance(effect, Note))
+
+
+def cites(effects: list[Effect], rule: Rule) -> bool:
+    """Whether a note has this rule's sentence."""
+    return any(isinstance(each, Note) and each.words is not None and each.words.rule is rule for each in effects)
 
 
 def is_behind(effects: list[Effect], later: type, earlier: type) -> bool:

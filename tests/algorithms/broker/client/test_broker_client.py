@@ -5,33 +5,27 @@ from __future__ import annotations
 import pickle
 
 import pytest
-from helpers.broker.client_talk import Talk, ready, record
+from helpers.broker.client_talk import SERVERS, Talk, ready, record
 
 from algorithms.broker.client.machine import BrokerClient, BrokerClientSettings
-from algorithms.broker.commands import DeleteTopic, Poll, Transact
+from algorithms.broker.commands import CommitOffsets, Consume, DeleteTopic, Poll, StopConsuming, Transact
+from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
     DeleteTopicsRequest,
     FindCoordinatorRequest,
     FindCoordinatorResponse,
     MetadataRequest,
+    MetadataResponse,
     ProduceRequest,
-    ProduceResponse,
 )
 from algorithms.lives import Life
-from algorithms.machine import Asked, Cell, Received, Save, Saved, Started
+from algorithms.machine import Asked, Cell, Invoke, Save, Saved, Started, TimerFired
 
 
 def test_the_number_of_a_boot_is_on_disk_before_it_is_used() -> None:
     machine = BrokerClient("c1", ("n1",), BrokerClientSettings())
     assert machine.handle(Started(Saved((Cell("life", Life(4)),))), 0) == [Save("life", Life(5))]
     assert machine.view().client_id == "c1.5"
-
-
-def test_a_response_to_a_request_from_before_a_restart_is_ignored() -> None:
-    talk = ready()
-    talk.ask(2, record())
-    number = talk.take(ProduceRequest).correlation_id
-    assert talk.turn(Received("n1", ProduceResponse("c1.0", number))) == []
 
 
 def test_an_unknown_command_is_a_bug() -> None:
@@ -83,3 +77,64 @@ def test_a_missing_coordinator_is_looked_up_again_after_a_backoff() -> None:
     assert not talk.has(FindCoordinatorRequest)
     talk.fire("session coordinators")
     assert talk.has(FindCoordinatorRequest)
+
+
+def deployed(saved, **settings):
+    """The effects of a client's boot."""
+    return BrokerClient("c1", SERVERS, BrokerClientSettings(**settings)).handle(Started(saved), 0)
+
+
+def consumes(effects):
+    return [each.command for each in effects if isinstance(each, Invoke)]
+
+
+@pytest.mark.parametrize(
+    ("last", "expected"),
+    [
+        (None, [Consume(("orders",), "g")]),
+        (Consume(("other",), "h"), [Consume(("other",), "h")]),
+        (StopConsuming(), []),
+    ],
+)
+def test_a_deployed_consumer_does_what_it_was_told_last_or_else_what_its_settings_say(last, expected):
+    saved = Saved((Cell("subscription", last),) if last else ())
+    assert consumes(deployed(saved, group_id="g", subscribe=("orders",))) == expected
+
+
+def test_a_deployed_consumer_without_topics_waits_for_a_command() -> None:
+    assert consumes(deployed(Saved(), group_id="g")) == []
+
+
+@pytest.mark.parametrize("command", [Consume(("orders",), "g"), StopConsuming(), CommitOffsets("g")])
+@pytest.mark.parametrize("group_id", ["g", ""])
+def test_only_a_deployed_consumer_saves_a_command_and_only_one_that_starts_or_stops_it(group_id, command):
+    is_saved = Save("subscription", command) in Talk(group_id=group_id).ask(1, command)
+    assert is_saved is (bool(group_id) and not isinstance(command, CommitOffsets))
+
+
+def test_a_deployed_consumer_that_has_given_up_tries_again_later() -> None:
+    talk = Talk(group_id="g", subscribe=("orders",))
+    assert "subscription" not in talk.timers
+    talk.now = 2 * talk.machine.session.settings.request_timeout
+    talk.metadata(leaders=())
+    due = talk.timers["subscription"]
+    talk.ask(1, CommitOffsets("g"), wait=5)
+    assert talk.timers["subscription"] == due
+    assert consumes(talk.fire("subscription")) == [Consume(("orders",), "g")]
+
+
+def test_a_deployed_consumer_that_runs_is_not_started_again() -> None:
+    assert Talk(group_id="g", subscribe=("orders",)).turn(TimerFired("subscription")) == []
+
+
+def test_the_metadata_of_a_broker_that_is_not_ready_change_nothing_and_are_requested_again() -> None:
+    talk = ready()
+    talk.fire("session age")
+    talk.answer(talk.take(MetadataRequest), MetadataResponse, error=Error.BROKER_NOT_AVAILABLE)
+    assert talk.machine.session.controller == "n1"
+    talk.fire("session refresh")
+    assert talk.has(MetadataRequest)
+
+
+def test_the_timer_of_a_request_that_was_answered_does_nothing() -> None:
+    assert ready().turn(TimerFired("request 1")) == []

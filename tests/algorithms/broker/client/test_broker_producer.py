@@ -182,6 +182,7 @@ def test_a_record_in_flight_at_its_delivery_timeout_is_unknown_and_a_late_respon
     talk.fire("producer due")
     assert isinstance(talk.answers[2], Unknown)
     talk.produced(talk.take(ProduceRequest), offset=1)
+    assert talk.machine.view().produced_records == 1
 
 
 # ---------------------------------------------------------------- order

@@ -7,12 +7,13 @@ from helpers.broker.controller_talk import NODES, ORDERS, alteration, cluster, d
 from hypothesis import given
 from hypothesis import strategies as st
 
-from algorithms.broker.controller import brokers, partitions, topics
+from algorithms.broker.controller import active, brokers, elections, partitions, topics
 from algorithms.broker.controller.active import carry_out
 from algorithms.broker.controller.draft import Draft
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
     AdministrationResponse,
+    AlterBrokerRequest,
     AlterPartitionReassignmentsRequest,
     AlterPartitionRequest,
     AlterTopicRequest,
@@ -373,3 +374,76 @@ def test_an_unclean_election_fails_if_every_replica_is_fenced() -> None:
         brokers.fence(plan, name)
     answer = partitions.elect_leader(plan, ElectLeadersRequest("c1.1", 1, ORDERS, unclean=True))
     assert answer.error is Error.ELIGIBLE_LEADERS_NOT_AVAILABLE
+
+
+def test_a_broker_that_shuts_down_while_it_is_fenced_stays_fenced_and_is_not_unfenced_later() -> None:
+    plan = draft(cluster(orders()))
+    brokers.fence(plan, "n1")
+    answer = brokers.heartbeat(plan, BrokerHeartbeatRequest("n1.1", 1, "n1", 1, 99, want_shut_down=True))
+    assert (answer.is_fenced, answer.should_shut_down) == (True, True)
+
+
+def test_a_broker_that_is_the_last_in_sync_gives_up_its_partition_and_may_shut_down() -> None:
+    plan = draft(cluster(orders(isr=("n1",))))
+    answer = brokers.heartbeat(plan, BrokerHeartbeatRequest("n1.1", 1, "n1", 1, 99, want_shut_down=True))
+    assert (answer.is_fenced, answer.should_shut_down) == (False, True)
+    assert state_of(plan)[:2] == ("", ("n1",))
+
+
+@pytest.mark.parametrize(
+    ("is_shutting_down", "wants_to", "leader"), [(True, True, "n1"), (True, False, "n2"), (False, True, "n2")]
+)
+def test_no_broker_is_told_to_stop_while_it_leads_or_before_its_wish_is_on_record(is_shutting_down, wants_to, leader):
+    image = cluster(orders(leader=leader))
+    image.apply(BrokerRegistrationChangeRecord("n1", 1, False, is_shutting_down), 11)
+    assert not brokers.status(image, BrokerHeartbeatRequest("n1.1", 1, "n1", 1, 99, wants_to)).should_shut_down
+
+
+def test_a_brokers_settings_are_merged_and_none_removes_one() -> None:
+    plan = draft(cluster())
+    for changes in ((("a", "1"), ("b", "2")), (("a", None), ("c", "3"))):
+        active.carry_out(plan, AlterBrokerRequest("c1.1", 1, "1", changes))
+    assert plan.image.broker_configs["1"].settings == (("b", "2"), ("c", "3"))
+
+
+@pytest.mark.parametrize(("isr", "is_fenced"), [(("n2", "n3"), False), (("n1", "n2"), True)])
+def test_a_partition_returns_only_to_a_preferred_leader_that_is_up_and_in_sync(isr, is_fenced):
+    plan = draft(cluster(orders(isr=isr, leader="n2")))
+    plan.put(BrokerRegistrationChangeRecord("n1", 1, is_fenced, False))
+    elections.give_back_to_preferred(plan)
+    assert state_of(plan) == ("n2", isr, 5, 7)
+
+
+def test_a_leader_that_is_not_the_preferred_one_stays_when_a_follower_fails() -> None:
+    plan = draft(cluster(orders(leader="n2")))
+    brokers.fence(plan, "n3")
+    assert state_of(plan) == ("n2", ("n1", "n2"), 5, 8)
+
+
+def test_a_request_for_the_isr_that_a_partition_has_changes_nothing() -> None:
+    plan = draft(cluster(orders()))
+    partitions.alter_partition(plan, alteration("n1", ("n3", "n2", "n1")))
+    assert (plan.records, plan.notes) == ([], [])
+
+
+@pytest.mark.parametrize(
+    "asked", [ElectLeadersRequest("c1.1", 1, ORDERS), AlterPartitionReassignmentsRequest("c1.1", 1, ORDERS, ("n1",))]
+)
+def test_an_unknown_partition_is_neither_moved_nor_given_a_leader(asked):
+    assert active.carry_out(draft(cluster()), asked).error is Error.UNKNOWN_TOPIC_OR_PARTITION
+
+
+def test_the_isr_of_an_unknown_partition_is_not_altered() -> None:
+    (answer,) = partitions.alter_partition(draft(cluster()), alteration("n1", ("n1",))).partitions
+    assert answer.error is Error.UNKNOWN_TOPIC_OR_PARTITION
+
+
+@pytest.mark.parametrize("unclean", [False, True])
+def test_no_election_is_needed_where_the_preferred_replica_leads(unclean):
+    answer = partitions.elect_leader(draft(cluster(orders())), ElectLeadersRequest("c1.1", 1, ORDERS, unclean))
+    assert answer.error is Error.ELECTION_NOT_NEEDED
+
+
+@pytest.mark.parametrize("move", [{"adding": ("n3",)}, {"removing": ("n3",)}])
+def test_a_reassignment_that_only_adds_or_only_removes_can_be_cancelled(move):
+    assert reassign(draft(cluster(orders(isr=("n1",), **move)))).error is Error.NONE

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import pytest
 from helpers.broker.controller_talk import ORDERS, alteration, cluster, draft, orders, state_of
 
-from algorithms.broker.controller import brokers, partitions
-from algorithms.broker.messages import BrokerHeartbeatRequest, BrokerRegistrationRequest
+from algorithms.broker.controller import brokers, elections, partitions, topics
+from algorithms.broker.messages import AlterTopicRequest, BrokerHeartbeatRequest, BrokerRegistrationRequest
+from algorithms.broker.metadata import BrokerRegistrationChangeRecord
+from algorithms.broker.topics import TopicConfig
 
 ELR = {"eligible_leader_replicas_enable": True, "min_insync_replicas": 2}
 
@@ -60,3 +63,44 @@ def test_no_replica_is_eligible_when_enough_are_in_sync_again() -> None:
     plan = draft(cluster(orders(isr=("n1",), eligible_leader_replicas=("n2",))), **ELR)
     partitions.alter_partition(plan, alteration("n1", ("n1", "n3")))
     assert plan.image.partitions[ORDERS].eligible_leader_replicas == ()
+
+
+def leaderless(**fields):
+    """`orders-0` without a leader, and with n1 fenced."""
+    plan = draft(cluster(orders(leader="", **fields)), eligible_leader_replicas_enable=True, min_insync_replicas=2)
+    plan.put(BrokerRegistrationChangeRecord("n1", 1, True, False))
+    return plan
+
+
+@pytest.mark.parametrize("better", [{"isr": ("n1",)}, {"isr": (), "eligible_leader_replicas": ("n1",)}])
+def test_the_last_known_leader_waits_for_a_replica_that_has_every_committed_record(better):
+    plan = leaderless(last_known_leader="n2", **better)
+    elections.broker_is_up(plan)
+    assert state_of(plan)[0] == ""
+
+
+def test_a_last_known_leader_that_is_down_does_not_lead_and_stays_the_last_known() -> None:
+    plan = leaderless(isr=(), last_known_leader="n1")
+    after = elections.without(plan, plan.image.partitions[ORDERS], "n2", may_lack=True)
+    assert (after.leader, after.last_known_leader) == ("", "n1")
+
+
+@pytest.mark.parametrize("isr", [("n1",), ("n1", "n2", "n3")])
+def test_there_is_no_last_known_leader_while_a_replica_is_in_sync_or_eligible(isr):
+    plan = draft(cluster(orders(isr=isr)), eligible_leader_replicas_enable=True)
+    brokers.fence(plan, "n1")
+    assert plan.image.partitions[ORDERS].last_known_leader == ""
+
+
+@pytest.mark.parametrize(
+    ("leader", "config", "eligible"),
+    [
+        ("n1", TopicConfig(min_insync_replicas=1), ()),
+        ("n1", TopicConfig(retention_bytes=1), ("n2",)),
+        ("", TopicConfig(min_insync_replicas=1), ("n2",)),
+    ],
+)
+def test_another_minimum_ends_the_eligibility_where_a_leader_can_commit(leader, config, eligible):
+    plan = draft(cluster(orders(("n1",), leader, eligible_leader_replicas=("n2",))), min_insync_replicas=2)
+    topics.alter(plan, AlterTopicRequest("c1.1", 1, "orders", config))
+    assert plan.image.partitions[ORDERS].eligible_leader_replicas == eligible

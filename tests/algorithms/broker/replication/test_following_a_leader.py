@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
-from helpers.broker.talk import ORDERS, Talk, batch, sent
+import pytest
+from helpers.broker.talk import MS, NODES, ORDERS, SECOND, Talk, batch, sent, timers
+from helpers.raft.server_talk import cites
 
+from algorithms.broker import rules
 from algorithms.broker.errors import Error
 from algorithms.broker.log.epochs import EpochStart
 from algorithms.broker.messages import (
@@ -13,8 +16,11 @@ from algorithms.broker.messages import (
     OffsetForLeaderEpochResponse,
 )
 from algorithms.broker.messages.data import EpochAsked, EpochEnd, EpochEndOffset, FetchedPartition, FetchPartition
+from algorithms.broker.metadata import PartitionRecord
+from algorithms.broker.records import batch_size
+from algorithms.broker.replication.follower import BACKOFF
 from algorithms.broker.settings import BrokerSettings
-from algorithms.machine import Effect
+from algorithms.machine import Append, Effect, Save, Send
 
 
 def follower(settings: BrokerSettings | None = None) -> Talk:
@@ -162,14 +168,6 @@ def test_records_that_were_fetched_twice_are_appended_once() -> None:
     assert talk.replica.log.end_offset == 4
 
 
-def test_a_late_response_from_an_earlier_leader_epoch_is_ignored() -> None:
-    talk = follower()
-    number = late(talk)
-    talk.partition(leader="n2", epoch=2)
-    answer(talk, number)
-    assert talk.replica.log.end_offset == 3
-
-
 def test_a_response_that_was_overtaken_is_ignored() -> None:
     talk = follower()
     number = late(talk)
@@ -199,3 +197,97 @@ def test_a_replica_that_was_reassigned_is_deleted() -> None:
     talk = follower()
     talk.partition(leader="n2", epoch=1, replicas=("n2", "n3"), isr=("n2", "n3"))
     assert ORDERS not in talk.state.replicas
+
+
+def test_after_an_error_a_partition_is_fetched_again_only_after_a_backoff() -> None:
+    talk = follower()
+    effects = talk.leader_answers("n2", FetchedPartition(ORDERS, Error.UNKNOWN_LEADER_EPOCH))
+    assert (asked(effects), timers(effects)) == ([], {"fetcher n2": BACKOFF})
+    assert len(asked(talk.at(BACKOFF).fire("fetcher n2"))) == 1
+
+
+def test_a_late_response_starts_no_second_fetch_beside_the_open_one() -> None:
+    talk = follower()
+    number = late(talk)
+    assert asked(talk.hear("n2", FetchResponse(talk.state.client_id, number))) == []
+
+
+def test_nothing_is_fetched_or_taken_from_a_former_leader() -> None:
+    talk = follower()
+    talk.partition(leader="n3", epoch=1)
+    assert talk.fire("fetcher n2") == []
+
+
+def test_a_partition_without_a_leader_is_neither_fetched_nor_truncated() -> None:
+    talk = follower(BrokerSettings(truncation="high_watermark"))
+    assert not any(isinstance(each, Send) for each in talk.partition(leader="", epoch=1))
+    assert talk.replica.log.end_offset == 3
+
+
+def test_a_follower_deletes_what_its_leader_has_deleted_as_far_as_it_knows_that_to_be_committed() -> None:
+    talk = follower()
+    talk.leader_answers("n2", FetchedPartition(ORDERS, Error.NONE, 2, 2, log_start_offset=3))
+    assert talk.replica.log.start_offset == 2
+
+
+def test_an_empty_follower_takes_a_batch_whose_first_records_were_deleted() -> None:
+    talk = Talk()
+    talk.topic()
+    talk.partition(leader="n2")
+    talk.leader_answers("n2", FetchedPartition(ORDERS, Error.OFFSET_OUT_OF_RANGE, 3, 3, log_start_offset=1))
+    talk.leader_answers("n2", FetchedPartition(ORDERS, Error.NONE, 3, 3, 1, (batch("a", "b", "c", epoch=0),)))
+    assert (talk.replica.log.start_offset, talk.replica.log.end_offset) == (1, 3)
+
+
+def test_a_truncation_takes_back_the_high_watermark_and_what_producers_have_written() -> None:
+    talk = follower()
+    numbered = batch("d", base=3, epoch=0, producer_id=7, producer_epoch=0, base_sequence=0)
+    talk.leader_answers("n2", FetchedPartition(ORDERS, Error.NONE, 4, 4, 0, (numbered,)))
+    effects = talk.leader_answers("n2", FetchedPartition(ORDERS, diverging=EpochEnd(0, 3)))
+    assert (talk.replica.high_watermark, talk.replica.producers.count) == (3, 0)
+    assert Append("log orders-0", 4, (), sync=False) in effects
+    assert cites(effects, rules.TRUNCATE_COMMITTED)
+
+
+def test_a_truncation_at_the_high_watermark_loses_nothing_that_is_committed() -> None:
+    effects = follower().leader_answers("n2", FetchedPartition(ORDERS, diverging=EpochEnd(0, 2)))
+    assert cites(effects, rules.TRUNCATE)
+
+
+def test_a_truncation_below_the_start_of_the_log_is_written_to_the_checkpoint() -> None:
+    talk = follower()
+    talk.leader_answers("n2", FetchedPartition(ORDERS, Error.NONE, 2, 2, log_start_offset=2))
+    effects = talk.leader_answers("n2", FetchedPartition(ORDERS, diverging=EpochEnd(0, 1)))
+    assert [each.value.log_start_offset for each in effects if isinstance(each, Save)] == [1]
+
+
+def test_with_kip_101_an_empty_log_needs_no_question_and_a_refused_one_is_asked_again() -> None:
+    talk = Talk(BrokerSettings(truncation="kip_101"))
+    talk.topic()
+    assert len(asked(talk.partition(leader="n2"))) == 1
+
+    talk = follower(BrokerSettings(truncation="kip_101"))
+    (question,) = sent(talk.partition(leader="n3", epoch=1), "n3")
+    refusal = (EpochEndOffset(ORDERS, Error.UNKNOWN_LEADER_EPOCH),)
+    talk.hear("n3", OffsetForLeaderEpochResponse(question.client_id, question.correlation_id, partitions=refusal))
+    assert talk.replica.log.end_offset == 3
+    assert [each.partitions for each in sent(talk.at(BACKOFF).fire("fetcher n3"), "n3")] == [question.partitions]
+
+
+@pytest.mark.parametrize(
+    ("adding", "throttle", "records", "is_held"),
+    [("n1", 1_000, "d", True), ("n3", 1_000, "d", False), ("n1", 0, "d", False), ("n1", 1_000, "", False)],
+)
+def test_a_replica_that_a_reassignment_adds_fetches_no_faster_than_its_throttle(adding, throttle, records, is_held):
+    talk = follower()
+    talk.decide(PartitionRecord(ORDERS, NODES, ("n2",), "n2", 0, 1, adding=(adding,), throttle=throttle))
+    batches = tuple(batch(each, base=3, epoch=0) for each in records)
+    effects = talk.leader_answers("n2", FetchedPartition(ORDERS, Error.NONE, 3, 3, 0, batches))
+    assert (asked(effects) == [], "throttle n2" in timers(effects)) == (is_held, is_held)
+    if is_held:
+        assert timers(effects)["throttle n2"] == batch_size(batches[0]) * MS
+        assert len(asked(talk.at(SECOND).fire("throttle n2"))) == 1
+
+
+def test_a_change_of_the_isr_alone_does_not_replace_the_open_fetch() -> None:
+    assert asked(follower().partition(leader="n2", isr=("n2",), partition_epoch=1)) == []

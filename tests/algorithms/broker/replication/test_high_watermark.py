@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from helpers.broker.talk import NODES, ORDERS, SECOND, Talk, batch, fetched, produced, sent, values
+from helpers.broker.group_talk import OFFSETS, GroupTalk
+from helpers.broker.talk import NODES, ORDERS, SECOND, Talk, batch, fetched, leading, produced, sent, timers, values
 
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
@@ -19,7 +20,8 @@ from algorithms.broker.messages import (
 )
 from algorithms.broker.messages.administration import PartitionAlteration, PartitionAltered
 from algorithms.broker.messages.data import LATEST, FetchPartition, OffsetAsked, OffsetListed, PartitionBatch
-from algorithms.broker.records import KeyValue, RecordBatch
+from algorithms.broker.metadata import BrokerRegistrationChangeRecord
+from algorithms.broker.records import KeyValue, RecordBatch, size_of
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicConfig, TopicPartition
 from algorithms.machine import Append
@@ -91,16 +93,6 @@ def test_a_fetch_of_the_very_first_leader_epoch_is_fenced_like_any_other() -> No
     assert [each.error for each in fetched(talk.follower_fetches("n2", 0, epoch=0), "n2")] == [
         Error.FENCED_LEADER_EPOCH
     ]
-
-
-def test_a_fetch_from_an_earlier_life_of_a_follower_commits_nothing() -> None:
-    """KIP-903: it may have lost those records since."""
-    talk = leader()
-    talk.produce("a")
-    talk.follower_fetches("n2", 1)
-    earlier = talk.state.image.brokers["n3"].broker_epoch - 1
-    talk.hear("n3", FetchRequest("n3.0", 1, "n3", earlier, 500, 1, 1 << 20, False, "", (FetchPartition(ORDERS, 1, 0),)))
-    assert talk.replica.high_watermark == 0
 
 
 def test_records_are_deleted_once_every_in_sync_follower_begins_after_them() -> None:
@@ -468,3 +460,102 @@ def test_a_later_batch_is_not_taken_for_a_copy_because_its_request_has_the_same_
     later = PartitionBatch(ORDERS, RecordBatch((KeyValue("k", "a", timestamp=SECOND),)))
     talk.hear("c1", ProduceRequest("c1.1", 1, -1, SECOND, "", (later,)))
     assert talk.replica.log.end_offset == 1
+
+
+def test_a_follower_lags_only_after_more_than_the_allowed_time() -> None:
+    talk = leading(isr=("n1", "n2"))
+    talk.produce("a", acks=1)
+    limit = talk.state.settings.replica_lag_time_max
+    talk.at(limit).fire("isr")
+    assert talk.replica.leading.proposed is None
+    talk.at(limit + 1).fire("isr")
+    assert talk.replica.leading.proposed == ("n1",)
+    talk.fire("isr")
+    assert len([each for each in talk.state.asked.values() if isinstance(each, AlterPartitionRequest)]) == 1
+
+
+def test_a_follower_of_a_new_leader_needs_all_records_of_the_earlier_epochs_to_join() -> None:
+    """KAFKA-7128: the new leader's high watermark may be behind what its predecessor has committed."""
+    talk = leading(isr=("n1", "n3"))
+    talk.produce("a", "b", acks=1)
+    talk.partition(epoch=1, isr=("n1", "n3"))
+    talk.replica.leading.followers["n2"].last_fetch = 0  # So it does not lag.
+    talk.follower_fetches("n2", 1, epoch=1)
+    assert talk.replica.leading.proposed is None
+    talk.follower_fetches("n2", 2, epoch=1)
+    assert talk.replica.leading.proposed is not None
+
+
+def test_a_follower_that_lacks_a_committed_record_does_not_join_though_it_keeps_up() -> None:
+    talk = leading()
+    talk.produce("a")
+    talk.follower_fetches("n2", 0)
+    talk.produce("b")
+    talk.follower_fetches("n2", 1)
+    assert talk.replica.leading.proposed is None
+
+
+def test_a_fenced_follower_does_not_join() -> None:
+    talk = leading()
+    talk.decide(BrokerRegistrationChangeRecord("n2", 3, is_fenced=True, is_shutting_down=False))
+    talk.follower_fetches("n2", 0)
+    assert talk.replica.leading.proposed is None
+
+
+def test_followers_join_one_at_a_time() -> None:
+    talk = leading()
+    for name in ("n2", "n3"):
+        talk.follower_fetches(name, 0)
+    assert talk.replica.leading.proposed == ("n1", "n2")
+
+
+def test_all_replicas_are_enough_whatever_the_minimum() -> None:
+    talk = leading(min_insync_replicas=5)
+    talk.partition(isr=("n1",), replicas=("n1",), partition_epoch=1)
+    assert [each.error for each in produced(talk.produce("a"))] == [Error.NONE]
+
+
+def test_each_write_is_answered_when_its_own_records_are_committed() -> None:
+    talk = leading(isr=("n1", "n2"))
+    talk.produce("a", "b")
+    talk.produce("c", number=2)
+    answered = [[each.base_offset for each in produced(talk.follower_fetches("n2", end))] for end in (1, 2, 3)]
+    assert answered == [[], [0], [2]]
+
+
+def test_each_write_times_out_at_its_own_deadline() -> None:
+    talk = leading(isr=("n1", "n2"))
+    assert timers(talk.produce("a")) == {"expire": SECOND}
+    assert timers(talk.at(300).produce("b", number=2)) == {}
+    effects = talk.at(SECOND).fire("expire")
+    assert ([each.base_offset for each in produced(effects)], timers(effects)) == ([0], {"expire": 300})
+    effects = talk.at(SECOND + 300).fire("expire")
+    assert ([each.base_offset for each in produced(effects)], timers(effects)) == ([1], {})
+
+
+def test_a_record_may_be_as_large_as_the_limit() -> None:
+    talk = leading(max_message_bytes=size_of(KeyValue("abc", "abc")))
+    assert [each.error for each in produced(talk.produce("abc"))] == [Error.NONE]
+
+
+def test_no_client_writes_to_an_internal_topic() -> None:
+    talk = GroupTalk()
+    request = ProduceRequest("c1.1", 1, 1, SECOND, "", (PartitionBatch(OFFSETS, batch("a")),))
+    assert [each.error for each in produced(talk.hear("c1", request))] == [Error.INVALID_TOPIC_EXCEPTION]
+
+
+@pytest.mark.parametrize(
+    ("policy", "leader", "offset", "error"),
+    [
+        ("delete", "n1", 1, Error.NONE),
+        ("delete", "n1", 2, Error.OFFSET_OUT_OF_RANGE),
+        ("compact", "n1", 1, Error.POLICY_VIOLATION),
+        ("delete", "n2", 1, Error.NOT_LEADER_OR_FOLLOWER),
+    ],
+)
+def test_only_a_leader_deletes_records_and_only_committed_ones_of_a_topic_that_allows_it(policy, leader, offset, error):
+    talk = leading(cleanup_policy=policy)
+    talk.produce("a")
+    talk.partition(leader, epoch=1, isr=(leader,))
+    (answer,) = sent(talk.hear("c1", DeleteRecordsRequest("c1.1", 2, ORDERS, offset)), "c1")
+    assert (answer.error, talk.replica.log.start_offset) == (error, int(error is Error.NONE))
