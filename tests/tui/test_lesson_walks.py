@@ -11,6 +11,7 @@ import pytest
 from helpers.lesson_texts import AIM, ELECT, lesson
 from helpers.screen.piloting import shown
 from helpers.screen.readers import SIZES, reading, written
+from msgspec.structs import replace
 
 from playground.teaching.lessons import Stage, load, names
 from playground.teaching.lessons.attempt import Attempt
@@ -98,8 +99,10 @@ def test_each_walk_of_the_course_has_the_same_steps_without_a_screen(name):
     ],
     ids=("no service", "only a fault", "at rest", "no run"),
 )
-def test_the_check_refuses_a_follow_that_does_nothing(body, flaw):
-    assert [flaw in each.sentence for each in prove(lesson(body, THREE), 1).flaws] == [True]
+def test_a_follow_that_does_nothing_earns_advice_and_fails_a_built_in_lesson(body, flaw):
+    own = prove(lesson(body, THREE), 1)
+    assert (own.ok, [flaw in each.sentence for each in own.advice]) == (True, [True])
+    assert prove(replace(lesson(body, THREE), is_trusted=True), 1).flaws == own.advice
 
 
 def test_a_released_follow_with_other_words_still_follows_the_first_request():

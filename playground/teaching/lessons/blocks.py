@@ -21,6 +21,8 @@ KINDS = (
     "run", "predict", "counter", "quiz", "goal", "solution", "wrong", "claim", "show", "cluster", "code", "skeleton",
 )  # fmt: skip
 """The blocks with a meaning. All others are displayed unchanged."""
+ALWAYS = tuple(kind for kind in KINDS if kind != "wrong")
+"""These have their meaning in any fence. Released lessons display `~~~wrong`, so it has one only where it can."""
 SHOWN = ("", "text", "console", "toml", "python")
 
 _OPENING = re.compile(r"((?:[ \t>]|[-*+] |\d{1,9}[.)] )*+)(`{3,}+(?!.*`)|~{3,}+)(.*)")
@@ -49,6 +51,8 @@ class Block(Record, frozen=True):
     lines: tuple[Written, ...]
     source: str
     """Its content as it is in the file."""
+    as_prose: Prose | None = None
+    """What is displayed if it cannot be used; None if that is an error."""
 
 
 class _Fence(NamedTuple):
@@ -92,16 +96,21 @@ def blocks(text: str, where: str) -> Iterator[Prose | Block]:
     lines = text.splitlines()
     prose: list[Written] = []
     at = _edges(lines, where)[1] + 1
+    latest = ""
     while at < len(lines):
         found = _OPENING.fullmatch(lines[at])
         fence = _Fence(*found.groups()) if found else None
         kind = _kind(fence, where, at + 1) if fence else ""
         end = _closes(fence, kind, lines, at, where) if fence else at
-        if fence and kind in KINDS:
+        is_certain = kind in ALWAYS or (fence is not None and _is_plain(fence))
+        follows_solution = latest in ("solution", "wrong") and not any(line.text.strip() for line in prose)
+        if fence and kind in KINDS and (is_certain or (follows_solution and end > at)):
             yield from _prose(prose)
             prose = []
+            latest = kind
             content = [fence.content(each) for each in lines[at + 1 : end]]
-            yield Block(at + 1, kind, tuple(_written(content, at + 2)), "\n".join(content))
+            as_prose = None if is_certain else Prose(at + 1, "\n".join(lines[at : end + 1]))
+            yield Block(at + 1, kind, tuple(_written(content, at + 2)), "\n".join(content), as_prose)
         else:
             prose += [Written(i + 1, lines[i]) for i in range(at, end + 1)]
         at = end + 1
@@ -115,7 +124,7 @@ def _is_plain(fence: _Fence) -> bool:
 def _kind(fence: _Fence, where: str, number: int) -> str:
     """The first word after the fence. A fence that is not plain may name any language, but no misspelt kind."""
     kind = next(iter(fence.info.strip("{.} \t").lower().split()), "")
-    is_misspelt = get_close_matches(kind[:LONGEST], KINDS, cutoff=0.8)
+    is_misspelt = get_close_matches(kind[:LONGEST], ALWAYS, cutoff=0.8)
     if kind not in (*KINDS, *SHOWN) and (_is_plain(fence) or is_misspelt):
         hint = nearest(kind, (*KINDS, *SHOWN)) or f"; there are {', '.join(KINDS)}"
         raise BadInput(f'{where}, line {number}: there is no block called "{brief(kind)}"{hint}')
@@ -127,7 +136,7 @@ def _closes(fence: _Fence, kind: str, lines: list[str], opened: int, where: str)
     for at in range(opened + 1, len(lines)):
         if fence.is_closed_by(lines[at]):
             return at
-    if kind not in KINDS and not _is_plain(fence):
+    if kind not in ALWAYS and not _is_plain(fence):
         return opened
     raise BadInput(f"{where}, line {opened + 1}: this block is never closed; a line of {fence.signs} ends it")
 

@@ -74,10 +74,12 @@ def prove(lesson: Lesson, seeds: int = SEEDS) -> Proof:
     options = max((len(page.question.options) for page in lesson.pages if page.question), default=0)
     for number in range(max(seeds, options) if seeds == SEEDS else seeds):
         checker.play(lesson.seeds[number % SEEDS], number)
+    for doubt in lesson.doubts:
+        checker.object_to(doubt.line, f"readers see this as text, because of a mistake ({doubt.mistake})")
     for index, page in enumerate(lesson.pages):
         checker.refuse_constants(page)
         if flaw := flaw_of_walk(lesson, index):
-            checker.flaw(page.line, flaw)
+            checker.object_to(page.line, flaw)
         if isinstance(page.task, Demonstration):
             checker.try_counters(index, page.task)
         elif isinstance(page.task, Goal):
@@ -133,6 +135,13 @@ class _Checker:
             self.proof.flaws.append(flaw := Flaw(line, sentence, []))
         if self.seed is not None and self.seed not in flaw.seeds:
             flaw.seeds.append(self.seed)
+
+    def object_to(self, line: int, sentence: str) -> None:
+        """A flaw in a built-in lesson. In another it is advice, because an earlier release has let it pass."""
+        if self.lesson.is_trusted:
+            self.flaw(line, sentence)
+        else:
+            self.proof.advice.append(Flaw(line, sentence, []))
 
     def see(self, sentence: str) -> None:
         if sentence not in self.proof.seen and self.seed in (None, self.lesson.seeds[0]):

@@ -200,6 +200,13 @@ class Formerly(Record, frozen=True):
     specs: tuple[Spec, ...] = ()
 
 
+class Doubt(Record, frozen=True):
+    """Something on `line` that looks like a `lost` or a `wrong`, but has this `mistake` and so is displayed as text."""
+
+    line: int
+    mistake: str
+
+
 class Lesson(Record, frozen=True):
     """A whole lesson. Its first page has a setup."""
 
@@ -217,6 +224,7 @@ class Lesson(Record, frozen=True):
     notice: str = ""
     """What the reader must know about the translation, in the language that the reader has asked for."""
     formerly: Formerly = Formerly()
+    doubts: tuple[Doubt, ...] = ()
 
     @property
     def name(self) -> str:

@@ -23,7 +23,7 @@ from playground.session.spec_tables import read_spec, with_workloads
 from playground.session.variation import varied
 from playground.teaching.lessons import showing, tasks
 from playground.teaching.lessons.blocks import Block, Prose, blocks, front_matter
-from playground.teaching.lessons.lesson import Cover, Demonstration, Formerly, Goal, Lesson, Page, Setup
+from playground.teaching.lessons.lesson import Cover, Demonstration, Doubt, Formerly, Goal, Lesson, Page, Setup
 from playground.teaching.lessons.tasks import Place
 
 SEEDS = 5
@@ -38,11 +38,13 @@ def read_lesson(text: str, name: str, where: str) -> Lesson:
     front = front_matter(text, where)
     cover, seeds = read_cover(front, name), _seeds(front)
     replaces, former = front.texts("replaces", ()), front.table("formerly")
-    pages = _Assembly(blocks(text, where), _setup(front, seeds[0]), where).assemble()
+    assembly = _Assembly(blocks(text, where), _setup(front, seeds[0]), where)
+    pages = assembly.assemble()
     if not pages:
         raise BadInput(f"{where}: there is no text after the front matter")
     formerly = _formerly(former, pages) if front.has("formerly") else Formerly()
-    return Lesson(cover, pages, seeds, sha256(text.encode()).hexdigest()[:16], replaces=replaces, formerly=formerly)
+    edition = sha256(text.encode()).hexdigest()[:16]
+    return Lesson(cover, pages, seeds, edition, replaces=replaces, formerly=formerly, doubts=tuple(assembly.doubts))
 
 
 def _formerly(table: Table, pages: tuple[Page, ...]) -> Formerly:
@@ -106,10 +108,13 @@ class _Assembly:
         self.page = Page(0, setup=setup)
         self.predicts: dict[int, Block] = {}
         """By page. They are parsed after their run, because they may use the names that it gives."""
+        self.doubts: list[Doubt] = []
 
     def assemble(self) -> tuple[Page, ...]:
         while self.parts:
             part = self.parts.popleft()
+            if isinstance(part, Block) and part.as_prose is not None:  # No goal has taken it.
+                part = part.as_prose
             self._change(line=self.page.line or part.line)
             if isinstance(part, Prose):
                 self._change(text=f"{self.page.text}\n\n{part.text}".strip("\n"))
@@ -181,10 +186,18 @@ class _Assembly:
         solution = self._take("solution")
         if solution is None:
             raise self.place.wrong(block.line, "a goal must be directly followed by its solution")
-        goal = tasks.goal(block, tasks.read_lines(solution, self.place)[0], self.place)
+        goal, doubts = tasks.goal(block, tasks.read_lines(solution, self.place)[0], self.place)
+        self.doubts += doubts
         wrong = []
-        while following := self._take("wrong"):
-            wrong.append(tasks.wrong_solution(following, self.place))
+        while following := self._comes("wrong"):
+            try:
+                wrong.append(tasks.wrong_solution(following, self.place))
+            except BadInput as error:
+                if following.as_prose is None:
+                    raise
+                self.doubts.append(Doubt(following.line, str(error)))
+                break
+            self.parts.popleft()
         return replace(goal, wrong_solutions=tuple(wrong))
 
     def _refuse_open_predicts(self) -> None:

@@ -38,7 +38,7 @@ def _shown(entry: Entry, shown: Focus, place: Place) -> dict[str, object]:
             return {"pane": place.known(entry, PANES)}
         case "diagram":
             return {"pane": entry.word}
-        case "follow":  # Released lessons may have any words here, so only the check refuses them.
+        case "follow":  # Released lessons may have any words here, so only the check objects to them.
             return {"follows": True, "followed": entry.text}
         case "hide":
             return {"hidden": (*(shown.hidden or ()), *_details(entry, place))}

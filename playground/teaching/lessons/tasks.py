@@ -26,6 +26,7 @@ from playground.teaching.lessons.blocks import Block, Written
 from playground.teaching.lessons.lesson import (
     CounterRun,
     DeadEnd,
+    Doubt,
     Exercise,
     Goal,
     Need,
@@ -227,14 +228,24 @@ def _question(block: Block, entries: list[Entry], place: Place) -> tuple[str, st
 # ---------------------------------------------------------------- goal
 
 
-def goal(block: Block, solution: tuple[Line, ...], place: Place) -> Goal:
-    """Parse the task in words, `{CONDITION}`, `need`, `then-need`, `lost`, `faults`, `forbid`, `hint` and `within`."""
-    entries = entries_of(block, ("need", "then-need", "lost", "faults", "forbid", "hint", "within"))
-    # A line of the task may begin with the word "lost" too.
-    entries = [_as_text(each) if each.word == "lost" and "{" not in each.text else each for each in entries]
-    dead_ends = tuple(_dead_end(each, place) for each in entries if each.word == "lost")
-    found = Goal("", (), PATIENCE, (), solution, dead_ends=dead_ends)
-    return _filled(found, [each for each in entries if each.word != "lost"], block, place)
+def goal(block: Block, solution: tuple[Line, ...], place: Place) -> tuple[Goal, list[Doubt]]:
+    """Parse the task in words, `{CONDITION}`, `need`, `then-need`, `lost`, `faults`, `forbid`, `hint` and `within`.
+
+    In released lessons a line of the task may begin with the word "lost", so one that is no dead end is text.
+    """
+    others, dead_ends, doubts = [], [], []
+    for entry in entries_of(block, ("need", "then-need", "lost", "faults", "forbid", "hint", "within")):
+        if entry.word != "lost":
+            others.append(entry)
+            continue
+        try:
+            dead_ends.append(_dead_end(entry, place))
+        except BadInput as error:
+            others.append(_as_text(entry))
+            if "{" in entry.text:
+                doubts.append(Doubt(entry.number, str(error)))
+    found = Goal("", (), PATIENCE, (), solution, dead_ends=tuple(dead_ends))
+    return _filled(found, others, block, place), doubts
 
 
 def _as_text(entry: Entry) -> Entry:

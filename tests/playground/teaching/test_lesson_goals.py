@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 from helpers.lesson_texts import AIM, ELECT, lesson, on_the_page
+from msgspec.structs import replace
 
 from playground.io.errors import BadInput
 from playground.runs.steps.line import Line
@@ -88,9 +89,49 @@ def test_the_reason_is_translated() -> None:
     assert any("n3 war aus." in line for line in on_the_page(player))
 
 
-def test_a_task_may_still_have_a_line_that_begins_with_the_word_lost() -> None:
-    goal = lesson(AIM.replace("Stop n2.", "Stop n2, so that it is\nlost for good.")).pages[0].task
-    assert (goal.text, goal.dead_ends) == ("Stop n2, so that it is lost for good.", ())
+# ---------------------------------------------------------------- lessons that are older than lost and wrong
+
+
+@pytest.mark.parametrize("line", ["lost for good.", "lost {n1, n2} too.", "lost like {n1, n2}", "lost {not up(n3)}"])
+def test_a_task_may_still_have_a_line_that_begins_with_the_word_lost(line: str) -> None:
+    goal = lesson(AIM.replace("Stop n2.", f"Stop n2, so that it is\n{line}")).pages[0].task
+    assert (goal.text, goal.dead_ends) == (f"Stop n2, so that it is {line}", ())
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "A mistake:\n~~~wrong\nStop another one.\nkill n4\n~~~\nSee?",
+        "- A mistake:\n  ```wrong\n  kill n4\n  ```",
+        "> ```wrong\n> kill n4\n> ```",
+        "````wrong\nkill n4\n````\n\n~~~wrong\nStop another one.\nkill n4\n~~~",
+        "~~~wrong\nA typing error.\nkil n4\n~~~",
+        "~~~wrongly\nkill n4\n~~~",
+        "~~~ Wrong again! ~~~",
+    ],
+)
+def test_a_fence_that_is_no_wrong_solution_is_displayed_as_it_is_written(text: str) -> None:
+    first, second = lesson(f"{AIM}{text}\n").pages
+    assert (first.task.wrong_solutions, second.text) == ((), text)
+
+
+def test_a_wrong_solution_may_have_any_fence() -> None:
+    (page,) = lesson(f"{GUARDED}\n{WRONG.replace('```', '~~~')}\n{WRONG.replace('```', '````')}").pages
+    assert [each.text for each in page.task.wrong_solutions] == ["Take n3 down first."] * 2
+
+
+@pytest.mark.parametrize(
+    ("body", "told"),
+    [
+        (GUARDED.replace("n3 was down. ", ""), "tells the reader why"),
+        (GUARDED.replace("not up(n3)", "not upp(n3)"), "upp"),
+        (AIM + "~~~wrong\nA typing error.\nkil n2\n~~~\n", "kil"),
+    ],
+)
+def test_a_mistake_that_makes_text_of_them_earns_advice_and_fails_a_built_in_lesson(body: str, told: str) -> None:
+    own = prove(lesson(body), seeds=1)
+    assert (own.ok, [told in each.sentence for each in own.advice]) == (True, [True])
+    assert prove(replace(lesson(body), is_trusted=True), seeds=1).flaws == own.advice
 
 
 # ---------------------------------------------------------------- wrong, and --check
@@ -144,7 +185,6 @@ def test_a_dead_end_that_no_wrong_solution_reaches_earns_advice() -> None:
         (AIM + "```wrong\nOnly words.\n```\n", "a first line in words"),
         (AIM + "```wrong\nA typing error.\nkil n2\n```\n", "kil"),
         (AIM + "So.\n" + WRONG, "must directly follow its goal's solution"),
-        (GUARDED.replace("n3 was down. ", ""), "tells the reader why"),
     ],
 )
 def test_a_mistake_in_these_blocks_is_refused_with_its_line(body: str, told: str) -> None:
