@@ -190,6 +190,18 @@ async def test_a_digit_scrolls_on_until_the_question_is_in_sight():
         assert reader.screen.lesson.player.bets == {0: "1"}
 
 
+async def test_a_page_opens_at_its_top_although_it_would_have_fitted_the_pane_of_the_page_before():
+    """An overview leaves the text a wide and low pane, in place of a narrow and high one."""
+    lines = "".join(f"Line {number}.\n\n" for number in range(5))
+    body = f"First.\n```run\nwait 1ms\n```\n```show\npane overview\n```\n## Heading\n\n{lines}"
+    async with reading(written(body, '[cluster]\nservices = ["raft", "ring"]\n'), (80, 24)) as reader:
+        tutor = reader.screen.lesson.view.tutor
+        height = tutor.size.height
+        await reader.press("n")
+        assert (tutor.size.height < height, tutor.has_more) == (True, True)
+        assert reader.sees.startswith("Heading Line 0.")
+
+
 async def test_a_page_breaks_between_paragraphs():
     async with reading(written(f"{'Many words. ' * 30}The end.\n\n" * 6), (80, 24)) as reader:
         assert "The end. ... n more" in reader.sees

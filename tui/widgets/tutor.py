@@ -8,6 +8,7 @@ from itertools import takewhile
 from rich.style import Style
 from textual import events
 from textual.color import Color
+from textual.geometry import Size
 from textual.message import Message
 from textual.strip import Strip
 from textual.widget import Widget
@@ -44,6 +45,9 @@ class Tutor(Widget):
         self._is_read = False
         """Whether the end of this page has been in sight, so that it should stay there."""
         self._skips_text = False
+        self._set_for = Size()
+        self._was_drawn = False
+        """Whether the reader can have seen this page. It may be set before the pane gets the size for it."""
 
     @property
     def plain(self) -> str:
@@ -82,6 +86,7 @@ class Tutor(Widget):
             self._sheet, self._strip = sheet, strip
             if is_new:
                 self._top, self._is_read, self._skips_text, self._was_asked = 0, False, False, False
+                self._was_drawn = False
             self._set()
 
     def offer(self, keys: list[Button]) -> None:
@@ -122,7 +127,8 @@ class Tutor(Widget):
         steps = list(takewhile(lambda each: each.tone != "ask", task))
         start = len(body) + len(self._lines(steps))
         self._question = range(start, start + len(self._lines(takewhile(GAP.__ne__, task[len(steps) :]))))
-        if self._is_read:
+        self._set_for = self.size
+        if self._is_read and self._was_drawn:
             known = {line.text for line in before}
             below = range(self._top, len(self._flowing))
             self._top = next((at for at in below if self._flowing[at].text not in known), self._last_top)
@@ -159,6 +165,7 @@ class Tutor(Widget):
         else:
             fold = self._lines([Passage("muted", "...")] if self.has_more else [GAP])
             lines = [*self._flowing[self._top : self._end], *fold]
+            self._was_drawn |= self.size == self._set_for
         keys = self._key_lines()
         first = self.size.height - len(keys)
         line = keys[y - first] if y >= first else lines[y] if y < len(lines) else Strip([])
