@@ -1,4 +1,4 @@
-"""The editions of the wire protocols that gateways serve, and of the runtime for programs.
+"""The editions of the wire protocols that gateways serve, of the runtime for programs, and of the rules of zones.
 
 The bytes that a gateway writes are part of a run's digest, and the requests that real clients sent depend on them. So a
 stored run names its edition, and is replayed with the same answers. A released edition never changes, except by a bug
@@ -25,6 +25,9 @@ LATEST_RUNTIME = 2
 """What programs get. Releases up to 0.5.0 had the first."""
 EARLIER_RUNTIMES = {"0.6.0": {"runtime_edition": FIRST}}
 """The `settings_before` of a system that runs programs."""
+
+LATEST_ZONES = 2
+"""The rules by which nodes get a service's own zones or racks. Releases up to 0.6.0 had the first."""
 
 
 @runtime_checkable

@@ -33,12 +33,13 @@ from playground.session.spec import ClientSpec, NetworkSpec, PresetSpec, Service
 from playground.session.spec_tables import read_spec, with_workloads
 from playground.session.stored_workloads import asks_others, stored
 from playground.session.workload import WorkloadSpec
+from playground.session.zones import zone_edition_in
 
 FORMAT = "cluster-playground recording"
-VERSION = 5
+VERSION = 6
 """Incremented whenever an older playground would misread the file, and written only for runs that need it. The files of
 f575810 have neither format nor version. Version 2 adds named draws, version 3 a planted bug, version 4 gateways
-of a later edition than the first, and version 5 zones."""
+of a later edition than the first, version 5 zones, and version 6 their first edition."""
 
 
 class Name(Record, frozen=True):
@@ -134,6 +135,8 @@ def save(recording: Recording, origin: Origin | None = None) -> bytes:
 def _version(recording: Recording) -> int:
     """The oldest version of the format that can hold this run."""
     spec = recording.spec
+    if spec.zone_edition != editions.LATEST_ZONES:
+        return 6
     if spec.zones or spec.client_zones or spec.network.between_zones:
         return 5
     if spec.protocol_edition != editions.FIRST:
@@ -166,6 +169,9 @@ def read(content: bytes, where: str, size: int | None = None) -> StoredRun:
         recording = _with_workloads(msgspec.convert({"plant": ""} | found, Recording), outline, where)
     except (msgspec.ValidationError, msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
         raise BadInput(f"{where} is not a recording of the playground: {error}") from None
+    if "zone_edition" not in found["spec"]:
+        spec = msgspec.structs.replace(recording.spec, zone_edition=zone_edition_in(origin.release, recording.spec))
+        recording = msgspec.structs.replace(recording, spec=spec)
     if is_hosted(recording.spec):
         hosting().check_transcripts(recording.spec, len(content) if size is None else size)
     with _only_reading():
@@ -301,6 +307,7 @@ def cluster_table(spec: Spec) -> dict[str, Any]:
         **({"zones": list(spec.zones)} if spec.zones else {}),
         **({} if spec.zone_aware else {"zone_aware": False}),
         **({"client_zones": list(spec.client_zones)} if spec.client_zones else {}),
+        **({} if spec.zone_edition == editions.LATEST_ZONES else {"zone_edition": spec.zone_edition}),
         **({"quiet": True} if spec.quiet else {}),
         **({"draws": [write_draw(each, services) for each in spec.draws]} if spec.draws else {}),
         "preset": {each.node: _preset(each) for each in spec.presets},

@@ -131,6 +131,8 @@ class Spec(Record, frozen=True):
     """Whether services spread the replicas of a key or a partition over those zones."""
     client_zones: tuple[str, ...] = ()
     """The clients that live in a zone, as in `app1=a`. The others are near every server."""
+    zone_edition: int = editions.LATEST_ZONES
+    """In the first, a service's own zones or racks give an added node none, and racks go to the first members."""
 
     def members(self, service: str) -> tuple[str, ...]:
         """The nodes that the service begins with."""

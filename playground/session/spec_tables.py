@@ -27,7 +27,7 @@ from playground.session.spec import SERVICE_TIME, ClientSpec, DiskSpec, NetworkS
 from playground.session.stored_workloads import without_strange
 from playground.session.workload import RANGES as WORKLOAD
 from playground.session.workload import WorkloadSpec, why_not_only
-from playground.session.zones import read_client_zones, read_zones, zone_names
+from playground.session.zones import read_client_zones, read_zones, zone_edition_in, zone_names
 
 TAKEN = (
     "nodes", "clients", "services", "network", "disk", "service_time", "shuffle_ties", "preset", "gateways", "quiet",
@@ -87,7 +87,9 @@ def _with_zones(spec: Spec, cluster: Table, network: Table) -> Spec:
     services = [service.name for service in spec.services]
     table = cluster.with_values({key: value for key, value in cluster.values.items() if key not in services})
     zones, is_aware = read_zones(table, spec.nodes), table.flag("zone_aware", True)
-    spec = msgspec.structs.replace(spec, zones=zones, zone_aware=is_aware)
+    usual = zone_edition_in(writer_of(cluster.source), spec)
+    edition = table.whole("zone_edition", usual, Range(editions.FIRST, editions.LATEST_ZONES))
+    spec = msgspec.structs.replace(spec, zones=zones, zone_aware=is_aware, zone_edition=edition)
     if spec.network.between_zones is not None and not zone_names(spec):
         raise network.wrong("between_zones", f'"between_zones": {no_such_zone("", ())}')
     if not is_aware and not zones:
