@@ -58,12 +58,8 @@ class Outlet:
         return getattr(self._stream, name)
 
     def isatty(self) -> bool:
-        """Whether it is a terminal. Windows' own answer is yes for NUL, too."""
-        if sys.platform == "win32" and self._stream.isatty():
-            from playground.io.windows import is_console
-
-            return is_console(self._stream.fileno())
-        return self._stream.isatty()
+        """Whether it is a terminal."""
+        return _is_terminal(self._stream)
 
     def write(self, text: str) -> int:
         """The number of characters in `text`, whether they arrived or not."""
@@ -128,6 +124,22 @@ def outlets() -> Iterator[None]:
             tell(line)
         sys.stderr.flush()
         sys.stdout, sys.stderr = before
+
+
+def _is_terminal(stream: TextIO | None) -> bool:
+    """Windows' own answer is yes for NUL, too."""
+    if stream is None or not stream.isatty():
+        return False
+    if sys.platform == "win32":
+        from playground.io.windows import is_console
+
+        return is_console(stream.fileno())
+    return True
+
+
+def can_show_screen() -> bool:
+    """Whether the screen has somewhere to draw and keys to read. At the end of a file it would ask for keys forever."""
+    return is_served() or (sys.stdout.isatty() and _is_terminal(sys.stdin))
 
 
 def is_served() -> bool:

@@ -16,7 +16,7 @@ from playground.io.escaping import as_argument, visible
 from playground.io.input_file import lines, standard_input
 from playground.io.notices import inform
 from playground.io.output_file import Output
-from playground.io.terminal import confirm, say, say_file, say_json, tell
+from playground.io.terminal import can_show_screen, confirm, say, say_file, say_json, tell
 from playground.session.plugin.catalogue import INTRODUCTIONS, system_called
 from playground.teaching.lessons.catalogue import HOME, drift, template
 from playground.teaching.lessons.check import Flaw, prove
@@ -85,7 +85,7 @@ def _play(course: Course, name: str, options: dict[str, Any]) -> int:
     if options["plain"]:
         converse(sitting, (each.decode(errors="replace") for each in lines(standard_input(), "standard input")), say)
         return 0
-    if not sys.stdout.isatty():
+    if not can_show_screen():
         raise BadInput(f'the screen needs a terminal; "playground learn {as_argument(name)} --plain" works without one')
     announce()
     from tui.app import play

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
-from playground.io.terminal import is_served, tell
+from playground.io.terminal import can_show_screen, tell
 from playground.runs.scenarios.scenario import Scenario, built_in, load
 from playground.session.own_code import OPTIONS, is_hosted
 from playground.session.plugin.catalogue import OWN_CODE
@@ -19,7 +19,7 @@ SCRIPTING = ("faults", "time", "nemesis_interval", "server_latency", "recovery")
 
 
 def _needs_terminal(instead: str) -> None:
-    if not sys.stdout.isatty() and not is_served():
+    if not can_show_screen():
         raise BadInput(f'the screen needs a terminal; "{instead}" works without one')
 
 

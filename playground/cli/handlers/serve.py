@@ -26,7 +26,7 @@ from playground.io.garbage import with_lazy_collector
 from playground.io.input_file import MB, RECORDING
 from playground.io.output_file import Output, outputs
 from playground.io.signals import handled, interrupts_noted
-from playground.io.terminal import say, say_json, tell
+from playground.io.terminal import can_show_screen, say, say_json, tell
 from playground.io.wording import value_words
 from playground.runs.chaos.schedule import Chaos
 from playground.runs.playing.evidence import refuse_gaps
@@ -100,7 +100,7 @@ def serve_cluster(what: Sequence[str], options: Options) -> int:
     with ExitStack() as stack:
         drivers, code = Drivers(stack, options.program or (), chaos, options.control_port), 0
         stack.enter_context(saved_after_an_error(lambda: drivers.run, files))
-        if options.headless or options.json or options.duration is not None or not sys.stdout.isatty():
+        if options.headless or options.json or options.duration is not None or not can_show_screen():
             run = _serve_headless(scenario, binding, options, drivers)
         else:
             from tui.app import serve
