@@ -51,7 +51,6 @@ OF_0_7_0 = {
     ),
     "playground.runs.script_file": "playground.runs.scenarios.chaos_script",
     "playground.runs.settling": "playground.runs.playing.settling",
-    "playground.runs.shares": "playground.runs.conditions.shares",
     "playground.runs.shortfalls": "playground.runs.commands.shortfalls",
     "playground.runs.shown": "playground.runs.steps.show",
     "playground.runs.standing_faults": "playground.runs.commands.standing_faults",

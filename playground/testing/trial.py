@@ -19,7 +19,6 @@ from playground.checks.verdict import CheckResult, Finding
 from playground.debug.causes.graph import Graph
 from playground.runs.chaos.profiles import profile_of
 from playground.runs.conditions.inquiry import Inquiry
-from playground.runs.conditions.shares import Count, Percent
 from playground.runs.playing.async_cluster import Cluster
 from playground.runs.playing.result import LIVENESS, STEPS, RunResult
 from playground.runs.playing.run import LOOK, Run
@@ -83,9 +82,6 @@ class CheckedCluster(Cluster):
         values = asdict(running.figures(Inquiry(self.session).service(service))[service])
         for time in ("longest_outage", "longest_full_outage", "latency_p50", "latency_p99", "unread_for"):
             values[time] = values[time] and values[time] / SECOND
-        values["served"] = Count(values["served"])
-        if values["availability"] is not None:
-            values["availability"] = Percent(values["availability"])
         figures = Figures(*(values[name] for name in Figures._fields))
         vars(figures).update({name: values[name] for name in Figures.__annotations__})
         return figures

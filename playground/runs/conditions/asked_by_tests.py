@@ -7,8 +7,7 @@ from typing import Any
 from playground.io.errors import BadInput
 from playground.runs.conditions.evaluation import Nodes, evaluate, explain, look_up, named, tell
 from playground.runs.conditions.impossible import impossible
-from playground.runs.conditions.shares import Percent
-from playground.runs.conditions.unit_mistakes import UNITS, misread
+from playground.runs.conditions.unit_mistakes import misread
 from playground.session.language import Names, names_of, parse_condition
 from playground.session.language.conditions import Call, Condition, Constant, Sum, Word
 from playground.session.language.values import Group
@@ -41,9 +40,6 @@ class TextQuestion:
         value = look_up(self._condition, self._session, named(self._names))
         if isinstance(value, Nodes):
             return next(iter(value.names), None) if value.single else list(value.names), tell(value)
-        is_percent = isinstance(self._condition, Call) and UNITS.get(self._condition.function) == "%"
-        if is_percent and isinstance(value, float):
-            return Percent(value), tell(value)
         return value, tell(value)
 
     def timeout(self, within: float) -> TimeoutError:

@@ -14,7 +14,6 @@ from playground.debug.reports.page import chapter
 from playground.debug.travel.differences import Column, differences, measured
 from playground.figures.wording import value_of
 from playground.runs.conditions.evaluation import calls_in
-from playground.runs.conditions.shares import Count, Percent
 from playground.runs.narration.story.monitor import Monitor
 from playground.runs.reports.figure_table import ROWS
 from playground.runs.reports.json_report import as_json, plain
@@ -185,10 +184,3 @@ def test_each_label_of_the_table_is_a_condition_or_is_refused_with_the_one_that_
 
 def test_an_outcome_is_true_only_if_the_request_succeeded():
     assert [bool(outcome) for outcome in (Ok(), Ok(0), Failed("no leader"), Unknown("no answer"))] == [1, 1, 0, 0]
-
-
-@pytest.mark.parametrize("figure", [Percent(22.0), Count(22)])
-def test_a_figure_in_a_test_refuses_to_be_compared_with_a_share(figure):
-    assert 21.5 < figure <= 22 == figure
-    with pytest.raises(BadInput, match="compare availability with 99"):
-        assert figure > 0.99

@@ -29,6 +29,16 @@ async def test_the_figures_are_those_of_the_conditions_in_seconds(cluster):
     assert ring.stale_reads == cluster.ask("stale-reads(ring)") > 0
 
 
+@pytest.mark.cluster(nodes=3)
+async def test_figures_are_plain_numbers_which_any_library_can_store(cluster):
+    await cluster.do("wait 1s\nput x 1\nwait 100ms")
+    figures = cluster.figures("raft")
+    assert (type(figures.availability), type(figures.served)) == (float, int)
+    assert type(cluster.ask("availability(raft)")) is float
+    with pytest.raises(BadInput, match="write 99%"):
+        cluster.ask("availability(raft) > 0.99")
+
+
 @pytest.mark.cluster("side-by-side")
 async def test_commands_do_what_they_do_in_a_script(cluster):
     await cluster.do("kill raft leader")
