@@ -55,7 +55,7 @@ STABLE = {
 """Where each exported name is defined. Later releases only add to what these offer."""
 
 PROVISIONAL = {
-    "load_scenario": "playground.runs.scenarios.scenario:load",
+    "load_scenario": "playground.runs.scenarios.what_if:load_edited",
     "run_scenario": "playground.runs.playing.evidence:run_scenario",
     "Scenario": "playground.runs.scenarios.scenario:Scenario",
     "RunResult": "playground.runs.playing.result:RunResult",
@@ -116,7 +116,7 @@ if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
     from playground.runs.playing.evidence import run_scenario
     from playground.runs.playing.result import RunResult
     from playground.runs.scenarios.scenario import Scenario
-    from playground.runs.scenarios.scenario import load as load_scenario
+    from playground.runs.scenarios.what_if import load_edited as load_scenario
     from playground.serving.background import Served
     from playground.serving.background import serving as serve_cluster
     from playground.session.plugin.system import System

@@ -1,6 +1,6 @@
 """What `real_timings` does to the cluster of scripts and of the dashboard, whose timeouts are made for watching.
 
-In a TOML file it only chooses defaults. This cluster states its own timeouts, which would overrule those.
+In a TOML file without `use` it only chooses defaults. This cluster states its own timeouts, which would overrule those.
 """
 
 from __future__ import annotations

@@ -30,6 +30,8 @@ from playground.runs.chaos.subject import kinds_for, survived_kinds
 from playground.runs.scenarios.built_in import LABS, SUFFIX, built_in, lab_rules, source_of
 from playground.runs.scenarios.chaos_script import (
     SCRIPT_SUFFIX,
+    after_real_start,
+    has_real_start,
     is_script,
     read_script,
     read_steps,
@@ -50,7 +52,7 @@ from playground.session.recording import FORMAT, cluster_table, workload_table
 from playground.session.saved_files import keep_new
 from playground.session.spec import Spec
 from playground.session.spec_tables import read_names, read_spec, with_workloads
-from playground.session.timings import time_to_settle
+from playground.session.timings import REAL_SETTLE, time_to_settle
 from playground.session.variation import in_words, varied
 
 __all__ = ["Expectations", "Scenario", "built_in", "load", "read_scenario"]
@@ -156,8 +158,8 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
 def load(name: str, settings: Sequence[str] = ()) -> Scenario:
     """Load a scenario by its built-in name, from a script, a TOML file, or a Python file with the code of a server.
 
-    The current `NodeOptions` apply to it. `settings` are those with which the caller will have it `edited`: a script
-    may name nodes or zones that only they create. Raises BadInput.
+    The current `NodeOptions` apply to it. This does not apply the `settings`; `what_if.load_edited` does. They only
+    let a script be read that names nodes or zones which they create. Raises BadInput.
     """
     options = OPTIONS.get()
     node, changes = options.node, options.changes
@@ -263,28 +265,56 @@ def script_scenario(text: str, name: str, where: str, settings: Sequence[str] = 
 def read_scenario(source: str, name: str, where: str) -> Scenario:
     """Parse a scenario. Raises BadInput."""
     root = read_toml(source, where)
-    title, story, seed = root.line("title"), visible_lines(root.text("story", "")), root.whole("seed", 1)
-    if root.has("use"):
-        _fill_in_cluster(root)
+    title = root.line("title")
+    story = visible_lines(root.text("story", "")).strip()
+    seed = root.whole("seed", 1)
+    switches = _fill_in_cluster(root) if root.has("use") else []
     spec = read_spec(root.table("cluster"))
     spec = hosting().with_defaults(spec) if is_hosted(spec) else spec
     if root.has("workload"):
         spec = with_workloads(spec, root.table("workload"))
     lines = tuple(read_steps(_written(root), spec, where))
     lines = with_waits(lines) if root.has("use") else lines
+    if has_real_start(spec, switches):
+        lines = after_real_start(lines)
     _refuse_draws_of_unknown_nodes(root, spec, lines)
     chaos = _chaos_of(root, spec) if root.has("chaos") else None
-    expect = _expectations(root.table("expect"), checks_of(spec), time_to_settle(spec, SETTLE))
+    expect = _expectations(root.table("expect"), checks_of(spec), _usual_settle(spec, switches))
     compare = root.flag("compare", False)
     root.finish()
-    return Scenario(name, where, title, story.strip(), seed, spec, lines, chaos, expect, compare)
+    return Scenario(
+        name=name,
+        where=where,
+        title=title,
+        story=story,
+        seed=seed,
+        spec=spec,
+        lines=lines,
+        chaos=chaos,
+        expect=expect,
+        compare=compare,
+    )
 
 
-def _fill_in_cluster(root: Table) -> None:
-    """Give [cluster] and [workload] the values of the cluster that `use` names, where they have none of their own."""
-    base, cluster = named_cluster(root.one_of("use", CLUSTERS), root.where), root.table("cluster")
-    if cluster.has("nodes"):  # Other settings follow, such as the number of controllers.
-        base = varied(base, [f"nodes={write_list(read_names(cluster, 'nodes', 'n', 0, NODES))}"], root.where)
+def _usual_settle(spec: Spec, switches: Sequence[str]) -> int:
+    return REAL_SETTLE if has_real_start(spec, switches) else time_to_settle(spec, SETTLE)
+
+
+def _fill_in_cluster(root: Table) -> list[str]:
+    """Give [cluster] and [workload] the values of the cluster that `use` names, where they have none of their own.
+
+    Returns the file's settings that have switched others. The named cluster states all its values, so these would have
+    no effect if they only chose defaults: `nodes` changes the controllers, and `real_timings` the timeouts.
+    """
+    base = named_cluster(root.one_of("use", CLUSTERS), root.where)
+    cluster = root.table("cluster")
+    switches = []
+    if cluster.has("nodes"):
+        switches.append(f"nodes={write_list(read_names(cluster, 'nodes', 'n', 0, NODES))}")
+    if cluster.flag("real_timings", False):
+        switches.append("real_timings=true")
+    if switches:
+        base = varied(base, switches, root.where)
     if cluster.has("services"):
         raise cluster.wrong("services", '"use" has chosen the services already; leave out one of the two')
     workload = root.table("workload")
@@ -292,6 +322,7 @@ def _fill_in_cluster(root: Table) -> None:
         where = f"[workload.{base.services[0].name}]"
         raise workload.wrong(plain, f'with "use", each service has its own workload; set this in one such as {where}')
     root.values = merged({"cluster": cluster_table(base), "workload": workload_table(base)}, root.values)
+    return switches
 
 
 def _refuse_draws_of_unknown_nodes(root: Table, spec: Spec, lines: tuple[Line, ...]) -> None:

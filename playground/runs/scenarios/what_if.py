@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from itertools import chain
 
 from msgspec.structs import replace
 
 from algorithms.machine import counted
 from playground.io.errors import BadInput
+from playground.io.escaping import brief
 from playground.runs.scenarios.chaos_script import after_real_start, has_real_start, names_after
-from playground.runs.scenarios.scenario import Scenario, ScriptSource, script_scenario
+from playground.runs.scenarios.scenario import Scenario, ScriptSource, load, script_scenario
 from playground.runs.steps.show import GAP
 from playground.session.language import names_of, parse_step, write_step
 from playground.session.language.names import no_such
@@ -27,6 +28,16 @@ CHOICES = {
     "workload": "workload", "zones": "nodes", "zone_aware": "nodes", "client_zones": "clients",
 }  # fmt: skip
 """By the first word of a setting: the choice of a profile that would overrule it. For other words it is "settings"."""
+
+
+def load_edited(name: str, settings: Sequence[str] = ()) -> Scenario:
+    """Load a scenario by its built-in name, from a script, a TOML file, or a Python file with the code of a server.
+    `settings` is a list of texts such as `"nodes=3"`, each of which does what `--set` does. One that the cluster does
+    not have, or that makes a step impossible, raises `BadInput`.
+    """
+    if isinstance(settings, str | Mapping) or not all(isinstance(each, str) for each in settings):
+        raise BadInput(f'settings are a list of texts, as in ["nodes=3"], not {brief(repr(settings))}')
+    return edited(load(name, settings), settings, "settings")
 
 
 def edited(scenario: Scenario, settings: Sequence[str], where: str = "--set") -> Scenario:

@@ -29,11 +29,20 @@ def test_a_stated_timeout_wins_and_false_brings_the_short_ones_back():
     assert settings_of(scenario_of(f"set {REAL}\nkill n1", "real_timings=false")) == settings_of(scenario_of("kill n1"))
 
 
-def test_in_a_toml_file_it_only_chooses_the_defaults_that_it_always_has():
-    text = 'title = "T"\nuse = "side-by-side"\nsteps = "kill n1"\n[cluster]\nreal_timings = true'
-    real, short = settings_of(read_scenario(text, "t", "t")), settings_of(scenario_of("kill n1"))
-    assert (real["raft"], real["ring"]) == (short["raft"], short["ring"])
-    assert real["broker"].broker_session_timeout == short["broker"].broker_session_timeout
+@pytest.mark.parametrize("cluster", ["side-by-side", "dashboard"])
+def test_beside_use_in_a_toml_file_it_does_what_it_does_in_a_script(cluster):
+    text = f'title = "T"\nuse = "{cluster}"\nsteps = "kill n1"\n[cluster]\nnodes = 4\nreal_timings = true'
+    from_toml = read_scenario(text, "t", "t")
+    from_script = scenario_of(f"use {cluster}\nset nodes=4\nset {REAL}\nkill n1")
+    assert from_toml.spec == from_script.spec
+    assert [line.step for line in from_toml.lines] == [line.step for line in from_script.lines]
+    assert from_toml.expect == from_script.expect
+
+
+def test_a_timeout_that_a_toml_file_states_wins_too():
+    text = 'title = "T"\nuse = "side-by-side"\n[cluster]\nreal_timings = true\nraft.heartbeat_interval = "20ms"'
+    raft = settings_of(read_scenario(text, "t", "t"))["raft"]
+    assert (raft.heartbeat_interval, raft.election_timeout_shortest) == (20 * MS, SECOND)
 
 
 def test_the_steps_keep_their_distances_and_begin_when_the_servers_are_ready():

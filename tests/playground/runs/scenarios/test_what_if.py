@@ -2,6 +2,7 @@
 
 import pytest
 
+from playground import load_scenario
 from playground.cli.main import app
 from playground.io.errors import BadInput
 from playground.runs.scenarios.scenario import load
@@ -68,3 +69,20 @@ def test_a_saved_run_and_its_repeat_line_have_the_settings(tmp_path, capsys):
         playground("why", repeat, "role(n4)")
     with pytest.raises(BadInput, match="--set is for scenarios"):
         playground("why", saved, "--set", "nodes=5")
+
+
+def test_the_api_applies_the_settings_with_which_a_scenario_is_loaded(tmp_path):
+    (tmp_path / "any.chaos").write_text("kill n1\n", encoding="utf-8")
+    (tmp_path / "large.chaos").write_text("kill n7\n", encoding="utf-8")
+    assert len(load_scenario("raft-leader-crash", ["nodes=3"]).spec.nodes) == 3
+    for script in tmp_path.iterdir():
+        assert len(load_scenario(str(script), ["nodes=7"]).spec.nodes) == 7
+
+
+@pytest.mark.parametrize(
+    ("settings", "words"),
+    [(["ring.n=2"], 'no service "ring"'), ("nodes=3", "a list of texts"), ({"nodes": 3}, "a list of texts")],
+)
+def test_the_api_refuses_settings_that_could_have_no_effect(settings, words):
+    with pytest.raises(BadInput, match=words):
+        load_scenario("raft-leader-crash", settings)
