@@ -279,7 +279,17 @@ def replay(
 )
 @click.option("--seeds", type=click.IntRange(1, 10_000), help="Seeds to compare; 100 with --set, otherwise 1.")
 @several_jobs
-def diff(first: str, second: str | None, settings: tuple[str, ...], seeds: int | None, jobs: int) -> int:
+@click.option("--verbose", "-v", is_flag=True, help="Show every figure, also messages, requests and latencies.")
+@as_json
+def diff(
+    first: str,
+    second: str | None,
+    settings: tuple[str, ...],
+    seeds: int | None,
+    jobs: int,
+    verbose: bool = False,
+    json: bool = False,
+) -> int:
     """Compare two runs, or measure the effect of a setting.
 
     Prints where the runs A and B diverge, and their outcomes. With --set and no B, it compares A with a changed copy
@@ -287,7 +297,7 @@ def diff(first: str, second: str | None, settings: tuple[str, ...], seeds: int |
     """
     from playground.cli.handlers.travel import compare
 
-    return compare(first, second, settings, seeds, jobs)
+    return compare(first, second, settings, seeds, jobs, verbose=verbose, prints_json=json)
 
 
 @app.command(epilog=RUN)

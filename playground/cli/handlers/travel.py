@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from algorithms.machine import counted
 from playground.cli.handlers.opening import opened
+from playground.debug.reports.comparison_files import diff_as_json
 from playground.debug.reports.comparison_table import ComparisonTable
 from playground.debug.stored.saving import Notes, origin_of
-from playground.debug.travel.comparison import divergence, with_settings
+from playground.debug.travel.comparison import Divergence, divergence, with_settings
 from playground.debug.travel.differences import (
+    ELECTIONS,
     Column,
     RunFigures,
     measured,
@@ -20,7 +23,7 @@ from playground.debug.travel.differences import (
 from playground.debug.travel.sharing import as_line, moment_of
 from playground.io.errors import ANOTHER_RUN, BadInput
 from playground.io.processes import spread
-from playground.io.terminal import say, tell
+from playground.io.terminal import say, say_json, tell
 from playground.runs.playing.run import played
 from playground.runs.reports.terminal import width_of_tables
 from playground.runs.scenarios.compared_designs import heading_of
@@ -46,41 +49,67 @@ def share(argument: str, at: str | None) -> int:
     return found.code
 
 
-def compare(first: str, second: str | None, settings: Sequence[str], seeds: int | None, jobs: int) -> int:
+def compare(
+    first: str,
+    second: str | None,
+    settings: Sequence[str],
+    seeds: int | None,
+    jobs: int,
+    *,
+    verbose: bool = False,
+    prints_json: bool = False,
+) -> int:
     """Print the differences. Returns 1 if the two histories differ, as `diff` does, and 3 for another run."""
     if second is None and not settings:
         raise BadInput("diff needs a second run, or a setting to change, like --set raft.pre_vote=false")
     ours = opened(first, label="A: ")
     theirs = ours if second is None else opened(second, label="B: ")
+    asked = _Asked(settings=tuple(settings), seeds=seeds, jobs=jobs, verbose=verbose, prints_json=prints_json)
     if ours.divergence is None and theirs.divergence is None:
-        return _compare(ours.run, with_settings(theirs.run, settings), settings, seeds, jobs)
+        return _compare(ours.run, with_settings(theirs.run, settings), asked)
     with (ours if ours.divergence else theirs).excusing():
-        _compare(ours.run, with_settings(theirs.run, settings), settings, seeds, jobs)
+        _compare(ours.run, with_settings(theirs.run, settings), asked)
     return ANOTHER_RUN
 
 
-def _compare(
-    one: Recording | Scenario, other: Recording | Scenario, settings: Sequence[str], seeds: int | None, jobs: int
-) -> int:
+class _Asked(NamedTuple):
+    settings: tuple[str, ...]
+    seeds: int | None
+    jobs: int
+    verbose: bool
+    prints_json: bool
+
+
+def _compare(one: Recording | Scenario, other: Recording | Scenario, asked: _Asked) -> int:
     has_recording = isinstance(one, Recording) or isinstance(other, Recording)
-    if seeds and has_recording:
+    if asked.seeds and has_recording:
         raise BadInput("--seeds needs scenarios; the commands of a recording were chosen under its own seed")
-    pairs = seeds or (100 if settings and not has_recording else 1)
-    (ours, a), (theirs, b) = recorded_and_measured(one), recorded_and_measured(other)
+    pairs = asked.seeds or (100 if asked.settings and not has_recording else 1)
+    ours, a = recorded_and_measured(one)
+    theirs, b = recorded_and_measured(other)
     found = divergence(ours, theirs)
-    runs = f"The runs of seed {one.seed}" if pairs > 1 else "The runs"
+    if not asked.prints_json:  # The other seeds take a while, so this comes first.
+        _say_where(found, f"The runs of seed {one.seed}" if pairs > 1 else "The runs")
+    of_a, of_b = _under_seeds(one, other, pairs, asked.jobs) if pairs > 1 else ([a], [b])
+    heading = f"B: {heading_of(asked.settings)}" if asked.settings else "B"
+    # Two single runs mostly differ in who wins which election, so their number is the first thing that one asks.
+    always = (ELECTIONS,) if pairs == 1 else ()
+    table = ComparisonTable([Column("A", of_a), Column(heading, of_b)], asked.verbose, always=always)
+    if asked.prints_json:
+        say_json(diff_as_json(table, asked.settings, found).decode())
+    else:
+        say("\n  ".join(("", *table.lines(width_of_tables()))))
+        if asked.settings and pairs == 1:
+            say(f"  This is seed {one.seed} only; the differences may be chance.")
+    return int(found is not None)
+
+
+def _say_where(found: Divergence | None, runs: str) -> None:
     if found is None:
         say(f"{runs} are identical.")
     else:
         say(f"{runs} diverge at {found.at / 1e6:.3f} s, after {counted(found.turns, 'equal turn')}:")
         say(f"  A  {found.one}\n  B  {found.other}")
-    of_a, of_b = _under_seeds(one, other, pairs, jobs) if pairs > 1 else ([a], [b])
-    heading = f"B: {heading_of(tuple(settings))}" if settings else "B"
-    table = ComparisonTable([Column("A", of_a), Column(heading, of_b)])
-    say("\n  ".join(("", *table.lines(width_of_tables()))))
-    if settings and pairs == 1:
-        say(f"  This is seed {one.seed} only; the differences may be chance.")
-    return int(found is not None)
 
 
 def _under_seeds(

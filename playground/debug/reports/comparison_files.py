@@ -8,12 +8,30 @@ from typing import Any, NamedTuple
 import msgspec
 
 from playground.debug.reports.comparison_table import ComparisonTable
+from playground.debug.travel.comparison import Divergence
 from playground.debug.travel.differences import CHECK, Cell, Column, Row
 from playground.runs.reports.terminal import MARKS
 from playground.runs.scenarios.compared_designs import Design
 
 
 def as_json(table: ComparisonTable, scenario: str, verdict: str, designs: Sequence[Design]) -> bytes:
+    """For `run --compare`."""
+    columns = _columns(table, designs)
+    return msgspec.json.encode({"scenario": scenario, "verdict": verdict, "seeds": table.seeds, "designs": columns})
+
+
+def diff_as_json(table: ComparisonTable, settings: Design, divergence: Divergence | None) -> bytes:
+    """For `diff`, whose two designs are A and B. Only B has `settings`."""
+    parting = divergence and {
+        "at": divergence.at,
+        "equal_turns": divergence.turns,
+        "a": divergence.one,
+        "b": divergence.other,
+    }
+    return msgspec.json.encode({"divergence": parting, "designs": _columns(table, [(), settings])})
+
+
+def _columns(table: ComparisonTable, designs: Sequence[Design]) -> list[dict[str, Any]]:
     """A column's figures have the fields of a sweep's, and their values by seed. Times are microseconds."""
     columns = []
     for place, (column, design) in enumerate(zip(table.columns, designs, strict=True)):
@@ -27,7 +45,7 @@ def as_json(table: ComparisonTable, scenario: str, verdict: str, designs: Sequen
             for run in column.runs
         ]
         columns.append({"settings": design, "verdict": table.outcomes[place], "figures": figures, "runs": runs})
-    return msgspec.json.encode({"scenario": scenario, "verdict": verdict, "seeds": table.seeds, "designs": columns})
+    return columns
 
 
 def _figure(cell: Cell, column: Column) -> dict[str, Any]:

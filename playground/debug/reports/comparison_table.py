@@ -13,6 +13,7 @@ from playground.debug.travel.differences import (
     HARM,
     NETWORK,
     OUTAGE,
+    REQUESTS,
     SHARDS_DOWN,
     Column,
     Row,
@@ -35,10 +36,17 @@ NONE = {OUTAGE: "no outage", "lost_writes": "no lost write", "stale_reads": "no 
 
 
 class ComparisonTable:
-    """Lost data and failed checks always have a row. With `verbose`, so has every figure that differs."""
+    """Lost data and failed checks always have a row. So have the figures in `always`.
 
-    def __init__(self, columns: Sequence[Column], verbose: bool = False, shows_verdicts: bool = False) -> None:
-        self.columns, self.verbose = columns, verbose
+    With `verbose`, every figure that differs has a row, and a sentence has all others.
+    """
+
+    def __init__(
+        self, columns: Sequence[Column], verbose: bool = False, shows_verdicts: bool = False, always: Sequence[str] = ()
+    ) -> None:
+        self.columns = columns
+        self.verbose = verbose
+        self._always = always
         self.all_rows = differences(columns)
         self.seeds = [run.seed for run in columns[0].runs]
         self.outcomes = [_outcome(column) for column in columns]
@@ -56,13 +64,17 @@ class ComparisonTable:
         return sorted(shown, key=lambda row: ranks[row.service, row.figure])
 
     def _rank(self, row: Row) -> tuple[bool, bool]:
-        return not row.differs, not row.is_clear and len(self.seeds) > 1
+        return not (row.differs or row.figure in self._always), not row.is_clear and len(self.seeds) > 1
 
     def _has_room(self, row: Row) -> bool:
         """A difference in other than the main figures must be clear and large. Nor may it just repeat an outage, as
         the latency of requests that still wait does."""
-        if row.shows_harm or not row.differs or self.verbose:
-            return row.shows_harm or row.differs
+        if row.shows_harm or row.figure in self._always:
+            return True
+        if self.verbose or not row.differs:
+            return row.differs
+        if row.figure in REQUESTS:  # The share that was served says the same.
+            return False
         readings = [reading for cell in row.cells for reading in cell.readings if reading]
         if row.figure.startswith(MAIN):
             return row.figure != SHARDS_DOWN or any(reading.is_partial for reading in readings)
@@ -94,7 +106,7 @@ class ComparisonTable:
         for sentence, repeat in self.failures():
             yield from wrap(sentence, width, subsequent_indent="  ", break_on_hyphens=False)
             yield f"  repeat: {repeat}"
-        for repeat, figures in self.worst_runs().items() if self.verbose else ():
+        for repeat, figures in self.worst_runs().items() if self.verbose and len(self.seeds) > 1 else ():
             yield from wrap(f"the worst {listed(figures)}:", width, subsequent_indent="  ")
             yield f"  {repeat}"
 
@@ -114,7 +126,7 @@ class ComparisonTable:
         """The sentence on equal figures, if there are any. It names their services unless all agree."""
         services: dict[tuple[str, str], list[str]] = {}
         for row in self.all_rows:
-            if not row.differs and row not in self.rows and row.figure in (MEASURES if self.verbose else SHARED):
+            if not row.differs and row not in self.rows and (self.verbose or row.figure in SHARED):
                 usual = f"{row.label} {row.cells[0].text}"
                 words = NONE.get(row.figure, usual) if row.is_zero else usual
                 services.setdefault((row.figure, words), []).append(row.service)

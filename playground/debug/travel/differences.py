@@ -29,6 +29,11 @@ NETWORK, CHECK = "network", "check"
 OUTAGE, SHARDS_DOWN, CLIENT_OUTAGE = "longest_outage", "shards_down", "outage_of_"
 HARM = ("lost_writes", "stale_reads")
 """One run in which these are above 0 proves that a design allows them, so they are never put down to chance."""
+REQUESTS = {"served": "requests served", "failed": "requests failed", "unknown": "outcomes unknown"}
+"""The labels of the counts behind the availability, by their field of `ServiceFigures`."""
+ELECTIONS = "elections"
+KEPT_AT_ZERO = (*MEASURES, *REQUESTS, ELECTIONS, "messages", "messages-lost")
+"""Any other figure that is 0 in all runs gets no row."""
 ORDER = ("availability", OUTAGE, SHARDS_DOWN, CLIENT_OUTAGE, *MEASURES)
 UNENDED = 1e18
 FEWEST_SEEDS = 4
@@ -162,7 +167,7 @@ def differences(columns: Sequence[Column]) -> list[Row]:
         readings = [[dict(_readings(run, service, clients)) for run in column.runs] for column in columns]
         names = dict.fromkeys(name for column in readings for run in column for name in run)
         own = (_row(service, name, readings) for name in sorted(names, key=_place))
-        rows += (row for row in own if row.figure in MEASURES or not row.is_zero)
+        rows += (row for row in own if row.figure in KEPT_AT_ZERO or not row.is_zero)
     for check in dict.fromkeys(check for run in runs for check in run.broken):
         rows.append(Row(CHECK, check, check, tuple(_failures(check, column.runs) for column in columns), True))
     return rows
@@ -182,6 +187,9 @@ def _readings(run: RunFigures, service: str, clients: Sequence[str]) -> Iterator
     for name, value in numbers_of(figures).items():
         is_open, when = name in figures.at_least, " at start" * (name == OUTAGE and service in run.starting)
         yield name, Reading(value, written(name, value, is_open) + when, measure_of(name).label, is_open)
+    for name, label in REQUESTS.items():
+        count = getattr(figures, name)
+        yield name, Reading(count, written(name, count), label)
     if figures.shard_noun and figures.longest_outage is not None:
         outage = figures.outage
         down = len(outage.shards) or outage.shard_count if outage else 0
@@ -211,7 +219,7 @@ def _row(service: str, figure: str, readings: Sequence[Sequence[dict[str, Readin
 
 def _cell(figure: str, readings: tuple[Reading | None, ...]) -> Cell:
     """The median, and in parentheses the worst if that reads differently."""
-    sign = -1 if measure_of(figure).is_more_better else 1
+    sign = -1 if figure == "served" or measure_of(figure).is_more_better else 1
     taken = [(sign * each.value, each.is_lower_bound, -place, each.text) for place, each in enumerate(readings) if each]
     if not taken:
         return Cell("-", readings)
