@@ -12,13 +12,19 @@ from contextlib import contextmanager, nullcontext, suppress
 from pathlib import Path
 
 import pytest
+from helpers import tiers
 from hypothesis import HealthCheck, settings
+from hypothesis.internal.conjecture import providers
 
-settings.register_profile("busy machine", deadline=None, suppress_health_check=[HealthCheck.too_slow])
-settings.load_profile("busy machine")
-"""Tests check results, not the speed of the machine."""
-settings.register_profile("long", settings.get_profile("busy machine"), max_examples=2_000)
-"""For `make test-long`."""
+settings.register_profile("seeded", derandomize=True, deadline=None, suppress_health_check=[HealthCheck.too_slow])
+settings.load_profile("seeded")
+"""Every run tries the same examples. Tests check results, and not the speed of the machine."""
+settings.register_profile("long", settings.get_profile("seeded"), derandomize=False, max_examples=2_000)
+"""For `make test-long`: more examples, and new ones each time."""
+
+providers._get_local_constants = providers.Constants
+"""Hypothesis would also draw from the constants of all modules that are imported. Its examples would then depend on
+which other tests run, and each process would spend seconds on parsing those modules."""
 
 signal.signal(signal.SIGINT, signal.default_int_handler)
 if hasattr(signal, "SIGHUP") and signal.getsignal(signal.SIGHUP) is signal.SIG_IGN:
@@ -40,6 +46,10 @@ collect_ignore = {"linux": [], "win32": NEED_LINUX + NEED_UNIX}.get(sys.platform
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--accept", action="store_true", help="rewrite the expected part of every transcript")
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    tiers.wants_long = "not long" not in config.option.markexpr
 
 
 @pytest.hookimpl(optionalhook=True)
@@ -111,8 +121,7 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> Iterator[None]:
 
     At the end of the list, all workers would share them, and wait together.
     """
-    with _one_worker_at_a_time(Path(__file__)):  # Here Hypothesis searches all imported modules for constants.
-        yield
+    yield
     if _is_worker():
         screen = f"{Path(__file__).parent / 'tui'}{os.sep}"
         items.sort(key=lambda item: not str(item.path).startswith(screen))
