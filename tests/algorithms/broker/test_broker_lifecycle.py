@@ -163,3 +163,7 @@ def test_a_broker_takes_no_role_before_its_metadata_include_this_life() -> None:
     assert talk.state.replicas == {}
     talk.decide(RegisterBrokerRecord("n1", 2, ""))
     assert talk.replica.leading is not None
+
+
+def test_a_broker_campaigns_for_the_metadata_when_the_timer_of_its_quorum_runs_out() -> None:
+    assert sent(Talk().fire("metadata election"), "n2") == [MetadataQuorum(RequestVote(1, "n1", 0, 0, pre_vote=True))]

@@ -154,3 +154,11 @@ def test_a_follower_compacts_its_own_log():
     (written,) = [each for each in talk.fire("retention") if isinstance(each, Append)]
     assert [each.base_offset for each in written.records] == offsets(talk) == [1, 2]
     assert not any(isinstance(each, Append) for each in talk.fire("retention"))
+
+
+def test_a_broker_boots_with_a_log_whose_records_were_all_deleted():
+    machine = BrokerMachine("n1", NODES, BrokerSettings(exact_cleaning=True, cleanup_policy="compact"))
+    checkpoint = Cell("checkpoint orders-0", Checkpoint(ORDERS, 5, 5, ()))
+    machine.handle(Started(Saved((checkpoint,), (Journal("log orders-0", 4, ()),))), 0)
+    log = machine.state.replicas[ORDERS].log
+    assert (log.start_offset, log.end_offset, log.first) == (5, 5, 4)

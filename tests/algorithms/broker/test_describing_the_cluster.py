@@ -1,6 +1,7 @@
 """What any broker tells clients about brokers, topics and logs, and which topics it has created for them."""
 
 import pytest
+from helpers.broker.group_talk import GroupTalk
 from helpers.broker.talk import NODES, ORDERS, Talk, leading, sent
 
 from algorithms.broker.errors import Error
@@ -124,3 +125,9 @@ def test_a_broker_whose_metadata_are_those_of_its_last_life_requests_no_internal
 def test_topic_names_follow_kafkas_rule():
     assert all(map(is_topic_name, ["a", "A.b_c-1", "...", "a" * 249]))
     assert not any(map(is_topic_name, ["", ".", "..", "a b", "a/b", "grüße", "a" * 250]))
+
+
+def test_an_internal_topic_that_exists_is_not_requested():
+    talk = GroupTalk()
+    assert answer(talk, FindCoordinatorRequest, "g", "GROUP").hint == "n1"
+    assert requested(talk) == []

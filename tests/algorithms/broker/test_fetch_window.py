@@ -59,3 +59,9 @@ def test_the_timeout_grows_with_the_response_time_and_shrinks_by_half() -> None:
     assert slow == 6 * TIMEOUT
     assert patience(TIMEOUT, slow, 1) == 3 * TIMEOUT
     assert patience(TIMEOUT, 3 * TIMEOUT // 2, 1) == TIMEOUT
+
+
+def test_a_response_that_half_fills_the_window_in_half_the_timeout_still_widens_it() -> None:
+    window = FetchWindow(MOST, TIMEOUT)
+    window.answered(TIMEOUT // 2, FIRST // 2)
+    assert window.max_bytes == 2 * FIRST

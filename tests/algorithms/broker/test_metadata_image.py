@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import msgspec
 import pytest
+from helpers.broker.controller_talk import cluster, orders
 from hypothesis import given
 from hypothesis import strategies as st
+from msgspec.structs import replace
 
 from algorithms.broker.image import Contents, Image
 from algorithms.broker.metadata import (
@@ -79,3 +81,14 @@ def test_changes_are_reported_once() -> None:
     image = made_of([PartitionRecord(TopicPartition("a", 0), BROKERS, BROKERS, "n1")])
     assert image.take_changed() == (TopicPartition("a", 0),)
     assert image.take_changed() == ()
+
+
+@pytest.mark.parametrize(("partition_epoch", "may_have_left"), [(5, False), (6, True)])
+def test_after_a_snapshot_a_replica_may_have_left_if_a_change_has_kept_the_leader(partition_epoch, may_have_left):
+    restored = Image()
+    restored.restore(cluster(replace(orders(), partition_epoch=partition_epoch)).contents())
+    assert restored.may_have_left(orders().partition, "n4") is may_have_left
+
+
+def test_a_broker_that_never_registered_is_not_active() -> None:
+    assert not cluster().is_active("n9")

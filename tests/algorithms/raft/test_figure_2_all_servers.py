@@ -73,3 +73,9 @@ def test_a_torn_record_is_dropped_and_taken_off_the_disk() -> None:
     effects = machine.handle(Started(Saved(whole.cells, (torn,))), 0)
     assert terms(machine) == (1, 1)
     assert writes(effects) == [Append("log", 3, (), sync=False)]
+
+
+def test_a_granted_vote_of_a_newer_term_makes_a_follower_too() -> None:
+    machine = candidate()
+    hear(machine, "n2", RequestVoteResponse(9, True))
+    assert (machine.state.role, machine.state.current_term) == ("follower", 9)

@@ -17,6 +17,7 @@ from helpers.raft.server_talk import (
     settled_leader,
 )
 
+from algorithms import kv
 from algorithms.machine import Answer, Asked, Failed, Ok, SetTimer, Terminate
 from algorithms.raft.messages import AdmitLearner, AppendEntries, Configuration, Entry, TimeoutNow
 from algorithms.replicated.messages import Carried, ChangeConfiguration, ClientResponse, NoOp, TransferLeadership
@@ -125,3 +126,7 @@ def test_a_learner_is_no_successor():
     ask(machine, AdmitLearner("n4"))
     acknowledge(machine, "n4")
     assert machine.state.successor() in ("n2", "n3")
+
+
+def test_a_leader_takes_no_command_for_the_store_from_its_own_node():
+    assert [type(each) for each in results(ask(settled_leader(), kv.Get("x")))] == [Failed]

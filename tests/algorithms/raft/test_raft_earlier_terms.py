@@ -304,3 +304,9 @@ def test_the_answer_to_an_earlier_snapshot_does_not_end_the_one_on_its_way():
     assert progress.transmission is not None
     hear(machine, "n2", InstallSnapshotResponse(2, 3, 0, True, 1))
     assert (progress.match_index, progress.transmission) == (3, None)
+
+
+def test_the_refusal_of_an_earlier_leadership_does_not_end_a_campaign_in_the_same_term():
+    machine = candidate(term=1)
+    assert hear(machine, "n2", AppendEntriesResponse(2, False, 0, 0)) == []
+    assert machine.state.role == "candidate"

@@ -84,3 +84,12 @@ def test_compacting_what_is_compacted_already_changes_nothing() -> None:
 
 def test_the_first_entry_of_a_term_is_one_that_the_log_still_has() -> None:
     assert of((1, 1, 1, 1), base=2).first_of_term_at(4) == 3
+
+
+def test_compaction_keeps_the_configuration_that_was_in_effect_before_a_later_one() -> None:
+    later = Configuration(("n1", "n2"))
+    log = of((1, 1))
+    log.append((Entry(1, later),))
+    log.compact(2)
+    log.truncate(3)
+    assert log.configuration == FIRST

@@ -2,11 +2,24 @@
 
 from __future__ import annotations
 
-from helpers.raft.server_talk import acknowledge, entry, fire, hear, leader, put, sends, settled_leader, told
+from helpers.raft.server_talk import (
+    acknowledge,
+    entry,
+    fire,
+    hear,
+    leader,
+    put,
+    save_own_log,
+    sends,
+    settled_leader,
+    told,
+)
 
 from algorithms.machine import Effect
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import AppendEntries, AppendEntriesResponse
+from algorithms.raft.settings import RaftSettings
+from algorithms.raft.state import Progress
 from algorithms.replicated.window import size_of
 
 
@@ -120,3 +133,20 @@ def test_a_probe_whose_entries_were_lost_is_ended_by_the_answer_to_a_heartbeat()
     machine = leader()
     fire(machine, "heartbeat")
     assert batches(acknowledge(machine, "n2", 0), "n2") == [(0, 1)]
+
+
+def test_a_batch_is_not_used_again_for_a_follower_whose_window_has_no_room_for_it() -> None:
+    machine = settled_leader()
+    hear(machine, "c1", put("a" * 600, 1))
+    acknowledge(machine, "n2")
+    save_own_log(machine)
+    effects = hear(machine, "c1", put("b" * 600, 2))
+    assert (batches(effects, "n2"), batches(effects, "n3")) == ([(2, 1)], [])
+
+
+def test_an_acknowledgement_of_the_next_entry_moves_next_index_past_it() -> None:
+    """Messages from before a refusal may still arrive."""
+    progress = Progress(3, RaftSettings())
+    progress.accepted(2, now=0)
+    progress.accepted(3, now=0)
+    assert progress.next_index == 4

@@ -231,3 +231,12 @@ def test_a_held_read_is_not_released_by_the_commitment_of_earlier_terms_alone() 
     acknowledge(machine, "n2", 2)
     assert machine.state.commit_index == 2
     assert sends(acknowledge(machine, "n2", 2), ClientResponse) == []
+
+
+def test_no_further_round_begins_for_a_read_whose_round_is_under_way() -> None:
+    machine = with_x()
+    hear(machine, "c1", get(1))
+    hear(machine, "c1", get(2))
+    fire(machine, "heartbeat")
+    effects = hear(machine, "n2", AppendEntriesResponse(1, True, 2, 2))
+    assert sends(effects) == [("c1", answered("a", 1))]

@@ -117,3 +117,10 @@ def test_a_session_that_has_expired_stays_expired_after_a_snapshot() -> None:
     other = StateMachine(1)
     other.restore(one.contents())
     assert other.apply(command(1, client_id="a"), 3) == Applied("session_expired")
+
+
+def test_the_result_of_the_first_unanswered_command_is_kept() -> None:
+    machine = StateMachine(10)
+    for index, each in enumerate((command(2), command(3, first_unanswered=2), command(2)), 1):
+        machine.apply(each, index)
+    assert machine.store.apply(kv.Get("x")) == "2,3,"

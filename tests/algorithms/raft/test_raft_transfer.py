@@ -141,3 +141,10 @@ def test_a_retry_of_the_transfer_only_changes_where_the_answer_goes() -> None:
     hear(machine, "c1", REQUEST)
     assert hear(machine, "c2", REQUEST) == []
     assert [target for target, _ in sends(fire(machine, "transfer"))] == ["c2"]
+
+
+def test_the_acknowledgements_of_others_do_not_repeat_the_message_to_the_target() -> None:
+    machine = leader()
+    acknowledge(machine, "n2")
+    hear(machine, "c1", REQUEST)
+    assert sends(acknowledge(machine, "n3"), TimeoutNow) == []

@@ -349,3 +349,39 @@ def test_a_slow_change_of_members_does_not_teach_how_long_answers_take() -> None
     ask(machine, ChangeConfiguration(0, ("n1",)))
     machine.handle(Received("n1", ClientResponse(1, "ok", client_id="c1.1.1")), 900_000)
     assert SetTimer("try 8", 100_000, 100_000) in ask(machine, PUT, 8)
+
+
+@pytest.mark.parametrize("hint", ["n2", None])
+def test_a_server_that_names_itself_or_nobody_takes_back_only_the_belief_in_itself(hint):
+    machine = client()
+    ask(machine, request_id=7)
+    ask(machine, request_id=8)
+    reply(machine, "n1", "not_leader", sequence=1, leader_hint="n3")
+    reply(machine, "n2", "not_leader", sequence=2, leader_hint=hint)
+    assert machine.view().believed_leader == "n3"
+    reply(machine, "n3", "not_leader", sequence=1)
+    assert machine.view().believed_leader is None
+
+
+def test_a_leader_that_has_only_refused_for_now_is_still_believed_after_the_deadline() -> None:
+    machine = client()
+    ask(machine)
+    reply(machine, "n1", "ok")
+    ask(machine, request_id=8)
+    reply(machine, "n1", "refused", sequence=2, retriable=True)
+    fire(machine, "deadline 8")
+    assert machine.view().believed_leader == "n1"
+
+
+def test_a_change_that_was_only_turned_away_has_failed_where_refusals_are_final() -> None:
+    machine = client(refusals_are_final=True)
+    ask(machine, ChangeConfiguration(0, ("n1",)))
+    reply(machine, "n1", "not_leader")
+    assert isinstance(outcome(fire(machine, "deadline 7")), Failed)
+
+
+def test_who_sticks_to_one_server_believes_in_that_one() -> None:
+    machine = client(stick_to="n2")
+    ask(machine)
+    reply(machine, "n2", "ok")
+    assert machine.view().believed_leader == "n2"

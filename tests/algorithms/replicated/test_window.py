@@ -65,3 +65,31 @@ def test_a_clock_that_was_set_back_teaches_nothing() -> None:
     window.add(1, 5_000, 1_000 * MS, 0)
     window.answered(1, 0)
     assert window.size == LEAST
+
+
+def test_a_message_that_is_answered_alone_leaves_those_before_it_in_flight() -> None:
+    window = Window(WAIT, 1 << 20)
+    for number in (1, 2, 3):
+        window.add(number, 100 * number, 0, 0)
+    window.answered_alone(2, MS)
+    assert ([each.number for each in window.sent], window.under_way) == ([1, 3], 400)
+
+
+def test_only_a_message_that_was_alone_on_the_link_shows_the_usual_time() -> None:
+    window = Window(WAIT, 1 << 20)
+    for number in (1, 2):
+        window.add(number, LEAST, 0, 0)
+    window.answered(1, 2 * WAIT)
+    window.answered(2, 3 * WAIT)
+    assert window.usual == 2 * WAIT
+
+
+def test_a_window_that_is_half_used_grows_by_what_has_arrived() -> None:
+    window = Window(WAIT, 1 << 20)
+    window.add(1, LEAST // 2, 0, 0)
+    window.answered(1, 0)
+    assert window.size == LEAST + LEAST // 2
+
+
+def test_nothing_is_lost_while_nothing_is_in_flight() -> None:
+    assert not Window(WAIT, 1 << 20).is_lost(9)

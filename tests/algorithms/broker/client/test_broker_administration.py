@@ -17,12 +17,14 @@ from algorithms.broker.commands import (
     ProduceRecord,
     ReadPartition,
     Reassign,
+    ReassignWhenReady,
     ShutDown,
     Transact,
 )
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
     AdministrationResponse,
+    AlterPartitionReassignmentsRequest,
     CreateTopicsRequest,
     DescribeProducersRequest,
     DescribeProducersResponse,
@@ -171,3 +173,54 @@ def test_another_leader_is_asked_when_the_first_one_has_been_deposed() -> None:
     talk.metadata(("n3",))
     talk.fire("administration 2")
     assert talk.take_from(WriteTxnMarkersRequest)[0] == "n3"
+
+
+WHEN_READY = ReassignWhenReady(ORDERS, ("n4",), wait=1_000_000)
+
+
+@pytest.mark.parametrize(
+    ("command", "error", "is_repeated"),
+    [
+        (WHEN_READY, Error.INVALID_REPLICA_ASSIGNMENT, True),
+        (WHEN_READY, Error.UNKNOWN_TOPIC_OR_PARTITION, False),
+        (Reassign(ORDERS, ("n4",)), Error.INVALID_REPLICA_ASSIGNMENT, False),
+    ],
+)
+def test_only_a_reassignment_that_waits_for_a_new_broker_is_repeated(command, error, is_repeated):
+    talk = Talk()
+    talk.ask(1, command)
+    talk.answer(talk.take(AlterPartitionReassignmentsRequest), AdministrationResponse, error=error)
+    assert (1 not in talk.answers) is is_repeated
+
+
+def test_such_a_reassignment_fails_when_its_time_is_up() -> None:
+    talk = Talk()
+    talk.ask(1, WHEN_READY)
+    talk.now = WHEN_READY.wait
+    talk.answer(
+        talk.take(AlterPartitionReassignmentsRequest), AdministrationResponse, error=Error.INVALID_REPLICA_ASSIGNMENT
+    )
+    assert isinstance(talk.answers[1], Failed)
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "count"),
+    [
+        (WHEN_READY, WHEN_READY, 1),
+        (WHEN_READY, ReassignWhenReady(partition(1), ("n4",), wait=1), 2),
+        (WHEN_READY, Reassign(ORDERS, ("n4",)), 2),
+        (Reassign(ORDERS, ("n4",)), WHEN_READY, 2),
+    ],
+)
+def test_it_waits_for_an_earlier_one_of_its_partition_whose_retry_would_undo_it(first, second, count):
+    talk = Talk()
+    talk.ask(1, first)
+    talk.ask(2, second)
+    assert sum(isinstance(each, AlterPartitionReassignmentsRequest) for _, each in talk.requests) == count
+
+
+def test_a_leaders_final_refusal_to_describe_its_producers_is_the_reason_of_the_failure() -> None:
+    talk = Talk()
+    talk.ask(1, AbortHangingTransaction(ORDERS))
+    talk.answer(talk.until(DescribeProducersRequest), DescribeProducersResponse, error=Error.INVALID_REQUEST)
+    assert talk.answers[1] == Failed(Error.INVALID_REQUEST.words())

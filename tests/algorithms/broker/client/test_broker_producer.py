@@ -2,12 +2,21 @@
 
 from __future__ import annotations
 
+import pytest
 from helpers.broker.client_talk import Talk, partition, ready, record, sequences, values
 
+from algorithms.broker.client.sender import Identity
 from algorithms.broker.commands import Produced, ProducedEach, ProduceRecords
 from algorithms.broker.errors import Error
-from algorithms.broker.messages import InitProducerIdRequest, MetadataRequest, ProduceRequest
-from algorithms.broker.records import KeyValue, RecordBatch, batch_size
+from algorithms.broker.messages import (
+    InitProducerIdRequest,
+    InitProducerIdResponse,
+    MetadataRequest,
+    ProduceRequest,
+    ProduceResponse,
+)
+from algorithms.broker.messages.data import PartitionProduceResponse
+from algorithms.broker.records import BATCH_OVERHEAD, KeyValue, RecordBatch, batch_size, size_of
 from algorithms.machine import Failed, Unknown
 
 # ---------------------------------------------------------------- the usual way
@@ -337,3 +346,139 @@ def test_no_records_end_at_once() -> None:
     talk = ready()
     talk.ask(2, ProduceRecords(()))
     assert talk.answers[2] == ProducedEach(())
+
+
+def sent_now(talk):
+    """The values of each produce request that was not taken yet."""
+    return [values(each) for _, each in talk.requests if isinstance(each, ProduceRequest)]
+
+
+def test_records_with_different_acks_do_not_share_a_batch() -> None:
+    talk = ready()
+    talk.ask(2, ProduceRecords((record(value="a"), record(value="b", acks="1"))))
+    assert sent_now(talk) == [["a"], ["b"]]
+
+
+def test_a_record_and_a_request_may_be_as_large_as_the_limit() -> None:
+    size = size_of(KeyValue(None, "first"))
+    assert isinstance(ready(max_request_size=size).answers[1], Produced)
+
+    talk = Talk(max_request_size=2 * (BATCH_OVERHEAD + size), acks="1")
+    talk.ask(1, ProduceRecords((record(value="first"), record(value="other", number=1))))
+    talk.metadata(("n1", "n1"))
+    assert sent_now(talk) == [["first", "other"]]
+
+
+def test_producer_id_0_is_an_id() -> None:
+    talk = Talk()
+    talk.ask(1, record())
+    talk.metadata()
+    talk.identity(producer_id=0)
+    assert sequences(talk.take(ProduceRequest)) == [(0, 0, 0)]
+
+
+def test_a_refused_request_for_a_producer_id_is_repeated_after_a_backoff() -> None:
+    talk = Talk()
+    talk.ask(1, record())
+    talk.answer(talk.until(InitProducerIdRequest), InitProducerIdResponse, error=Error.COORDINATOR_NOT_AVAILABLE)
+    assert not talk.has(InitProducerIdRequest)
+    talk.fire("producer identity")
+    assert talk.has(InitProducerIdRequest)
+
+
+def test_after_the_last_epoch_a_producer_needs_a_new_id() -> None:
+    identity = Identity()
+    identity.become(7, 32_767)
+    identity.raise_epoch()
+    assert not identity.is_known
+
+
+def test_a_late_refusal_does_not_end_a_record_whose_retry_is_under_way() -> None:
+    talk = ready()
+    talk.ask(2, record())
+    first = talk.take(ProduceRequest)
+    talk.silence(first)
+    talk.fire("producer due")
+    talk.produced(first, Error.MESSAGE_TOO_LARGE)
+    assert 2 not in talk.answers
+
+
+@pytest.mark.parametrize(("is_idempotent", "sent"), [(True, []), (False, [["b"]])])
+def test_with_idempotence_no_batch_follows_a_retry_before_that_is_answered(is_idempotent, sent):
+    talk = ready(enable_idempotence=is_idempotent)
+    talk.ask(2, record(value="a"))
+    talk.produced(talk.take(ProduceRequest), Error.NOT_ENOUGH_REPLICAS)
+    talk.until(ProduceRequest)
+    talk.ask(3, record(value="b"))
+    assert sent_now(talk) == sent
+
+
+def test_a_retry_waits_for_the_batches_that_are_in_flight_behind_it() -> None:
+    talk = ready()
+    for number in (2, 3):
+        talk.ask(number, record())
+    first, _ = talk.take(ProduceRequest), talk.take(ProduceRequest)
+    talk.produced(first, Error.NOT_ENOUGH_REPLICAS)
+    talk.fire("producer due")
+    assert sent_now(talk) == []
+
+
+def in_two_partitions():
+    """Batches of the partitions 0 and 1 are in flight in epoch 0. Giving up the second has begun epoch 1."""
+    talk = ready()
+    talk.ask(2, record())
+    talk.ask(3, record(number=1))
+    request = talk.take(ProduceRequest)
+    talk.produced(talk.take(ProduceRequest), Error.MESSAGE_TOO_LARGE, number=1)
+    return talk, request
+
+
+def test_no_batch_of_a_new_epoch_follows_one_of_the_old_epoch_before_that_is_answered() -> None:
+    talk, request = in_two_partitions()
+    talk.ask(4, record())
+    assert sent_now(talk) == []
+    talk.produced(request)
+    assert sequences(talk.take(ProduceRequest)) == [(7, 1, 0)]
+
+
+def test_giving_up_a_batch_of_an_old_epoch_does_not_begin_another() -> None:
+    talk, request = in_two_partitions()
+    talk.produced(request, Error.MESSAGE_TOO_LARGE)
+    assert talk.machine.producer.identity.epoch == 1
+
+
+def test_a_gap_in_one_partition_does_not_wait_for_a_batch_of_another() -> None:
+    talk = ready()
+    talk.ask(2, record(number=1))
+    talk.take(ProduceRequest)
+    talk.ask(3, record())
+    talk.produced(talk.take(ProduceRequest), Error.OUT_OF_ORDER_SEQUENCE_NUMBER)
+    assert talk.machine.producer.identity.epoch == 1
+
+
+@pytest.mark.parametrize(("error", "epoch"), [(Error.OUT_OF_ORDER_SEQUENCE_NUMBER, 0), (Error.UNKNOWN_PRODUCER_ID, 1)])
+def test_only_a_gap_is_closed_by_the_batch_before(error, epoch):
+    talk = ready()
+    for number in (2, 3):
+        talk.ask(number, record())
+    _, second = talk.take(ProduceRequest), talk.take(ProduceRequest)
+    talk.produced(second, error)
+    assert talk.machine.producer.identity.epoch == epoch
+
+
+def test_a_record_that_a_deposed_leader_has_written_at_offset_0_keeps_its_sequence() -> None:
+    talk = ready()
+    talk.ask(2, record())
+    written = PartitionProduceResponse(partition(0), Error.NOT_LEADER_OR_FOLLOWER, base_offset=0)
+    talk.answer(talk.take(ProduceRequest), ProduceResponse, partitions=(written,))
+    talk.produced(talk.until(ProduceRequest), Error.OUT_OF_ORDER_SEQUENCE_NUMBER)
+    assert isinstance(talk.answers[2], Unknown)
+
+
+@pytest.mark.parametrize(("topic", "has_failed"), [("orders", True), ("other", False)])
+def test_a_record_fails_after_a_request_timeout_only_if_its_topic_is_said_not_to_exist(topic, has_failed):
+    talk = Talk(request_timeout=100)
+    talk.ask(1, record())
+    talk.now = 100
+    talk.metadata(leaders=(), topic=topic)
+    assert (1 in talk.answers) is has_failed

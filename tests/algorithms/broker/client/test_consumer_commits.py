@@ -22,7 +22,7 @@ from algorithms.broker.messages import (
     SyncGroupResponse,
 )
 from algorithms.broker.messages.group import CommittedOffset, PartitionError
-from algorithms.machine import Failed, TimerFired, Unknown
+from algorithms.machine import Failed, SetTimer, TimerFired, Unknown
 
 ORDERS = partition(0)
 SECOND = 1_000_000
@@ -284,3 +284,46 @@ def test_such_a_member_leaves_and_drops_its_partitions_without_a_commit():
     talk = polled(process_time=2 * SECOND, max_poll_interval=SECOND)
     talk.fire("consumer poll-limit")
     assert (talk.has(LeaveGroupRequest), commits(talk), talk.machine.consumer.partition_count) == (True, [], 0)
+
+
+def test_the_limit_of_a_poll_that_has_ended_or_of_a_consumer_that_has_stopped_does_nothing():
+    talk = polled()
+    assert talk.turn(TimerFired("consumer poll-limit")) == []
+    talk = polled(process_time=2 * SECOND, max_poll_interval=SECOND)
+    talk.ask(2, StopConsuming())
+    assert talk.fire("consumer poll-limit") == []
+
+
+def test_a_refused_last_commit_does_not_make_a_consumer_that_has_stopped_look_for_its_coordinator():
+    talk = polled()
+    talk.ask(2, StopConsuming())
+    effects = talk.answer(talk.take(OffsetCommitRequest), OffsetCommitResponse, error=Error.NOT_COORDINATOR)
+    assert not any(isinstance(each, SetTimer) for each in effects)
+
+
+def test_an_eager_member_whose_last_commit_cannot_be_sent_does_not_wait_for_it():
+    talk = polled()
+    talk.ask(2, CommitOffsets("g"))
+    heartbeat(talk)
+    talk.silence(talk.take(OffsetCommitRequest))
+    assert talk.machine.consumer.partition_count == 0
+
+
+def test_a_member_does_not_join_again_while_it_is_joining():
+    talk = polled(**COOPERATIVE)
+    talk.fire("consumer heartbeat")
+    late = talk.take(HeartbeatRequest)
+    heartbeat(talk)
+    talk.take(JoinGroupRequest)
+    talk.serve(late)
+    assert not talk.has(JoinGroupRequest)
+
+
+def test_no_offsets_are_requested_during_a_rebalance():
+    talk = consuming(**COOPERATIVE)
+    request = talk.until(OffsetFetchRequest)
+    heartbeat(talk)
+    talk.silence(request)
+    talk.fire("consumer heartbeat")
+    assert talk.machine.consumer.state_word == "joining"
+    assert not talk.has(FindCoordinatorRequest)

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import pytest
 from helpers.broker.client_talk import Talk, partition
 from hypothesis import given
 from hypothesis import strategies as st
 
 from algorithms.broker.client.positions import Position
-from algorithms.broker.commands import Consume, Polled, ReadPartition, StopConsuming
+from algorithms.broker.commands import CommitOffsets, Consume, Polled, ReadPartition, StopConsuming
 from algorithms.broker.errors import Error
 from algorithms.broker.log.partition_log import PartitionLog, Roll
 from algorithms.broker.messages import FetchRequest, FetchResponse, ListOffsetsRequest, ListOffsetsResponse
@@ -21,7 +22,7 @@ from algorithms.broker.messages.data import (
     OffsetListed,
 )
 from algorithms.broker.records import KeyValue, RecordBatch
-from algorithms.machine import Answer, Ok
+from algorithms.machine import Answer, Failed, Ok
 
 ORDERS = partition(0)
 
@@ -197,3 +198,115 @@ def test_a_single_read_of_committed_records_skips_aborted_ones() -> None:
     aborted = RecordBatch((KeyValue("k", "aborted"),), 0, 1, producer_id=7, is_transactional=True)
     found = FetchedPartition(ORDERS, Error.NONE, 2, 2, 0, (aborted, batch(1, 1, "kept")), (AbortedTransaction(7, 0),))
     assert polled(talk, found) == ["kept"]
+
+
+def of_producer(offset, producer_id, is_transactional=True, control=""):
+    return RecordBatch((KeyValue("k", "v"),), offset, 0, producer_id, 0, 0, is_transactional, control)
+
+
+@pytest.mark.parametrize(("read_committed", "offsets"), [(True, [0, 3, 4, 6]), (False, [0, 2, 3, 4, 6])])
+def test_only_the_records_between_the_beginning_of_an_aborted_transaction_and_its_marker_are_skipped(
+    read_committed, offsets
+):
+    batches = (
+        of_producer(0, 7),
+        of_producer(1, 7, control="COMMIT"),
+        of_producer(2, 7),
+        of_producer(3, 8),
+        of_producer(4, 7, is_transactional=False),
+        of_producer(5, 7, control="ABORT"),
+        of_producer(6, 7),
+    )
+    position = Position(ORDERS)
+    position.begin_at(0)
+    position.take(batches, (AbortedTransaction(7, 2),), read_committed)
+    assert [each.offset for each in position.take_records(9)] == offsets
+
+
+@pytest.mark.parametrize(("processed", "expected"), [(1, 2), (0, 0)])
+def test_a_marker_counts_as_finished_only_if_the_record_before_it_is(processed, expected):
+    position = read(log_of([0]))
+    position.processed = processed
+    position.take((of_producer(1, 7, control="COMMIT"),), (), True)
+    assert (position.consumed, position.processed) == (2, expected)
+
+
+def test_a_position_keeps_the_very_first_epoch_of_its_committed_offset() -> None:
+    position = Position(ORDERS)
+    position.begin_at(5, epoch=0)
+    assert position.to_commit(5).leader_epoch == 0
+
+
+@pytest.mark.parametrize(("end", "is_fresh"), [(1, True), (2, False)])
+def test_reading_may_start_anywhere_after_a_truncation_only_if_delivered_records_are_gone(end, is_fresh):
+    position = read(log_of([0, 0]))
+    position.is_fresh = False
+    position.truncated(EpochEnd(0, end))
+    assert position.is_fresh is is_fresh
+
+
+def test_nothing_is_delivered_of_a_partition_that_is_being_given_up() -> None:
+    position = read(log_of([]))
+    position.take((batch(0, 0),), (), False)
+    position.is_revoked = True
+    assert position.take_records(9) == []
+
+
+def alone(**settings):
+    talk = Talk(**settings)
+    talk.ask(1, Consume(("orders",)))
+    return talk
+
+
+@pytest.mark.parametrize("command", [Consume(("orders",)), ReadPartition(ORDERS)])
+@pytest.mark.parametrize(("level", "read_committed"), [("read_committed", True), ("read_uncommitted", False)])
+def test_a_fetch_names_the_isolation_level(command, level, read_committed):
+    talk = Talk(isolation_level=level)
+    talk.ask(1, command)
+    assert talk.until(FetchRequest).read_committed is read_committed
+
+
+@pytest.mark.parametrize(("policy", "state"), [("latest", "assigned"), ("none", "")])
+def test_a_position_that_is_out_of_range_follows_the_reset_policy(policy, state):
+    talk = alone(auto_offset_reset=policy)
+    found = FetchedPartition(ORDERS, Error.OFFSET_OUT_OF_RANGE)
+    talk.answer(talk.until(FetchRequest), FetchResponse, partitions=(found,))
+    assert (talk.machine.consumer.state_word, talk.has(ListOffsetsRequest)) == (state, bool(state))
+
+
+def test_another_error_moves_no_position() -> None:
+    talk = alone()
+    found = FetchedPartition(ORDERS, Error.NOT_LEADER_OR_FOLLOWER)
+    talk.answer(talk.until(FetchRequest), FetchResponse, partitions=(found,))
+    assert not talk.has(ListOffsetsRequest)
+
+
+@pytest.mark.parametrize("kind", [ListOffsetsRequest, FetchRequest])
+def test_an_answer_that_comes_after_the_consumer_was_stopped_delivers_nothing(kind):
+    talk = alone()
+    request = talk.until(kind)
+    talk.ask(2, StopConsuming())
+    talk.serve(request)
+    assert (talk.machine.view().consumed, talk.machine.consumer.consumed_records) == ((), 0)
+
+
+def test_a_partition_without_a_leader_is_not_fetched() -> None:
+    talk = alone()
+    request = talk.until(FetchRequest)
+    talk.fire("session age")
+    talk.metadata(leaders=("",))
+    talk.serve(request)
+    assert not talk.has(FetchRequest)
+
+
+def test_a_topic_fails_the_command_only_once_it_has_been_said_not_to_exist_for_two_request_timeouts() -> None:
+    talk = alone(request_timeout=100)
+    talk.metadata(leaders=())
+    talk.ask(2, CommitOffsets("g"), wait=199)
+    assert 1 not in talk.answers
+    talk.ask(3, CommitOffsets("g"), wait=1)
+    assert isinstance(talk.answers[1], Failed)
+
+    talk = alone(request_timeout=100)
+    talk.ask(2, CommitOffsets("g"), wait=200)
+    assert 1 not in talk.answers

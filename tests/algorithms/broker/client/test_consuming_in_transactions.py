@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from helpers.broker.client_talk import Talk, partition, record
 
 from algorithms.broker.commands import (
@@ -12,6 +13,7 @@ from algorithms.broker.commands import (
     OffsetsCommitted,
     PollAlone,
     Polled,
+    Seek,
     Transact,
     Transacted,
 )
@@ -25,6 +27,7 @@ from algorithms.broker.messages import (
     EndTxnResponse,
     FetchRequest,
     FetchResponse,
+    FindCoordinatorRequest,
     HeartbeatRequest,
     HeartbeatResponse,
     JoinGroupRequest,
@@ -227,3 +230,56 @@ def test_a_refused_begin_does_not_let_the_consumer_poll_past_an_open_transaction
     fetched(talk, 4)
     assert isinstance(talk.answers[4], Failed)
     assert not any(isinstance(each, Polled) for each in talk.answers.values())
+
+
+@pytest.mark.parametrize(
+    ("error", "kind"),
+    [
+        (Error.REBALANCE_IN_PROGRESS, EndTxnRequest),
+        (Error.COORDINATOR_LOAD_IN_PROGRESS, TxnOffsetCommitRequest),
+        (Error.NOT_COORDINATOR, FindCoordinatorRequest),
+    ],
+)
+def test_offsets_are_sent_again_after_an_error_that_passes_but_not_after_a_rebalance(error, kind):
+    talk = consuming()
+    talk.answer(talk.take(TxnOffsetCommitRequest), TxnOffsetCommitResponse, error=error)
+    talk.turn(TimerFired("transactions again"))
+    assert isinstance(talk.requests[-1][1], kind)
+
+
+def test_the_consumer_commits_nothing_on_its_own_while_transactions_poll() -> None:
+    talk = member()
+    talk.ask(3, Seek(partition(0), 9))
+    talk.fire("consumer commit")
+    assert not talk.has(OffsetCommitRequest)
+
+
+def test_a_transaction_that_does_not_poll_leaves_the_consumer_alone() -> None:
+    talk = Talk(transactional_id="app")
+    talk.ask(1, Transact((record(),)))
+    talk.ask(2, Consume(("orders",), "g"))
+    talk.serve(talk.until(FetchRequest))
+    assert talk.machine.consumer.consumed_records == 1
+
+
+def test_an_abort_does_not_take_back_what_the_consumer_has_polled_on_its_own() -> None:
+    talk = Talk(transactional_id="app")
+    talk.ask(1, Consume(("orders",), "g"))
+    talk.serve(talk.until(FetchRequest))
+    talk.ask(2, Transact((record(),), abort=True))
+    talk.serve(talk.until(EndTxnRequest))
+    assert [each.position for each in talk.machine.view().consumed] == [4]
+
+
+def test_a_consumer_without_a_group_has_no_offsets_for_a_transaction() -> None:
+    talk = Talk(transactional_id="app")
+    talk.ask(1, Consume(("orders",)))
+    talk.serve(talk.until(FetchRequest))
+    assert talk.machine.consumer.positions_to_commit() == ()
+
+
+def test_a_commit_that_is_refused_for_good_takes_the_consumer_back() -> None:
+    talk = consuming()
+    talk.answer(talk.until(EndTxnRequest), EndTxnResponse, error=Error.INVALID_TXN_STATE)
+    assert isinstance(talk.answers[3], Failed)
+    assert talk.has(OffsetFetchRequest)

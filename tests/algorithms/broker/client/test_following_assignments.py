@@ -21,7 +21,7 @@ from algorithms.broker.messages.consumer_group import AssignedPartition
 from algorithms.broker.messages.data import FetchedPartition
 from algorithms.broker.messages.group import CommittedOffset
 from algorithms.broker.records import KeyValue, RecordBatch
-from algorithms.machine import Failed
+from algorithms.machine import Failed, TimerFired
 
 Heartbeat = ConsumerGroupHeartbeatRequest
 
@@ -110,3 +110,27 @@ def test_a_member_leaves_with_a_last_heartbeat(is_static: bool, epoch: int) -> N
     answer(talk)
     talk.ask(2, StopConsuming())
     assert talk.take(Heartbeat).member_epoch == epoch
+
+
+def test_one_heartbeat_is_under_way_at_a_time() -> None:
+    talk = reading()
+    talk.take(Heartbeat)
+    talk.turn(TimerFired("consumer heartbeat"))
+    assert not talk.has(Heartbeat)
+
+
+def test_without_automatic_commits_a_partition_is_given_up_at_once() -> None:
+    talk = reading(enable_auto_commit=False)
+    answer(talk, 1, (0,))
+    assert talk.take(Heartbeat).owned == ((0, 0),)
+
+
+def test_a_member_that_has_delivered_everything_or_is_busy_needs_no_further_turn() -> None:
+    assert "consumer poll" not in reading().timers
+    assert "consumer poll" not in reading(records=2, max_poll_records=1, process_time=9_000_000).timers
+
+
+def test_a_group_that_is_of_another_kind_fails_the_command() -> None:
+    talk = joining()
+    answer(talk, error=Error.GROUP_ID_NOT_FOUND)
+    assert isinstance(talk.answers[1], Failed)

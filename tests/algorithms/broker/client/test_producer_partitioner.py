@@ -104,3 +104,26 @@ def test_old_metadata_move_no_record() -> None:
     talk.produced(talk.take(ProduceRequest), Error.NOT_LEADER_OR_FOLLOWER, number=2)
     talk.metadata(leaders=("n1",), topic_id=1)
     assert not talk.has(ProduceRequest)
+
+
+@pytest.mark.parametrize("is_in_flight", [True, False])
+def test_a_record_that_may_have_been_written_does_not_move(is_in_flight):
+    talk = Talk()
+    talk.ask(1, record(key=KEY_OF_THE_LAST, number=None))
+    talk.metadata(topic_id=1)
+    request = talk.until(ProduceRequest)
+    if is_in_flight:
+        talk.fire("session age")
+    else:
+        talk.silence(request)
+    talk.metadata(leaders=("n1",), topic_id=2)
+    assert not talk.has(ProduceRequest)
+
+
+def test_a_record_whose_partition_the_new_topic_has_too_keeps_its_sequence() -> None:
+    talk = Talk()
+    talk.ask(1, record())
+    talk.metadata(topic_id=1)
+    talk.produced(talk.until(ProduceRequest), Error.NOT_ENOUGH_REPLICAS)
+    talk.metadata(topic_id=2)
+    assert talk.until(ProduceRequest).batches[0].batch.base_sequence == 0

@@ -367,3 +367,47 @@ def test_without_a_producer_id_waiting_commands_fail() -> None:
     talk.answer(request, InitProducerIdResponse, error=Error.INVALID_TRANSACTION_TIMEOUT)
     assert talk.answers[1] == Failed(Error.INVALID_TRANSACTION_TIMEOUT.words())
     assert not talk.has(InitProducerIdRequest)
+
+
+def test_no_record_joins_a_whole_transaction_from_outside() -> None:
+    talk = whole(unidentified(), "a")
+    talk.ask(2, record())
+    assert isinstance(talk.answers[2], Failed)
+
+
+def test_a_transaction_that_cannot_begin_fails_at_its_deadline() -> None:
+    talk = unidentified(default_api_timeout=100)
+    talk.ask(1, BeginTransaction())
+    talk.now = 100
+    talk.coordinator("")
+    assert isinstance(talk.answers[1], Failed)
+    assert not talk.machine.transactions.is_busy
+
+
+def test_a_transaction_that_can_only_be_aborted_adds_no_partition_and_keeps_its_first_reason() -> None:
+    talk = begun(max_request_size=20)
+    written(talk)
+    talk.ask(3, record(value="x" * 50))
+    talk.ask(4, record(number=9))
+    talk.ask(5, record(number=1))
+    assert not talk.has(AddPartitionsToTxnRequest)
+    talk.ask(6, CommitTransaction())
+    assert not ended(talk).committed
+    assert talk.answers[6].reason.startswith("MESSAGE_TOO_LARGE")
+
+
+def test_a_record_of_a_transaction_that_a_former_leader_refused_has_failed() -> None:
+    """A copy that was written does not count, because the transaction is aborted."""
+    talk = begun(retries=0)
+    written(talk)
+    talk.ask(3, record())
+    talk.produced(talk.take(ProduceRequest), Error.NOT_LEADER_OR_FOLLOWER)
+    assert isinstance(talk.answers[3], Failed)
+
+
+def test_a_whole_transaction_whose_abort_was_not_answered_has_still_failed() -> None:
+    talk = whole(unidentified(), "a", abort=True)
+    talk.produced(talk.take(ProduceRequest))
+    talk.silence(talk.take(EndTxnRequest))
+    talk.answer(talk.until(EndTxnRequest), EndTxnResponse, error=Error.PRODUCER_FENCED)
+    assert isinstance(talk.answers[1], Failed)

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import pytest
 from helpers.broker.client_talk import Talk, partition
 
 from algorithms.broker.commands import Consume
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import FetchRequest, FetchResponse, ListOffsetsRequest, ListOffsetsResponse
-from algorithms.broker.messages.data import FetchedPartition, OffsetListed
+from algorithms.broker.messages.data import EpochEnd, FetchedPartition, OffsetListed
 
 
 def reading() -> Talk:
@@ -37,4 +38,23 @@ def test_new_metadata_make_it_ask_the_leader_again() -> None:
     talk.take(FetchRequest)
     talk.fire("session age")
     talk.metadata(leaders=("n1",))
+    assert talk.take_from(FetchRequest)[0] == "n1"
+
+
+def test_a_follower_is_not_asked_for_the_leaders_epoch() -> None:
+    assert reading().take(FetchRequest).partitions[0].current_leader_epoch == -1
+
+
+@pytest.mark.parametrize(
+    "found",
+    [
+        FetchedPartition(partition(0), Error.OFFSET_OUT_OF_RANGE),
+        FetchedPartition(partition(0), Error.OFFSET_OUT_OF_RANGE, diverging=EpochEnd(0, 0)),
+    ],
+)
+def test_a_follower_that_lacks_the_offset_sends_the_consumer_back_to_the_leader_and_moves_no_position(found):
+    talk = reading()
+    talk.answer(talk.take(FetchRequest), FetchResponse, source="n2", partitions=(found,))
+    assert not talk.has(ListOffsetsRequest)
+    talk.fire("consumer fetch")
     assert talk.take_from(FetchRequest)[0] == "n1"

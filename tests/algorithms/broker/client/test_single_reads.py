@@ -107,3 +107,13 @@ def test_what_comes_after_the_end_of_a_read_changes_nothing():
     fetched(talk, 1, end=1)
     assert talk.turn(TimerFired("consumer read 1")) == []
     assert isinstance(talk.answers[1], Failed)
+
+
+def test_a_read_has_one_fetch_under_way_even_after_a_late_answer():
+    talk = reading()
+    late = talk.take(FetchRequest)
+    talk.silence(late)
+    talk.take(FetchRequest)
+    talk.requests.append(("n1", late))
+    fetched(talk, 1, end=9)
+    assert not talk.has(FetchRequest)

@@ -114,3 +114,16 @@ def test_a_duplicate_fetch_response_counts_once() -> None:
     talk.answer(second, FetchResponse, partitions=(found,))
     talk.answer(talk.take(FetchRequest), FetchResponse)
     assert [each.value for each in polled(talk)] == ["a"]
+
+
+def test_an_answer_shows_that_earlier_requests_to_the_same_broker_are_lost_and_says_nothing_of_other_brokers() -> None:
+    talk = ready(enable_idempotence=False, retry_backoff=10 * TIMEOUT)
+    requests = []
+    for number, place in ((2, 0), (3, 1), (4, 0)):
+        talk.ask(number, record(number=place))
+        requests.append(talk.take(ProduceRequest))
+    for each in requests:
+        talk.silence(each)
+    for place in (2, 0, 1):
+        talk.produced(requests[place], number=place % 2)
+    assert sorted(talk.answers) == [1, 3, 4]

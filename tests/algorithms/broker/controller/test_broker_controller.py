@@ -447,3 +447,20 @@ def test_no_election_is_needed_where_the_preferred_replica_leads(unclean):
 @pytest.mark.parametrize("move", [{"adding": ("n3",)}, {"removing": ("n3",)}])
 def test_a_reassignment_that_only_adds_or_only_removes_can_be_cancelled(move):
     assert reassign(draft(cluster(orders(isr=("n1",), **move)))).error is Error.NONE
+
+
+@pytest.mark.parametrize(("offset", "is_caught_up"), [(2, False), (3, True)])
+def test_a_broker_has_caught_up_with_the_record_of_its_registration(offset, is_caught_up):
+    assert brokers.status(cluster(), BrokerHeartbeatRequest("n3.1", 1, "n3", 3, offset)).is_caught_up is is_caught_up
+
+
+def test_without_the_setting_no_replica_is_eligible() -> None:
+    plan = draft(cluster(orders()), min_insync_replicas=3)
+    partitions.alter_partition(plan, alteration("n1", ("n1",)))
+    assert plan.image.partitions[ORDERS].eligible_leader_replicas == ()
+
+
+def test_a_broker_without_a_part_in_a_partition_changes_nothing_there_when_it_restarts() -> None:
+    plan = draft(cluster(orders(isr=(), leader="")), eligible_leader_replicas_enable=True)
+    elections.broker_is_down(plan, "n5", may_lack=True)
+    assert plan.records == []

@@ -104,3 +104,10 @@ def test_another_minimum_ends_the_eligibility_where_a_leader_can_commit(leader, 
     plan = draft(cluster(orders(("n1",), leader, eligible_leader_replicas=("n2",))), min_insync_replicas=2)
     topics.alter(plan, AlterTopicRequest("c1.1", 1, "orders", config))
     assert plan.image.partitions[ORDERS].eligible_leader_replicas == eligible
+
+
+def test_an_eligible_replica_that_leads_leaves_the_others_eligible() -> None:
+    plan = leaderless(isr=(), eligible_leader_replicas=("n1", "n2"))
+    elections.broker_is_up(plan)
+    assert state_of(plan)[:2] == ("n2", ("n2",))
+    assert plan.image.partitions[ORDERS].eligible_leader_replicas == ("n1",)

@@ -134,3 +134,7 @@ def test_settings_are_reset_before_the_new_ones_are_set():
     alter(plan, config=ExternalTopicConfig(retention_bytes=5, segment_time=6, unused=(("a", "1"), ("b", "2"))))
     alter(plan, config=TopicConfig(segment_time=7), reset=("retention_bytes", "segment_time", "a"))
     assert plan.image.topics["orders"].config == ExternalTopicConfig(segment_time=7, unused=(("b", "2"),))
+
+
+def test_an_unknown_cleanup_policy_is_refused():
+    assert create(without(), config=TopicConfig(cleanup_policy="shred")) is Error.INVALID_CONFIG

@@ -324,3 +324,9 @@ def test_cooperative_needs_at_most_two_rebalances_if_all_subscribe_to_the_same_t
 ) -> None:
     members, _ = before({key: list(TOPICS) for key in names}, counts, data)
     assert rounds(members, counts) <= 2
+
+
+def test_sticky_ignores_the_claim_to_a_partition_that_no_longer_exists() -> None:
+    claimant = JoinedMember("a", "", Subscription(("t0",), (TopicPartition("t0", 5), TopicPartition("gone", 0)), 1))
+    (assigned,) = assign("sticky", (claimant,), topics(t0=1))
+    assert assigned.partitions == (TopicPartition("t0", 0),)

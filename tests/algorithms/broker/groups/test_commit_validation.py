@@ -198,3 +198,16 @@ def test_a_commit_does_not_count_if_its_topic_is_deleted_while_it_waits():
     talk.decide(RemoveTopicRecord("orders"))
     talk.replicate()
     assert found(talk.fetch()) == [{}]
+
+
+def test_with_full_validation_a_producer_that_names_no_member_may_still_commit():
+    assert commit_in_transaction(GroupTalk(FULL).with_one(), -1, (at_offset(3),), member="").error is Error.NONE
+
+
+def test_a_coordinator_that_has_missed_a_deletion_loads_no_offset_of_the_deleted_topic():
+    talk = Coordinator()
+    commit(talk, -1, offsets=of(0))
+    talk.set_leader("n2", 1)
+    talk.decide(RemoveTopicRecord("t"))
+    talk.set_leader("n1", 2)
+    assert found(talk.fetch()) == [{}]

@@ -6,9 +6,14 @@ import pytest
 from helpers.broker.consumer_protocol_talk import ID, JOINS, REBALANCE, SESSION, Coordinator, t, told
 from helpers.broker.group_talk import OFFSETS, at_offset, errors, responses, shares
 from helpers.broker.talk import SECOND
+from helpers.raft.server_talk import cites
 
+from algorithms.broker import rules
 from algorithms.broker.errors import Error
+from algorithms.broker.groups.group import NEVER
 from algorithms.broker.messages import (
+    ConsumerGroupHeartbeatRequest,
+    ConsumerGroupHeartbeatResponse,
     DeleteGroupsRequest,
     LeaveGroupRequest,
     OffsetFetchRequest,
@@ -246,3 +251,84 @@ def test_a_classic_member_makes_an_empty_group_classic_again_and_finds_its_offse
     talk = Coordinator()
     talk.says("c2", 0), talk.commit("c2", 1, at_offset(5)), talk.says("c2", -1)
     assert (talk.with_one().status[1:], talk.group.consumer, len(talk.group.offsets)) == ((3, ["c1.1"]), None, 1)
+
+
+def test_a_group_is_said_to_be_reconciled_once_for_each_epoch_when_all_members_have_their_targets() -> None:
+    talk = Coordinator()
+    heartbeats = [
+        (talk.request("c1", 0), True),
+        (talk.request("c1", 1, rack="east"), False),
+        (talk.request("c1", 1, topics=("t", "missing")), True),
+        (talk.request("c2", 0), False),
+        (talk.request("c1", 2), False),
+        (talk.request("c1", 2, owns=(0, 1)), False),
+        (talk.request("c2", 3), True),
+    ]
+    for request, is_reconciled in heartbeats:
+        assert cites(talk.hear(request.client_id[:2], request), rules.RECONCILED) is is_reconciled
+
+
+def test_only_a_classic_group_with_members_is_said_to_be_converted() -> None:
+    for talk, is_converted in (
+        (Coordinator(), False),
+        (Coordinator().halved(), False),
+        (Coordinator().with_one(), True),
+    ):
+        assert cites(talk.hear("c3", talk.request("c3", 0)), rules.CONVERT) is is_converted
+
+
+def test_the_next_coordinator_knows_which_heartbeat_was_the_last_to_change_a_member() -> None:
+    talk = Coordinator()
+    talk.says("c1", 0)
+    late = talk.request("c1", 1, topics=("old",))
+    talk.says("c1", 1, rack="east")
+    assert responses(talk.reelected().hear("c1", late), "c1") == []
+
+
+def test_a_member_that_has_restarted_under_the_same_id_numbers_its_heartbeats_anew() -> None:
+    talk = Coordinator()
+    talk.number = 50
+    talk.says("c1", 0)
+    restarted = ConsumerGroupHeartbeatRequest("c1.2", 1, "g", "c1.1", 0, **JOINS)
+    assert told(talk.hear("c1", restarted), "c1") == (1, [0, 1, 2, 3])
+
+
+def test_a_heartbeat_needs_a_member_id() -> None:
+    assert (
+        told(Coordinator().hear("c1", ConsumerGroupHeartbeatRequest("c1.1", 1, "g", "", 0, **JOINS)), "c1")
+        is Error.INVALID_REQUEST
+    )
+
+
+def test_a_static_member_that_repeats_its_leave_gets_no_assignment() -> None:
+    talk = Coordinator()
+    talk.says("c1", 0, instance_id="i1")
+    leave = talk.request("c1", -2, instance_id="i1")
+    assert [told(talk.hear("c1", leave), "c1") for _ in range(2)] == [(-2, None)] * 2
+
+
+def test_a_stranger_that_names_a_member_epoch_gets_no_offsets_unless_the_group_is_a_classic_one() -> None:
+    request = OffsetFetchRequest("c9.1", 1, "g", (), False, "c9.1", 2)
+    assert errors(Coordinator().halved().hear("c9", request), "c9") == [Error.UNKNOWN_MEMBER_ID]
+    assert errors(Coordinator().with_one().hear("c9", request), "c9") == [Error.NONE]
+
+
+def test_the_time_to_give_up_partitions_begins_again_when_a_new_coordinator_has_loaded_the_group() -> None:
+    group = Coordinator().revoking().group
+    group.begin_sessions(now=7)
+    assert [each.revoke_by for each in group.members.values()] == [7 + REBALANCE, NEVER]
+
+
+@pytest.mark.parametrize(
+    ("epoch", "fields", "is_routine"),
+    [(1, {}, True), (0, {}, False), (1, {"owned": ()}, False), (1, {"topics": ()}, False)],
+)
+def test_a_heartbeat_is_routine_if_it_only_keeps_the_session_alive(epoch, fields, is_routine):
+    assert ConsumerGroupHeartbeatRequest("c1.1", 1, "g", "m", epoch, **fields).is_routine is is_routine
+
+
+@pytest.mark.parametrize(
+    ("fields", "is_routine"), [({}, True), ({"assignment": ()}, False), ({"error": Error.FENCED_MEMBER_EPOCH}, False)]
+)
+def test_its_answer_is_routine_if_it_has_no_news(fields, is_routine):
+    assert ConsumerGroupHeartbeatResponse("c1.1", 1, **fields).is_routine is is_routine

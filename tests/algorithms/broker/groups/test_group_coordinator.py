@@ -17,8 +17,9 @@ from helpers.broker.group_talk import (
 from helpers.broker.talk import ORDERS
 
 from algorithms.broker.errors import Error
-from algorithms.broker.messages import HeartbeatRequest, JoinGroupResponse
-from algorithms.broker.messages.group import GroupProtocol, JoinedMember
+from algorithms.broker.messages import HeartbeatRequest, JoinGroupResponse, SyncGroupRequest, SyncGroupResponse
+from algorithms.broker.messages.external import ExternalSyncGroupResponse
+from algorithms.broker.messages.group import GroupProtocol, JoinedMember, MemberAssignment, Subscription
 from algorithms.broker.settings import BrokerSettings
 
 DELAY = BrokerSettings().group_initial_rebalance_delay
@@ -283,3 +284,31 @@ def test_all_silent_members_are_removed_at_once() -> None:
     talk = GroupTalk().with_two()
     talk.let_time_pass(SESSION)
     assert talk.status == ("Empty", 2, [])
+
+
+def test_a_member_that_changes_its_subscription_while_the_leader_assigns_starts_another_rebalance() -> None:
+    talk = GroupTalk().with_one()
+    talk.join("c2")
+    talk.join("c1", "c1.1")
+    talk.join("c2", "c2.1", protocols=(GroupProtocol("range", Subscription(("other",))),))
+    assert talk.status[:2] == ("PreparingRebalance", 2)
+
+
+def test_a_stranger_that_syncs_during_a_rebalance_learns_that_it_is_no_member() -> None:
+    talk = GroupTalk().with_one()
+    talk.join("c2")
+    assert errors(talk.sync("c9", 1), "c9") == [Error.UNKNOWN_MEMBER_ID]
+
+
+def test_an_assignor_needs_a_name() -> None:
+    nameless = (GroupProtocol("", Subscription(("orders",))),)
+    assert errors(GroupTalk().join("c1", protocols=nameless)) == [Error.INCONSISTENT_GROUP_PROTOCOL]
+
+
+@pytest.mark.parametrize(("data", "kind"), [(None, SyncGroupResponse), (b"bytes", ExternalSyncGroupResponse)])
+def test_the_bytes_of_an_external_leaders_assignment_are_passed_on(data, kind):
+    talk = GroupTalk().with_one()
+    talk.join("c1", "c1.1")
+    request = SyncGroupRequest("c1.1", 90, "g", 2, "c1.1", "", (MemberAssignment("c1.1", (), data),))
+    (response,) = responses(talk.hear("c1", request), "c1")
+    assert (type(response), getattr(response, "data", None)) == (kind, data)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from helpers.broker.group_talk import OTHER, SESSION, GroupTalk, errors, generations, responses, shares
 from helpers.broker.talk import ORDERS
 
@@ -156,3 +157,59 @@ def test_late_static_members_stay_until_their_sessions_expire() -> None:
     assert talk.status == ("PreparingRebalance", 1, ["i1-c1.1", "i2-c2.1"])
     talk.join("c1", "i1-c1.1", "i1")
     assert generations(talk.join("c2", "i2-c2.1", "i2"), "c1") == [(2, 2)]
+
+
+@pytest.mark.parametrize(("client", "instance", "state"), [("c2", "i2", "PreparingRebalance"), ("c1", "i1", "Stable")])
+def test_a_follower_that_restarts_before_it_has_given_up_a_partition_starts_the_rebalance_that_it_owes(
+    client, instance, state
+):
+    """KIP-429: the partition has no owner until then. A leader notices that by itself."""
+    talk = two_static(owning(TopicPartition("orders", 2), generation=0))
+    talk.join(client, instance=instance, protocols=owning(), life=2)
+    assert talk.group.state == state
+
+
+@pytest.mark.parametrize(("assignor", "state"), [("range", "Stable"), ("sticky", "CompletingRebalance")])
+def test_by_kafkas_rule_only_another_assignor_makes_a_returning_member_start_a_rebalance(assignor, state):
+    talk = GroupTalk(BrokerSettings(static_rejoin_ignores_topics=True))
+    both = tuple(GroupProtocol(each, Subscription(("orders",))) for each in ("range", "sticky"))
+    talk.join("c1", instance="i1", protocols=both)
+    talk.let_time_pass(DELAY)
+    assign(talk, 1)
+    talk.join("c1", instance="i1", protocols=(GroupProtocol(assignor, Subscription(("other",))), *both), life=2)
+    assert talk.group.state == state
+
+
+@pytest.mark.parametrize("instance", ["", "i3"])
+def test_by_kafkas_rule_a_new_member_still_starts_a_rebalance(instance):
+    talk = GroupTalk(BrokerSettings(static_rejoin_ignores_topics=True)).with_one()
+    talk.join("c3", instance=instance)
+    assert talk.group.state == "PreparingRebalance"
+
+
+def test_only_a_returning_leader_of_a_stable_group_is_told_to_skip_the_assignment() -> None:
+    (to_follower,) = responses(two_static().join("c2", instance="i2", life=2), "c2")
+    (while_assigning,) = responses(joined().join("c1", "i1-c1.1", "i1"), "c1")
+    assert (to_follower.skip_assignment, while_assigning.skip_assignment) == (False, False)
+
+
+def test_a_rebalance_that_begins_while_a_new_member_id_is_written_includes_that_member() -> None:
+    talk = two_static(isr=("n1", "n2"))
+    talk.join("c2", instance="i2", life=2)
+    talk.join("c3")
+    assert responses(talk.replicate(), "c2") == []
+    assert generations(talk.join("c1", "i1-c1.1", "i1"), "c2") == [(2, 0)]
+
+
+def test_a_member_id_that_is_replaced_while_it_is_written_is_not_answered() -> None:
+    talk = two_static(isr=("n1", "n2"))
+    for life in (2, 3):
+        talk.join("c2", instance="i2", life=life)
+    assert [each.member_id for each in responses(talk.replicate(), "c2")] == ["i2-c2.3"]
+
+
+def test_with_full_validation_a_static_member_is_known_by_its_instance_id() -> None:
+    talk = GroupTalk(BrokerSettings(full_commit_validation=True))
+    talk.join("c1", instance="i1")
+    talk.let_time_pass(DELAY)
+    assert errors(talk.beat("c1", 1, "i1")) == [Error.NONE]

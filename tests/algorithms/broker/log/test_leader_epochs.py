@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from algorithms.broker.log.epochs import EpochCache, EpochStart
 from algorithms.broker.messages.data import EpochEnd
 
@@ -57,3 +59,19 @@ def test_the_epoch_of_the_first_record_left_is_still_known() -> None:
     cache = EpochCache(CACHE)
     cache.truncate_from_start(12)
     assert cache.entries == [EpochStart(3, 12), EpochStart(5, 20)]
+
+
+def test_kip_101_answers_for_a_known_epoch_with_its_end() -> None:
+    assert EpochCache(CACHE).end_before_279(3, 30) == 20
+
+
+def test_a_leaders_first_record_does_not_begin_its_epoch_again() -> None:
+    cache = EpochCache(CACHE)
+    assert not cache.assign(5, 20)
+
+
+@pytest.mark.parametrize(("before", "start", "after"), [(CACHE, 10, CACHE[1:]), (CACHE[1:], 5, CACHE[1:]), ((), 5, ())])
+def test_deleting_records_drops_the_epochs_that_have_none_left_and_makes_none_begin_sooner(before, start, after):
+    cache = EpochCache(before)
+    cache.truncate_from_start(start)
+    assert tuple(cache.entries) == after

@@ -155,3 +155,72 @@ def test_an_epoch_ends_where_it_did_when_compaction_leaves_no_record_of_the_next
     log.replace(compacted(log, 4, 0, 1_000).batches)
     assert log.diverging(1, 2) is None
     assert log.diverging(0, 2).end_offset == 1
+
+
+def test_an_empty_log_has_nothing_to_compact() -> None:
+    assert compacted(log_of([]), 0, 0, 0) is None
+
+
+def test_records_without_a_key_go_and_markers_stay() -> None:
+    log = log_of([])
+    marker = RecordBatch((KeyValue(None, None),), 1, 0, 7, 0, control="COMMIT")
+    for each in (RecordBatch((KeyValue(None, "v"),), 0, 0), marker):
+        log.append(each, False)
+    log.start_segment()
+    assert compacted(log, 2, 0, 0) == Compacted([marker], 0)
+
+
+def test_a_batch_that_loses_records_keeps_its_end_and_the_offsets_of_the_others() -> None:
+    log = log_of([])
+    log.append(RecordBatch(tuple(KeyValue(key, "v") for key in "aaba"), 0, 0), False)
+    log.start_segment()
+    (left,) = compacted(log, 4, 0, 0).batches
+    assert (left.offsets(), left.next_offset) == ((2, 3), 4)
+
+
+def test_purging_removes_the_tombstones_of_a_batch_and_leaves_its_values() -> None:
+    log = log_of([])
+    log.append(RecordBatch((KeyValue("a", None), KeyValue("b", "v")), 0, 0, delete_horizon=5), False)
+    log.start_segment()
+    found = compacted(log, 2, 5, 0)
+    assert (pairs(found), found.purged_offset) == ([(1, "b", "v")], 2)
+
+
+@pytest.mark.parametrize(("value", "horizon"), [(None, None), ("v", 5)])
+def test_what_is_only_replaced_by_a_later_record_is_not_purged(value, horizon):
+    log = log_of([])
+    log.append(RecordBatch((KeyValue("a", value),), 0, 0, delete_horizon=horizon), False)
+    log.append(RecordBatch((KeyValue("a", "w"),), 1, 0), False)
+    log.start_segment()
+    assert compacted(log, 2, 5, 0).purged_offset == 0
+
+
+def test_an_empty_batch_stays_for_producer_0_and_for_the_first_epoch() -> None:
+    for first in (RecordBatch((KeyValue("a", "v"),), 0, 1, 0, 0, 0), RecordBatch((KeyValue("a", "v"),), 0, 0)):
+        log = log_of([])
+        log.append(first, False)
+        log.append(RecordBatch((KeyValue("a", "w"),), 1, 1), False)
+        log.start_segment()
+        emptied, _ = compacted(log, 2, 0, 0).batches
+        assert (emptied.records, emptied.next_offset) == ((), 1)
+
+
+def test_without_a_bound_retention_deletes_nothing() -> None:
+    assert retention_start(log_of([("k", "v")] * 6), 99, 0, 0, 6) == 0
+
+
+@pytest.mark.parametrize(("with_empty", "now", "start"), [(False, 99, 0), (True, 99, 2), (True, 0, 0)])
+def test_a_segment_that_compaction_has_emptied_goes_with_the_next_one(with_empty, now, start):
+    log = log_of([])
+    for batch in (RecordBatch((), 0, 0, last_offset_delta=0), RecordBatch((KeyValue("k", "v"),), 1, 0)):
+        log.append(batch, False)
+        log.start_segment()
+    assert retention_start(log, now, 10, 0, 2, with_empty=with_empty) == start
+
+
+def test_a_young_segment_protects_the_old_ones_behind_it() -> None:
+    log = log_of([])
+    for offset, timestamp in enumerate((99, 0)):
+        log.append(RecordBatch((KeyValue("k", "v", timestamp),), offset, 0), False)
+        log.start_segment()
+    assert retention_start(log, 99, 10, 0, 2, with_empty=True) == 0

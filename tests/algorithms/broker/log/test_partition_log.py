@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import pytest
 from helpers.broker.talk import batch
 from hypothesis import given
 from hypothesis import strategies as st
 
 from algorithms.broker.log.epochs import EpochStart
 from algorithms.broker.log.partition_log import PartitionLog, Roll
-from algorithms.broker.records import RecordBatch
+from algorithms.broker.messages.data import EpochEnd
+from algorithms.broker.records import KeyValue, RecordBatch
 from algorithms.machine import Append, Trim
 
 
@@ -142,3 +144,45 @@ def test_an_empty_log_can_be_truncated_to_before_its_start() -> None:
     log.restart_at(10)
     log.truncate(4)
     assert (log.start_offset, log.end_offset) == (4, 4)
+
+
+@pytest.mark.parametrize(("timestamp", "segments"), [(15, 1), (16, 2)])
+def test_a_segment_is_closed_when_its_first_record_is_older_than_the_segment_time(timestamp, segments):
+    log = log_of(roll=Roll(0, 10))
+    for offset, each in enumerate((5, 9, timestamp)):
+        log.append(RecordBatch((KeyValue("k", "v", each),), offset, 0), False)
+    assert len(log.segments) == segments
+
+
+def with_gaps():
+    """Compaction has left the offsets 2 and 5, of epoch 3."""
+    log = log_of()
+    for base in (2, 5):
+        log.append(batch("x", base=base, epoch=3), False)
+    return log
+
+
+@pytest.mark.parametrize(("offset", "first"), [(0, 2), (2, 2), (3, 5)])
+def test_a_read_in_a_gap_begins_with_the_next_batch(offset, first):
+    assert with_gaps().read(offset, 1)[0].base_offset == first
+
+
+def test_a_truncation_in_a_gap_keeps_the_batch_before_it() -> None:
+    log = with_gaps()
+    log.truncate(3)
+    assert ([each.base_offset for each in log.batches], log.end_offset) == ([2], 3)
+
+
+@pytest.mark.parametrize(
+    ("epoch", "offset", "end"),
+    [
+        (3, 6, None),
+        (3, 7, EpochEnd(3, 6)),
+        (4, 0, EpochEnd(3, 6)),
+        (2, 0, None),
+        (2, 1, EpochEnd(-1, 0)),
+        (-1, 9, None),
+    ],
+)
+def test_another_log_diverges_if_it_has_records_of_an_epoch_that_this_one_lacks(epoch, offset, end):
+    assert with_gaps().diverging(epoch, offset) == end

@@ -253,3 +253,17 @@ def test_a_duplicate_is_never_appended(steps: list[tuple[int, str]]) -> None:
         writer.write(producer, control)
         producers.take(writer.log[-1], 0)
         assert all(producers.verdict(each) is not None for each in writer.log if not each.control)
+
+
+def test_the_last_record_of_the_last_batch_is_a_duplicate() -> None:
+    assert after(batch(0, 3)).verdict(batch(2)) is Error.DUPLICATE_SEQUENCE_NUMBER
+
+
+def test_a_producer_expires_only_after_more_than_its_time() -> None:
+    producers = after(batch(0, producer=0))
+    assert [producers.expire(now, after=10) for now in (10, 11)] == [[], [0]]
+
+
+def test_after_a_deletion_a_real_producer_that_is_known_only_from_a_marker_may_start_anywhere() -> None:
+    real = ExternalBatch(batch(5).records, 0, 0, 7, 0, 5, data=b"", count=1, received_at=0)
+    assert after(marker("COMMIT", 0)).verdict(real, log_start_offset=10) is None

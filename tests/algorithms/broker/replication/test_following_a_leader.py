@@ -291,3 +291,12 @@ def test_a_replica_that_a_reassignment_adds_fetches_no_faster_than_its_throttle(
 
 def test_a_change_of_the_isr_alone_does_not_replace_the_open_fetch() -> None:
     assert asked(follower().partition(leader="n2", isr=("n2",), partition_epoch=1)) == []
+
+
+def test_an_empty_follower_of_an_empty_or_compacted_log_keeps_its_start() -> None:
+    talk = Talk()
+    talk.topic()
+    talk.partition(leader="n2")
+    talk.leader_answers("n2", FetchedPartition(ORDERS, Error.NONE, 0, 0, 0))
+    talk.leader_answers("n2", FetchedPartition(ORDERS, Error.NONE, 6, 6, 0, (batch("f", base=5, epoch=0),)))
+    assert (talk.replica.log.start_offset, talk.replica.log.end_offset) == (0, 6)

@@ -559,3 +559,41 @@ def test_only_a_leader_deletes_records_and_only_committed_ones_of_a_topic_that_a
     talk.partition(leader, epoch=1, isr=(leader,))
     (answer,) = sent(talk.hear("c1", DeleteRecordsRequest("c1.1", 2, ORDERS, offset)), "c1")
     assert (answer.error, talk.replica.log.start_offset) == (error, int(error is Error.NONE))
+
+
+def test_the_high_watermark_waits_for_the_slowest_follower_whichever_it_is() -> None:
+    for slow, fast in (("n2", "n3"), ("n3", "n2")):
+        talk = leading(isr=("n1", "n2", "n3"))
+        talk.produce("a", "b", acks=1)
+        talk.follower_fetches(slow, 1)
+        talk.follower_fetches(fast, 2)
+        assert talk.replica.high_watermark == 1
+
+
+def test_producer_0_is_a_producer_like_any_other() -> None:
+    talk = leading(isr=("n1", "n2"), min_insync_replicas=2)
+    first = {"producer_id": 0, "producer_epoch": 0, "base_sequence": 0}
+    for number in (1, 2):
+        talk.produce("a", number=number, **first)
+    assert talk.replica.log.end_offset == 1
+    talk.partition(isr=("n1",), partition_epoch=1)
+    assert [each.error for each in produced(talk.produce("a", number=3, **first))] == [
+        Error.NOT_ENOUGH_REPLICAS_AFTER_APPEND
+    ]
+
+
+def test_a_follower_that_was_caught_up_just_within_the_allowed_time_joins() -> None:
+    talk = leading()
+    talk.produce("a")
+    talk.follower_fetches("n2", 0)
+    talk.partition(isr=("n1", "n3"), partition_epoch=1)
+    talk.produce("b", acks=1)
+    talk.at(talk.state.settings.replica_lag_time_max).follower_fetches("n2", 1)
+    assert talk.replica.leading.proposed == ("n1", "n3", "n2")
+
+
+def test_a_broker_that_leads_nothing_any_more_has_nothing_to_time_out() -> None:
+    talk = leading(isr=("n1", "n2"))
+    talk.produce("a")
+    talk.partition(leader="n2", epoch=1)
+    assert talk.at(SECOND).fire("expire") == []

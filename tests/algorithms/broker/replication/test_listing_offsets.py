@@ -144,3 +144,9 @@ def test_a_follower_tells_no_end_of_an_epoch(asker):
 
 def test_a_follower_of_another_topic_of_that_name_gets_no_end():
     assert end_of(log(), 1, FOLLOWER, topic_id=5).error is Error.INCONSISTENT_TOPIC_ID
+
+
+def test_the_earliest_offset_is_the_start_of_the_log_even_if_no_record_is_left():
+    talk = log()
+    delete_before(talk, 4)
+    assert listed(talk, OffsetAsked(ORDERS, EARLIEST)).offset == 4

@@ -1,11 +1,23 @@
 """How much a fetch gets, how long it waits, and which replica serves it (KIP-74, KIP-392, KIP-595)."""
 
 import pytest
-from helpers.broker.talk import NODES, ORDERS, batch, fetched, leading, values
+from helpers.broker.talk import NODES, ORDERS, batch, fetched, leading, sent, values
 
 from algorithms.broker.errors import Error
-from algorithms.broker.messages import DeleteRecordsRequest, FetchRequest, ProduceRequest
-from algorithms.broker.messages.data import EpochEnd, FetchedPartition, FetchPartition, PartitionBatch
+from algorithms.broker.messages import (
+    DeleteRecordsRequest,
+    FetchRequest,
+    FetchResponse,
+    ProduceRequest,
+    WriteTxnMarkersRequest,
+)
+from algorithms.broker.messages.data import (
+    AbortedTransaction,
+    EpochEnd,
+    FetchedPartition,
+    FetchPartition,
+    PartitionBatch,
+)
 from algorithms.broker.messages.external import ExternalFetchPartition
 from algorithms.broker.metadata import (
     BrokerRegistrationChangeRecord,
@@ -190,3 +202,28 @@ def test_a_follower_that_lacks_a_consumers_last_epoch_does_not_take_that_for_a_t
     talk = with_records("a", "b", replica_selector="rack_aware")
     talk.partition(leader="n2", epoch=1)
     assert [values(each) for each in fetch(talk, FetchPartition(ORDERS, 1, last_fetched_epoch=1))] == [["b"]]
+
+
+@pytest.mark.parametrize("read_committed", [False, True])
+def test_a_fetch_that_may_not_wait_is_answered_at_once_even_with_nothing(read_committed):
+    assert sent(leading().consumer_fetches(0, read_committed), "c1") == [FetchResponse("c1.1", 1)]
+
+
+def test_only_a_reader_of_committed_records_is_told_of_aborted_transactions():
+    talk = leading()
+    talk.produce("a", producer_id=7, producer_epoch=0, base_sequence=0, is_transactional=True)
+    talk.hear("n2", WriteTxnMarkersRequest("n2.1", 1, "n2", 0, 7, 1, False, (ORDERS,)))
+    told = [fetched(talk.consumer_fetches(0, each))[0].aborted for each in (False, True)]
+    assert told == [(), (AbortedTransaction(7, 0),)]
+
+
+def test_a_consumer_reads_on_where_a_follower_would_have_missed_tombstones():
+    talk = with_records("a", "b")
+    talk.replica.log.purged_offset = 2
+    assert [values(each) for each in fetch(talk, FetchPartition(ORDERS, 1))] == [["b"]]
+
+
+def test_a_fetch_that_waits_for_min_bytes_is_not_woken_by_fewer():
+    talk = leading()
+    fetch(talk, min_bytes=2 * SIZE)
+    assert sent(talk.produce("a", acks=0), "c1") == []

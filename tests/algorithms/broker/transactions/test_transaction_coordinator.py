@@ -15,13 +15,17 @@ from helpers.broker.transaction_talk import (
     given_ids,
     markers,
 )
+from msgspec.structs import replace
 
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
     AllocateProducerIdsRequest,
+    EndTxnRequest,
     InitProducerIdRequest,
 )
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.metadata import RemoveTopicRecord
+from algorithms.broker.topics import OFFSETS_TOPIC, TopicPartition
+from algorithms.broker.transactions.transaction import LAST_EPOCH
 from algorithms.machine import Send
 
 # ---------------------------------------------------------------- InitProducerId
@@ -183,3 +187,61 @@ def test_the_timeout_counts_from_the_start_of_the_transaction() -> None:
     talk.at(TIMEOUT).begun()
     talk.at(TIMEOUT + 1).fire("transaction check")
     assert talk.status[2] == "Ongoing"
+
+
+def with_producer_0():
+    talk = Coordinator()
+    talk.state.transactions.next_producer_id = 0
+    talk.init()
+    return talk
+
+
+def test_the_repeated_requests_of_producer_0_are_recognised_too() -> None:
+    talk = with_producer_0()
+    assert [given_ids(talk.init(0, 0)) for _ in range(2)] == [[(0, 1)]] * 2
+    talk.add(PAYMENTS, epoch=1, producer_id=0)
+    assert [given_ids(talk.end(epoch=1, producer_id=0)) for _ in range(2)] == [[(0, 2)]] * 2
+
+
+def test_an_end_without_a_producer_id_repeats_nothing() -> None:
+    talk = Coordinator().begun()
+    talk.init(source="c2")
+    assert errors(talk.end(committed=False, epoch=-1, producer_id=-1)) == [Error.INVALID_PRODUCER_ID_MAPPING]
+
+
+def test_only_a_request_for_an_id_may_lack_the_transactional_id() -> None:
+    request = EndTxnRequest("c1.1", 1, "", 1_000, 0, True)
+    assert errors(Coordinator().ask(request)) == [Error.INVALID_PRODUCER_ID_MAPPING]
+
+
+def test_offsets_cannot_join_a_transaction_before_their_topic_exists() -> None:
+    talk = Coordinator().begun()
+    talk.decide(RemoveTopicRecord(OFFSETS_TOPIC))
+    assert errors(talk.add_offsets()) == [Error.COORDINATOR_NOT_AVAILABLE]
+
+
+def test_a_producer_without_an_open_transaction_never_times_out() -> None:
+    talk = Coordinator()
+    talk.init()
+    talk.at(2 * TIMEOUT).fire("transaction check")
+    assert talk.status == (1_000, 0, "Empty")
+
+
+def test_a_transaction_whose_commit_is_being_written_does_not_time_out() -> None:
+    talk = Coordinator(isr=("n1", "n2"))
+    for step in (talk.init, talk.begun):
+        step()
+        talk.replicate()
+    talk.end()
+    talk.at(2 * TIMEOUT).fire("transaction check")
+    talk.replicate()
+    assert talk.status == (1_000, 1, "PrepareCommit")
+
+
+def test_a_producer_whose_epochs_are_used_up_waits_for_a_block_of_ids() -> None:
+    talk = Coordinator()
+    talk.init()
+    talk.transaction.now = replace(talk.transaction.now, producer_epoch=LAST_EPOCH)
+    talk.state.transactions.end_of_block = 0
+    assert errors(talk.init()) == []
+    assert given_ids(talk.allocate(5_000)) == [(5_000, 0)]

@@ -14,13 +14,16 @@ from helpers.broker.transaction_talk import (
     given_ids,
     markers,
 )
+from msgspec.structs import replace
 
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
     AddPartitionsToTxnRequest,
     EndTxnRequest,
     InitProducerIdRequest,
+    WriteTxnMarkersResponse,
 )
+from algorithms.broker.messages.group import PartitionError
 from algorithms.machine import Send, SetTimer
 
 # ---------------------------------------------------------------- the end
@@ -246,3 +249,50 @@ def test_a_transaction_that_is_aborted_in_the_last_epoch_leaves_its_successor_a_
     assert asked.producer_epoch == 32_767
     talk.mark(asked)
     assert given_ids(talk.init()) == [(1_001, 0)]
+
+
+def test_a_producer_that_keeps_its_epoch_has_numbered_markers() -> None:
+    talk = Coordinator()
+    for sequence in (0, 1):
+        talk.begun()
+        effects = talk.ask(EndTxnRequest("c1.1", 90, "app", 1_000, 0, True, keeps_epoch=True))
+        (asked,) = markers(effects)
+        assert (given_ids(effects), asked.producer_epoch, asked.sequence) == ([(1_000, 0)], 0, sequence)
+        talk.mark(asked)
+
+
+def test_with_version_1_the_last_epoch_needs_no_new_producer_id() -> None:
+    talk = Coordinator(version=1).begun()
+    talk.transaction.now = replace(talk.transaction.now, producer_epoch=32_766)
+    assert given_ids(talk.end(epoch=32_766)) == [(1_000, 32_766)]
+
+
+def test_no_marker_is_requested_for_a_transaction_that_is_open() -> None:
+    talk = Coordinator().begun()
+    assert talk.at(SECOND).fire("transaction markers") == []
+
+
+def test_a_transaction_is_completed_once_even_if_its_markers_are_confirmed_or_due_again_meanwhile() -> None:
+    talk = Coordinator(isr=("n1", "n2"))
+    for step in (talk.init, talk.begun, talk.end):
+        step()
+        effects = talk.replicate()
+    talk.mark(markers(effects)[0])
+    assert talk.at(SECOND).fire("transaction markers") == []
+
+
+def test_a_coordinator_that_learns_of_a_newer_one_takes_nothing_else_from_that_answer() -> None:
+    talk = Coordinator().begun(PAYMENTS, ORDERS)
+    talk.set_leader(ORDERS, "n2", epoch=1)
+    (asked,) = markers(talk.end())
+    results = PartitionError(PAYMENTS, Error.TRANSACTION_COORDINATOR_FENCED), PartitionError(ORDERS, Error.NONE)
+    talk.hear("n2", WriteTxnMarkersResponse(asked.client_id, asked.correlation_id, partitions=results))
+    assert list(talk.transaction.markers_due) == [PAYMENTS, ORDERS]
+
+
+def test_a_transaction_is_open_in_its_own_partitions_until_it_is_complete() -> None:
+    talk = Coordinator().begun()
+    talk.end()
+    decided = talk.transaction.now
+    assert (decided.is_open_in(PAYMENTS), decided.is_open_in(ORDERS)) == (True, False)
+    assert not replace(decided, state="CompleteCommit").is_open_in(PAYMENTS)

@@ -94,3 +94,13 @@ def test_the_machine_can_be_pickled_in_the_middle_of_a_transaction() -> None:
     talk.state = talk.machine.state
     talk.mark(asked)
     assert talk.status == (1_000, 1, "CompleteCommit")
+
+
+def test_a_coordinator_that_is_deposed_while_it_loads_requests_no_marker() -> None:
+    talk = Coordinator(isr=("n1", "n2"))
+    for step in (talk.init, talk.begun):
+        step()
+        talk.replicate()
+    talk.end()
+    talk.set_leader(STATE, "n1", 1, isr=("n1", "n2"))
+    assert markers(talk.set_leader(STATE, "n2", 2)) == []

@@ -206,3 +206,31 @@ def test_a_leader_lists_open_transactions_with_the_epoch_that_ends_them() -> Non
 
 def test_a_partition_that_another_broker_leads_is_not_described() -> None:
     assert described(leader(), TopicPartition("gone", 0))[0].error is Error.UNKNOWN_TOPIC_OR_PARTITION
+
+
+def test_below_the_minimum_a_marker_that_the_log_has_is_confirmed_and_a_fenced_one_stays_fenced() -> None:
+    talk = leader(min_isr=2, isr=("n1", "n2"))
+    mark(talk, coordinator_epoch=1)
+    talk.partition(isr=("n1",), partition_epoch=1)
+    assert results(mark(talk, coordinator_epoch=1)) == [(ORDERS, Error.NONE)]
+    assert results(mark(talk, epoch=2)) == [(ORDERS, Error.TRANSACTION_COORDINATOR_FENCED)]
+
+
+def test_with_version_1_a_repeated_marker_is_written_once_if_no_transaction_has_begun_since() -> None:
+    talk = leader(version=1)
+    write(talk)
+    for number in (1, 2):
+        mark(talk, epoch=0, number=number)
+    assert controls(talk) == ["a", "COMMIT"]
+
+
+def test_a_numbered_marker_ends_only_its_own_transaction() -> None:
+    talk = leader()
+    markers = [WriteTxnMarkersRequest("n2.1", 1, "n2", 0, 7, 0, True, (ORDERS,), each) for each in (0, 1)]
+    write(talk)
+    talk.hear("n2", markers[0])
+    write(talk, "b", sequence=1)
+    talk.hear("n2", markers[0])
+    assert controls(talk) == ["a", "COMMIT", "b"]
+    talk.hear("n2", markers[1])
+    assert controls(talk) == ["a", "COMMIT", "b", "COMMIT"]

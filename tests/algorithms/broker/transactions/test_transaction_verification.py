@@ -7,6 +7,7 @@ from helpers.broker.transaction_talk import APP, STATE, Coordinator
 
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import AddPartitionsToTxnResponse, WriteTxnMarkersRequest
+from algorithms.broker.metadata import RemoveTopicRecord
 
 NOT_YET = [Error.COORDINATOR_NOT_AVAILABLE]
 
@@ -94,4 +95,10 @@ def test_a_consent_expires_with_its_producer():
     talk = Coordinator().with_deleted_records()
     answer(talk, Error.NONE)
     abort_and_forget(talk)
+    assert errors(talk.produce_in_transaction()) == NOT_YET
+
+
+def test_nobody_is_asked_before_the_topic_of_the_coordinators_is_known():
+    talk = Coordinator().with_deleted_records()
+    talk.decide(RemoveTopicRecord(STATE.topic))
     assert errors(talk.produce_in_transaction()) == NOT_YET
