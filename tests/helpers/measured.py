@@ -8,15 +8,19 @@ from tempfile import TemporaryDirectory
 from rich.console import Console
 
 from algorithms.kv import Get
-from algorithms.machine import Answer, Invoke, TimerFired
+from algorithms.machine import Answer, Invoke, Ok, TimerFired
 from nodes.observation import Turn
+from nodes.world import World
+from playground.figures.diagnosis import Diagnosis
 from playground.figures.meter import ServiceMeter
 from playground.runs.playing.run import Run
 from playground.runs.reports.terminal import print_report
 from playground.runs.scenarios.scenario import load, read_scenario
 from playground.runs.scenarios.what_if import edited
-from playground.session.session import Session
-from playground.session.spec import Spec, service_of
+from playground.session.spec import service_of
+from playground.status.servers import Servers
+from playground.status.state import ServiceState
+from playground.status.timeline import Timeline
 
 MS, SECOND = 1_000, 1_000_000
 
@@ -50,20 +54,86 @@ def flowing(result):
     return " ".join(report(result).split())
 
 
-def healthy_meter(kind="raft"):
-    """The meter of a service whose servers work, for requests that a test makes up."""
-    session = Session(Spec(services=(service_of(kind),)), 1)
-    session.run_until(SECOND)
-    return ServiceMeter(session.timelines[kind], None)
+# ---------------------------------------------------------------- a service that a test makes up
+
+SHARDS = tuple("abcdz")
+
+
+class Idle:
+    """A machine that does nothing."""
+
+    def handle(self, event, now):
+        return ()
+
+    def view(self):
+        return Ok()
+
+
+class MadeUp:
+    """A service on n1 to n3 with the clients c1 to c3. Nothing runs: a test injects faults, and says what is down.
+
+    Its requests are those of a key-value store, and the letters of a key are the shards that it needs. An append may
+    block, a compare-and-set is background work, and a failure that begins with "no such" is a proper answer.
+    """
+
+    def __init__(self, *faults, is_sharded=False, leader=""):
+        self.down_writes = {}
+        self.down_reads = {}
+        world = World(0)
+        clients = ("c1", "c2", "c3")
+        for name in ("n1", "n2", "n3", *clients):
+            world.add_node(name, {"raft": Idle})
+        world.start()
+        for fault in faults:
+            world.inject(fault)
+        state = self._state_class(SHARDS if is_sharded else (), leader)
+        self.timeline = Timeline(state, Servers(world, "raft", clients), service_of("raft"))
+
+    def _state_class(self, all_shards, its_leader):
+        service = self
+
+        class MadeUpState(ServiceState):
+            blocking = ("append",)
+            background = ("cas",)
+            refusals = ("no such",)
+            shards = all_shards
+            shard_noun = "shard" if all_shards else ""
+            leader = its_leader
+
+            @classmethod
+            def shards_of(cls, timeline, client, request_id, command):
+                return tuple(command.key) if all_shards else ()
+
+            def down_shards(self, is_read):
+                return service.down_reads if is_read else service.down_writes
+
+        return MadeUpState
+
+    def meter(self, workload=None):
+        return ServiceMeter(self.timeline, workload)
+
+
+def diagnosis(*faults, down=(), writes=None, reads=None, is_sharded=True, leader=""):
+    """A look at a made-up service. The shards that are `down` serve nothing; `writes` and `reads` give each a cause."""
+    service = MadeUp(*faults, is_sharded=is_sharded, leader=leader)
+    service.down_writes = writes or dict.fromkeys(down, "no quorum")
+    service.down_reads = reads or dict.fromkeys(down, "no quorum")
+    return Diagnosis(service.timeline.state())
+
+
+def turn(at, client, *effects, event=TimerFired("work")):  # noqa: B008
+    """A client's turn at this time (ms)."""
+    return Turn(at * MS, client, "raft", event, effects)
 
 
 def feed(meter, requests):
-    """Each request is (client, began, ended, result), in ms; `ended` is None for one that stays open."""
-    turns = [(began, client, Invoke(began, Get("x"))) for client, began, _, _ in requests]
-    turns += [(ended, client, Answer(began, result)) for client, began, ended, result in requests if ended is not None]
-    in_order = sorted(turns, key=lambda turn: turn[0])
-    return [
-        request
-        for at, client, effect in in_order
-        for request in meter.observe(Turn(at * MS, client, "raft", TimerFired("work"), (effect,)))
-    ]
+    """Returns the requests that have ended.
+
+    Each is (client, began, ended, result) in ms, and a command unless it is a read. `ended` is None if it stays open.
+    """
+    turns = []
+    for number, (client, began, ended, result, *command) in enumerate(requests):
+        turns.append(turn(began, client, Invoke(number, *command or [Get("x")])))
+        if ended is not None:
+            turns.append(turn(ended, client, Answer(number, result)))
+    return [request for each in sorted(turns, key=lambda each: each.at) for request in meter.observe(each)]

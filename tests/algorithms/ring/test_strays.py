@@ -355,3 +355,10 @@ def test_a_stray_that_comes_back_must_be_confirmed_again() -> None:
         confirm(machine, home, offer)
     told(machine, "n2", Store(1, 5, K, written("x")))
     assert sorted(offers(fired(machine, "strays"))) == sorted(H)
+
+
+def test_a_key_that_came_before_the_first_look_for_strays_is_judged_by_the_table_of_that_look() -> None:
+    machine = holding()
+    told(machine, "n2", Store(1, 5, K, written("x")))
+    told(machine, "n2", RingIs(Ring(2, FIVE[:3])))
+    assert machine.view().strays == 0
