@@ -39,8 +39,21 @@ def script(text, *settings, seed=1):
     return run, run.result()
 
 
+def toml_scenario(steps, rest):
+    return read_scenario(f'title = "T"\nsteps = """\n{steps}"""\n{rest}', "t", "t.toml")
+
+
 def toml(steps, rest):
-    return Run(read_scenario(f'title = "T"\nsteps = """\n{steps}"""\n{rest}', "t", "t.toml")).play().result()
+    return Run(toml_scenario(steps, rest)).play().result()
+
+
+def figures_after(scenario, seed=None):
+    """The figures by service at the last step. The cluster is not healed, so this takes much less than a whole run."""
+    run = Run(scenario, seed)
+    for _ in run.go_on():
+        if run.script.next_at() is None:
+            break
+    return run.figures()
 
 
 def report(result, verbose=False):

@@ -5,14 +5,14 @@ import re
 from xml.etree import ElementTree
 
 import pytest
-from helpers.measured import SECOND, flowing, report, scenario_of, script
+from helpers.measured import SECOND, figures_after, flowing, report, scenario_of, script
 
 from playground import BadInput, Failed, Ok, Unknown
 from playground.debug.reports.cases import junit, suite_of
 from playground.debug.reports.comparison_table import ComparisonTable
 from playground.debug.reports.page import chapter
 from playground.debug.travel.differences import Column, differences, measured
-from playground.figures.wording import value_of
+from playground.figures.wording import sentences_of, value_of
 from playground.runs.conditions.evaluation import calls_in
 from playground.runs.narration.story.monitor import Monitor
 from playground.runs.reports.figure_table import ROWS
@@ -23,12 +23,14 @@ from playground.runs.steps.script import Script
 from playground.session.language.table import FIGURES
 from playground.session.session import Session
 
-README = "wait 1s\nkill leader\nwait 2s\npartition n1 n2 | n3 n4 n5\nwait 2s\n"
+RAFT = 'services=["raft"]'
+RING = 'services=["ring"]'
+BROKER = 'services=["broker"]'
 
 
-def on_the_screen(text):
+def on_the_screen(text, *settings):
     """The script's steps, and the monitor that has watched them."""
-    scenario = scenario_of(text)
+    scenario = scenario_of(text, *settings)
     steps = Script(Session(scenario.spec, scenario.seed), scenario.lines, scenario.where)
     monitor = Monitor(steps.session.world, scenario.spec)
     steps.play()
@@ -37,7 +39,9 @@ def on_the_screen(text):
 
 @pytest.mark.slow
 def test_the_tiles_the_result_on_the_screen_the_report_json_junit_and_diff_agree():
-    result, (scenario, steps, monitor) = script(README)[1], on_the_screen(README)
+    text = "wait 600ms\nkill leader(raft)\nwait 600ms\npartition n1 n2 | n3 n4 n5\nwait 1500ms\n"
+    _, result = script(text)
+    scenario, steps, monitor = on_the_screen(text)
     rows = {row.label: [cell.text for cell in row.cells] for row in conclude(Ending.of(scenario, steps)).rows}
     in_json, of_diff = json.loads(as_json(result, 1.0))["figures"], measured(scenario)
     in_diff = {(row.service, row.label): row.cells[0].text for row in differences([Column("A", [of_diff])])}
@@ -61,22 +65,29 @@ def test_the_tiles_the_result_on_the_screen_the_report_json_junit_and_diff_agree
 @pytest.mark.slow
 def test_an_outage_that_spreads_is_told_with_both_extents():
     text = "wait 1s\nkill n1 n2\nwait 4s\nkill n3\nwait 2s"
-    assert re.search(r"2 of 6 partitions down from 1\.\d s on.*5 of 6 partitions down from 5", flowing(script(text)[1]))
-    tile = on_the_screen(text)[2].services["broker"].told()
+    _, steps, monitor = on_the_screen(text, BROKER)
+    told = " ".join(sentences_of("broker", monitor.services["broker"].meter.figures(steps.now)))
+    assert re.search(r"2 of 6 partitions down from 1\.\d s on.*5 of 6 partitions down from 5", told)
+    tile = monitor.services["broker"].told()
     assert (tile.extent[0], tile.stalled) == ("5 of 6 partitions down", pytest.approx(2 * SECOND, abs=SECOND / 5))
 
 
 @pytest.mark.slow
-def test_diff_shows_the_writes_that_the_faster_setting_loses():
-    steps = "wait 1s\nisolate partition-leader(orders/0)\nwait 3s\nheal\nwait 2s"
-    columns = [Column(acks, [measured(scenario_of(steps, f"broker.client.acks={acks}"))]) for acks in ("all", "1")]
+def test_diff_shows_that_an_isolated_leader_with_acks_1_trades_the_outage_for_lost_writes():
+    steps = "wait 1s\nisolate partition-leader(orders/0)\nwait 2s\nheal\nwait 1s"
+    runs = {acks: measured(scenario_of(steps, BROKER, f"broker.client.acks={acks}")) for acks in ("all", "1")}
+    safe, fast = (run.services["broker"] for run in runs.values())
+    assert (safe.longest_outage > 0, safe.lost_writes) == (True, 0)
+    assert (fast.longest_outage, fast.lost_writes > 0) == (0, True)
+    columns = [Column(acks, [run]) for acks, run in runs.items()]
     (lost,) = (row for row in ComparisonTable(columns).rows if row.label == "lost writes")
     assert (lost.service, lost.cells[0].text, int(lost.cells[1].text) > 0) == ("broker", "0", True)
 
 
 @pytest.mark.slow
 def test_the_page_of_a_failed_expectation_draws_its_service_at_the_outage():
-    html = chapter(*script(f"{README}expect outage(raft) < 1s")).html
+    text = "wait 1s\nkill leader\nwait 2s\npartition n1 n2 | n3 n4 n5\nwait 2s\nexpect outage(raft) < 1s"
+    html = chapter(*script(text, 'services=["ring", "raft"]')).html
     assert "Timeline of raft" in html
     since, until = map(float, re.search(r"From ([\d.]+) s to ([\d.]+) s, the frame", html).groups())
     assert since <= 3.1 <= until + 0.1 < 4.5
@@ -84,7 +95,7 @@ def test_the_page_of_a_failed_expectation_draws_its_service_at_the_outage():
 
 @pytest.mark.slow
 def test_offset_commits_are_no_requests_of_the_workload():
-    run, result = script("wait 1s\nrestart coordinator(billing)\nwait 2s")
+    run, result = script("wait 1s\nrestart coordinator(billing)\nwait 2s", BROKER)
     history = [one for one in run.histories["broker"] if one.invoked_at < result.overview.until]
     assert any(one.f == "commit" and one.outcome != "ok" for one in history)
     assert result.figures["broker"].availability == 100
@@ -92,22 +103,23 @@ def test_offset_commits_are_no_requests_of_the_workload():
 
 @pytest.mark.slow
 def test_an_outage_is_not_blamed_on_a_fault_that_came_later():
-    outage = script("wait 1s\nkill n1\nwait 300ms\nkill n2 n3\nwait 3s\n")[1].figures["broker"].outage
+    outage = figures_after(scenario_of("wait 1s\nkill n1\nwait 300ms\nkill n2 n3\nwait 3s\n", BROKER))["broker"].outage
     assert outage.since < 1.3 * SECOND
     assert outage.first_cause.startswith("n1 is down")
 
 
+@pytest.mark.slow
 def test_a_backlog_is_told_from_the_fault_that_began_it():
     """The survivor takes over the partitions of c1, and is then too slow for all of them."""
-    _, result = script("wait 1s\nisolate c1\nwait 4s\n")
-    behind = result.figures["broker"].groups["billing"].behind
+    figures = figures_after(scenario_of("wait 1s\nisolate c1\nwait 4s\n", BROKER))["broker"]
+    behind = figures.groups["billing"].behind
     assert behind.is_open
     assert SECOND <= behind.since < 1.3 * SECOND
-    assert "first c1 cannot reach" in flowing(result)
+    assert "first c1 cannot reach" in " ".join(sentences_of("broker", figures))
 
 
 def test_a_service_that_has_served_all_requests_after_an_outage_says_how_many_were_late():
-    _, result = script("wait 1s\nkill leader\nwait 2s\n")
+    _, result = script("wait 1s\nkill leader\nwait 1s\n", RAFT)
     raft = result.figures["raft"]
     assert raft.slow > 0
     assert f"100% of {raft.requests}, {raft.slow} late" in flowing(result)
@@ -115,11 +127,13 @@ def test_a_service_that_has_served_all_requests_after_an_outage_says_how_many_we
 
 @pytest.mark.parametrize(("links", "label"), [("* -> n1", "slow * -> n1 60ms"), ("all -- all", "... 60ms")])
 def test_the_label_of_a_fault_keeps_its_amount(links, label):
-    assert label in flowing(script(f"wait 1s\nslow {links} 60ms\nwait 500ms\n")[1])
+    assert label in flowing(script(f"wait 1s\nslow {links} 60ms\nwait 500ms\n", RAFT)[1])
 
 
+@pytest.mark.slow
 def test_harm_by_design_is_named_and_counted():
-    result = script("wait 1s\nkill partition-leader(orders/0)\nwait 1s\nrestart it\nwait 1s", "broker.client.acks=1")[1]
+    steps = "wait 1s\nkill partition-leader(orders/0)\nwait 1s\nrestart it\nwait 1s"
+    _, result = script(steps, BROKER, "broker.client.acks=1")
     (finding,) = result.by_design
     reordered = next(check.total for check in result.checks if check.name == "nonmonotonic-send")
     assert finding.harm == {"reordered record": reordered}
@@ -128,7 +142,7 @@ def test_harm_by_design_is_named_and_counted():
 
 @pytest.mark.slow
 def test_an_automatic_removal_is_among_the_faults_until_the_node_returns():
-    result = script("wait 1s\nkill n2\nwait 5s\nrestart n2\nwait 3s")[1]
+    result = script("wait 1s\nkill n2\nwait 5s\nrestart n2\nwait 3s", RING)[1]
     (removal,) = (span for span in result.overview.faults if span.setting)
     assert 4 * SECOND < removal.since < 6 * SECOND < removal.until < result.overview.until
     assert "removes n2 as dead (ring.remove_dead_after): 1 removal, 1 return" in flowing(result)
@@ -138,13 +152,13 @@ def test_an_automatic_removal_is_among_the_faults_until_the_node_returns():
 def test_lag_is_read_from_the_logs_while_the_group_has_no_coordinator():
     by_partition = " + ".join(f"lag(billing, orders/{number})" for number in range(6))
     steps = f"kill coordinator(billing)\nwait 2s\nexpect lag(billing) > 20 and lag(billing) == {by_partition}"
-    run, _ = script(steps, "broker.offsets_topic_replication_factor=1")
+    run, _ = script(steps, BROKER, "broker.offsets_topic_replication_factor=1")
     assert [claim.held for claim in run.script.claims] == [True]
 
 
 @pytest.mark.slow
 def test_a_topic_holds_its_records_during_a_hand_over_too():
-    result = script("wait 1s\nkill n1\nwait 1s\nrestart n1\nwait 2.3s")[1]
+    result = script("wait 1s\nkill n1\nwait 1s\nrestart n1\nwait 2.3s", BROKER)[1]
     (topic,) = next(section.facts.topics for section in result.sections if section.service == "broker")
     assert topic.records >= topic.acknowledged > 0
 
@@ -168,17 +182,18 @@ def test_a_condition_that_would_be_misread_is_refused_before_the_run(step, advic
         scenario_of(f"wait 1s\n{step}")
 
 
-@pytest.mark.parametrize("label", [*ROWS, "recovery", "peak lag", "latency p99"])
-@pytest.mark.parametrize("joint", " -_")
-def test_each_label_of_the_table_is_a_condition_or_is_refused_with_the_one_that_is(label, joint):
-    line = f"expect {label.replace(' ', joint)}(broker) < 5"
+LABELS = [*ROWS, "recovery", "peak lag", "latency p99"]
+
+
+@pytest.mark.parametrize("typed", sorted({label.replace(" ", joint) for label in LABELS for joint in " -_"}))
+def test_each_label_of_the_table_is_a_condition_or_is_refused_with_the_one_that_is(typed):
+    line = f"expect {typed}(broker) < 5"
     try:
-        scenario_of(line)
+        scenario = scenario_of(line)
     except BadInput as refusal:
-        line = "expect {} < 5".format(
-            re.search(r"(?:did you mean: expect|write) ([\w-]+\(broker.*?\))", str(refusal))[1]
-        )
-    (call,) = calls_in(scenario_of(line).lines[-1].step.condition)
+        advice = re.search(r"(?:did you mean: expect|write) ([\w-]+\(broker.*?\))", str(refusal))[1]
+        scenario = scenario_of(f"expect {advice} < 5")
+    (call,) = calls_in(scenario.lines[-1].step.condition)
     assert call.function in (*FIGURES, "latency")
 
 

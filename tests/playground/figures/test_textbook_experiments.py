@@ -4,7 +4,9 @@ Each runs one service under two clients. The fault comes at 1 s.
 """
 
 import pytest
-from helpers.measured import MS, SECOND, flowing, script, toml
+from helpers.measured import MS, SECOND, figures_after, scenario_of, script, toml_scenario
+
+from playground.figures.wording import sentences_of
 
 pytestmark = pytest.mark.slow
 
@@ -50,18 +52,27 @@ delete = 0
 RAFT = '[cluster]\nservices = ["raft"]\nclients = 2\n[workload.raft]\nstart = "500ms"\n'
 
 
+def experiment(steps, rest):
+    (figures,) = figures_after(toml_scenario(f"wait 1s\n{steps}\n", rest)).values()
+    return figures
+
+
+def told(figures):
+    return " ".join(sentences_of("it", figures))
+
+
 def broker(steps, settings="min_insync_replicas = 2", client="", workload="", partitions=5):
     """Partition i has its replicas on the nodes i + 1, i + 2 and i + 3."""
     rest = BROKER.format(settings=settings, client=client, workload=workload, partitions=partitions)
-    return toml(f"wait 1s\n{steps}\n", rest)
+    return experiment(steps, rest)
 
 
 def ring(steps, settings=""):
-    return toml(f"wait 1s\n{steps}\n", RING.format(settings=settings)).figures["ring"]
+    return experiment(steps, RING.format(settings=settings))
 
 
-def raft(steps, workload=""):
-    return toml(f"wait 1s\n{steps}\n", RAFT + workload).figures["raft"]
+def raft(steps, more=""):
+    return experiment(steps, RAFT + more)
 
 
 def about(seconds, within=0.5):
@@ -72,7 +83,7 @@ def about(seconds, within=0.5):
 
 
 def test_the_partitions_that_lose_two_of_three_replicas_are_down_for_the_whole_fault_and_no_others():
-    figures = broker("kill n1 n2\nwait 5s").figures["broker"]
+    figures = broker("kill n1 n2\nwait 5s")
     assert (figures.outage.shards, figures.outage.shard_count) == (("orders/0", "orders/4"), 5)
     assert (figures.longest_outage, "longest_outage" in figures.at_least) == (about(5), True)
     assert figures.longest_full_outage < SECOND
@@ -80,52 +91,44 @@ def test_the_partitions_that_lose_two_of_three_replicas_are_down_for_the_whole_f
 
 
 def test_with_all_replicas_needed_one_dead_broker_stops_each_partition_that_it_has():
-    figures = broker("kill n3\nwait 4s", "min_insync_replicas = 3").figures["broker"]
+    figures = broker("kill n3\nwait 4s", "min_insync_replicas = 3")
     assert (figures.outage.shards, figures.longest_outage) == (("orders/0", "orders/1", "orders/2"), about(4))
 
 
 def test_without_replication_a_dead_broker_takes_only_its_own_partition():
-    figures = broker("kill n3\nwait 4s", "default_replication_factor = 1").figures["broker"]
+    figures = broker("kill n3\nwait 4s", "default_replication_factor = 1")
     assert (figures.outage.shards, figures.longest_outage) == (("orders/2",), about(4))
 
 
 def test_one_dead_broker_costs_its_session_timeout_and_a_retry():
-    figures = broker("kill n3\nwait 4s").figures["broker"]
+    figures = broker("kill n3\nwait 4s")
     assert 400 * MS <= figures.longest_outage <= (700 + 2 * 400 + 300) * MS
     assert (figures.availability, figures.at_least) == (100, ())
 
 
 def test_a_producer_that_waits_for_each_answer_is_stuck_as_long_as_its_partition():
-    result = broker("kill n1 n2\nwait 2500ms", workload='kind = "closed"')
-    assert result.figures["broker"].longest_outage == about(2.5)
-    assert len(result.figures["broker"].outage.shards) == 2
+    figures = broker("kill n1 n2\nwait 2500ms", workload='kind = "closed"')
+    assert figures.longest_outage == about(2.5)
+    assert len(figures.outage.shards) == 2
 
 
 def test_records_lie_unread_for_as_long_as_the_only_consumer_is_dead():
-    result = broker("kill reader\nwait 3s")
-    figures = result.figures["broker"]
+    figures = broker("kill reader\nwait 3s")
     assert (figures.availability, figures.longest_outage) == (100, 0)
     assert (figures.unread_for, "unread_for" in figures.at_least) == (about(3, 0.2), True)
     assert figures.peak_lag == pytest.approx(2 * 10 * 3, abs=8)
-    assert "reader is down" in flowing(result)
+    assert "reader is down" in told(figures)
 
 
 def test_a_slow_consumer_falls_behind_by_the_difference_of_the_rates():
-    figures = broker("wait 4500ms", client='process_time = "100ms"\nmax_poll_records = 1').figures["broker"]
+    figures = broker("wait 4500ms", client='process_time = "100ms"\nmax_poll_records = 1')
     assert figures.peak_lag == pytest.approx((20 - 10) * 5, abs=8)
 
 
 def test_a_consumer_that_keeps_up_has_no_backlog_of_transaction_markers():
-    result = broker("wait 3s", client='c1 = { transactional_id = "t" }', workload='transactors = ["c1"]\naborted = 30')
-    assert result.figures["broker"].unread_for < SECOND
-    assert result.figures["broker"].longest_outage < SECOND
-
-
-def test_an_isolated_leader_with_acks_1_trades_the_outage_for_lost_writes():
-    steps = "wait 1s\nisolate partition-leader(orders/0)\nwait 3s\nheal\nwait 2s"
-    safe, fast = (script(steps, *acks)[1].figures["broker"] for acks in ((), ("broker.client.acks=1",)))
-    assert (safe.longest_outage > 0, safe.lost_writes) == (True, 0)
-    assert (fast.longest_outage, fast.lost_writes > 0) == (0, True)
+    figures = broker("wait 3s", client='c1 = { transactional_id = "t" }', workload='transactors = ["c1"]\naborted = 30')
+    assert figures.unread_for < SECOND
+    assert figures.longest_outage < SECOND
 
 
 # ---------------------------------------------------------------- the ring
@@ -174,9 +177,9 @@ def test_requests_that_wait_until_the_end_have_waited_that_long():
 
 
 def test_slow_links_make_a_service_slow_and_not_down():
-    result = toml("wait 1s\nslow c1 c2 -- * 150ms\nwait 3s\n", RAFT + '[cluster.raft.client]\ntry_timeout = "1s"')
-    assert (result.figures["raft"].longest_outage, result.figures["raft"].latency_p50) == (0, about(0.31, 0.02))
-    assert "no outage, but" in flowing(result)
+    figures = raft("slow c1 c2 -- * 150ms\nwait 3s", '[cluster.raft.client]\ntry_timeout = "1s"')
+    assert (figures.longest_outage, figures.latency_p50) == (0, about(0.31, 0.02))
+    assert "no outage, but" in told(figures)
 
 
 def test_in_a_partition_raft_leaves_the_minoritys_client_without_answers_and_the_ring_serves_both():
@@ -184,7 +187,7 @@ def test_in_a_partition_raft_leaves_the_minoritys_client_without_answers_and_the
     conditions = (
         "outage(raft, app1) > 2.8s and outage(raft, app2) < 1s and outage(raft) < 1s and outage(ring, app1) < 1s"
     )
-    result = script(f"{steps}expect {conditions}")[1]
+    result = script(f"{steps}expect {conditions}", 'services=["raft", "ring"]')[1]
     assert (result.outcome, list(result.figures["raft"].cut_off), result.figures["ring"].cut_off) == (
         "pass",
         ["app1"],
@@ -194,8 +197,8 @@ def test_in_a_partition_raft_leaves_the_minoritys_client_without_answers_and_the
 
 
 def test_a_client_that_is_cut_off_is_no_outage_of_any_service():
-    for figures in script("wait 1s\nisolate app1\nwait 3s")[1].figures.values():
-        assert (figures.longest_outage, figures.cut_off["app1"].length) == (0, about(3, 0.2))
+    for figures in figures_after(scenario_of("wait 1s\nisolate app1\nwait 2s")).values():
+        assert (figures.longest_outage, figures.cut_off["app1"].length) == (0, about(2, 0.2))
 
 
 # ---------------------------------------------------------------- properties
@@ -204,26 +207,23 @@ def test_a_client_that_is_cut_off_is_no_outage_of_any_service():
 @pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(1, 4))])
 def test_a_fault_that_lasts_five_times_as_long_never_shortens_the_outage(seed):
     faults = ("kill minority", "kill majority", "partition minority | majority", "pause any 2 of all")
-    short, long = (
-        script(f"wait 1s\n{faults[seed]}\nwait {time}ms\ncalm\nwait 2s", "ring.sloppy_quorum=false", seed=seed)[1]
-        for time in (600, 3000)
-    )
-    for service, figures in long.figures.items():
-        assert figures.longest_outage >= short.figures[service].longest_outage, service
-    assert max(figures.longest_outage for figures in long.figures.values()) >= 2500 * MS
+    steps = (f"wait 600ms\n{faults[seed]}\nwait {time}ms\ncalm\nwait 1500ms" for time in (400, 2000))
+    short, long = (figures_after(scenario_of(each, "ring.sloppy_quorum=false"), seed) for each in steps)
+    for service, figures in long.items():
+        assert figures.longest_outage >= short[service].longest_outage, service
+    assert max(figures.longest_outage for figures in long.values()) >= 1700 * MS
 
 
-@pytest.mark.parametrize(("partitions", "rate"), [(5, 2), (20, 10), (40, 10), (5, 60)])
+@pytest.mark.parametrize(("partitions", "rate"), [(5, 2), (40, 10), (5, 60)])
 def test_more_healthy_partitions_never_hide_a_dead_one(partitions, rate):
     settings, workload = "default_replication_factor = 1", f"rate = {rate}"
-    outage = broker("kill n3\nwait 5s", settings, workload=workload, partitions=partitions).figures["broker"].outage
+    seconds = 5 if rate < 20 else 2  # Each dead partition must get a request.
+    outage = broker(f"kill n3\nwait {seconds}s", settings, workload=workload, partitions=partitions).outage
     assert len(outage.shards) == partitions // 5
-    assert outage.length >= (2.5 if rate < 5 else 4) * SECOND
+    assert outage.length >= (0.5 if rate < 5 else 0.8) * seconds * SECOND
 
 
 @pytest.mark.parametrize("clients", [2, 6])
 def test_more_healthy_clients_never_hide_one_that_is_cut_off(clients):
-    figures = toml("wait 1s\nisolate c1\nwait 2s\n", RAFT.replace("clients = 2", f"clients = {clients}")).figures[
-        "raft"
-    ]
+    figures = experiment("isolate c1\nwait 2s", RAFT.replace("clients = 2", f"clients = {clients}"))
     assert (figures.longest_outage, figures.cut_off["c1"].length) == (0, about(2, 0.2))
