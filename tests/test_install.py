@@ -12,10 +12,12 @@ import shutil
 import subprocess
 import sys
 import tarfile
+import tomllib
 import zipfile
 from pathlib import Path
 
 import pytest
+from helpers import manual
 from helpers.screen.real_terminal import keys_in_a_terminal
 
 ROOT = Path(__file__).parent.parent
@@ -33,6 +35,11 @@ MADE = (
     "snapshot_report.html",
 )
 """What lies in a working copy and is no part of the source."""
+
+USES = Path(__file__).with_name("helpers") / "extras"
+"""Programs that use the extras."""
+FOR_CONTRIBUTORS = ("test", "fast", "install", "docs", "bench")
+"""The extras that begin like this are installed by `make`, with the constraints."""
 
 pytestmark = pytest.mark.long
 
@@ -113,6 +120,33 @@ def test_the_lowest_allowed_versions_give_the_same_run_and_open_the_screen(sourc
         run(f"{playground} {command}", elsewhere)
     keys = [("n1", " "), ("", ":kill n1\r"), ("kill n1", "\x1b"), ("", "?"), ("Kill", "\x1b"), ("", "\x11")]
     assert keys_in_a_terminal([str(playground)], keys, elsewhere) == 0
+
+
+def test_the_newest_allowed_versions_run_the_readme_and_every_extra(source: Path, elsewhere: Path) -> None:
+    """Users install without `constraints.txt`, and bring their own pytest."""
+    uses = {
+        "redis": "playground test with_redis.py --seeds 1 --jobs 1",
+        "serve": "playground serve broker -- python with_kafka.py",
+        "dask": "playground sweep raft-leader-crash --seeds 2 --jobs 1 --no-store --dask local",
+        "web": "python with_browser.py",
+    }
+    project = tomllib.loads((source / "pyproject.toml").read_text(encoding="utf-8"))["project"]
+    assert {name for name in project["optional-dependencies"] if not name.startswith(FOR_CONTRIBUTORS)} == set(uses)
+
+    programs = source.parent / "environment" / "bin"
+    run(f"uv venv --python {sys.executable} {programs.parent}", elsewhere)
+    packages = f"'{source}[{','.join(uses)}]' pytest pytest-trio kafka-python"
+    run(f"uv pip install --python {programs}/python --upgrade {packages}", elsewhere)
+    shutil.copytree(USES, elsewhere, dirs_exist_ok=True)
+    manual.write_files(manual.files(README), elsewhere)
+
+    path = f"{programs}{os.pathsep}{os.environ['PATH']}"
+    assert "✓ outage.chaos" in run("playground run outage.chaos", elsewhere, PATH=path)
+    report = json.loads(run("playground run raft-leader-crash --json -", elsewhere, PATH=path))
+    assert report["digest"][:16] in (ROOT / "tests" / "digests.json").read_text(encoding="utf-8")
+    assert "2 passed" in run("pytest -q test_outage.py with_pytest.py", elsewhere, PATH=path)
+    for command in uses.values():
+        run(command, elsewhere, PATH=path)
 
 
 @pytest.mark.parametrize("command", re.findall(r"^(.* install \.)", README, re.MULTILINE))

@@ -13,7 +13,6 @@ import tomllib
 from collections.abc import Iterable, Iterator
 from functools import cache
 from pathlib import Path
-from typing import NamedTuple
 
 import pytest
 from digests import DIGITS, TABLE
@@ -26,28 +25,11 @@ PACKAGES = ("algorithms", "cluster_playground", "nodes", "playground", "tui")
 PROJECT = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
 
 
-def sources() -> list[Path]:
-    """Every Python file of the product and its tests."""
-    return sorted(path for top in (*PACKAGES, "tests") for path in (ROOT / top).rglob("*.py"))
-
-
-class Facts(NamedTuple):
-    """What the rules below ask about a file. Keeping its syntax tree instead would take far more memory."""
-
-    has_docstring: bool
-    systems_named: list[str]
-    side_effects: list[str]
-
-
 @cache
-def facts(path: Path) -> Facts:
-    """A file is parsed and walked once, and only for the rules that apply to it."""
-    tree, folders = ast.parse(path.read_text(encoding="utf-8")), path.relative_to(ROOT).parts
-    is_shared = folders[0] in ("playground", "tui") and "systems" not in folders
-    found = list(statements(tree))
-    named = systems_named(ast.walk(tree)) if is_shared else []
-    effects = side_effects_of_asserts(found) if folders[0] in PACKAGES else []
-    return Facts(bool(ast.get_docstring(tree)), named, effects)
+def sources() -> dict[str, str]:
+    """The text of every Python file of the product, by its path."""
+    paths = sorted(path for top in PACKAGES for path in (ROOT / top).rglob("*.py"))
+    return {path.relative_to(ROOT).as_posix(): path.read_text(encoding="utf-8") for path in paths}
 
 
 def statements(node: ast.AST) -> Iterator[ast.AST]:
@@ -115,6 +97,7 @@ def objections(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
     return dict(zip(sections[::2], sections[1::2], strict=True))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("plant", PLANTS)
 def test_the_contracts_of_the_layers_catch(plant: str, objections: dict[str, str]) -> None:
     module, imported, contract = PLANTS[plant]
@@ -171,15 +154,20 @@ def test_a_system_that_is_named_is_found(plant: str) -> None:
     assert len(systems_named(ast.walk(ast.parse(plant)))) == 1
 
 
-@pytest.mark.parametrize("package", ["playground", "tui"])
-def test_only_its_own_packages_name_a_system(package: str) -> None:
-    shared = [path for path in (ROOT / package).rglob("*.py") if "systems" not in path.relative_to(ROOT).parts]
-    shared = [
-        path
-        for path in shared
-        if path.name not in ("registry.py", "catalogue.py") and not path.parent.name.endswith("-lab")
-    ]
-    found = {str(path.relative_to(ROOT)): facts(path).systems_named for path in shared}
+def may_name_a_system(path: str, text: str) -> bool:
+    """Whether a file is shared by all systems, and has such a word at all. Few have, and parsing takes long."""
+    folders = Path(path).parts[:-1]
+    if folders[0] not in ("playground", "tui") or "systems" in folders or folders[-1].endswith("-lab"):
+        return False
+    if path.endswith(("/registry.py", "/catalogue.py")):
+        return False
+    return any(word.lower() in SYSTEMS for word in set(WORDS.findall(text)))
+
+
+@pytest.mark.slow
+def test_only_its_own_packages_name_a_system() -> None:
+    shared = {path: text for path, text in sources().items() if may_name_a_system(path, text)}
+    found = {path: systems_named(ast.walk(ast.parse(text))) for path, text in shared.items()}
     for path in found:
         if path.startswith(("playground/own_code/", "playground/testing/")):  # They lie above the host of users' nodes.
             found[path] = [place for place in found[path] if not place.endswith(": maelstrom")]
@@ -237,13 +225,8 @@ def test_a_run_loads_only_the_systems_that_are_in_it(scenario: str, systems: set
 
 
 def test_every_file_begins_with_its_law() -> None:
-    silent = [
-        str(path.relative_to(ROOT))
-        for package in PACKAGES
-        for path in sorted((ROOT / package).rglob("*.py"))
-        if not facts(path).has_docstring
-    ]
-    assert silent == []
+    docstring_first = re.compile(r'(#.*\n|\s)*r?"""\s*[^\s"]')
+    assert [path for path, text in sources().items() if not docstring_first.match(text)] == []
 
 
 def test_test_files_have_names_of_their_own() -> None:
@@ -293,9 +276,10 @@ def test_a_side_effect_inside_an_assert_is_found(source: str) -> None:
     assert len(side_effects_of_asserts(statements(ast.parse(source)))) == 1
 
 
+@pytest.mark.slow
 def test_no_assert_has_a_side_effect() -> None:
-    paths = [path for package in PACKAGES for path in sorted((ROOT / package).rglob("*.py"))]
-    found = {str(path.relative_to(ROOT)): facts(path).side_effects for path in paths}
+    asserting = {path: text for path, text in sources().items() if re.search(r"\bassert\b", text)}
+    found = {path: side_effects_of_asserts(statements(ast.parse(text))) for path, text in asserting.items()}
     assert {path: effects for path, effects in found.items() if effects} == {}
 
 
@@ -337,20 +321,20 @@ def wanted() -> list[Requirement]:
     return [each for each in found if each.name != PROJECT["name"]]
 
 
-@pytest.mark.slow
 def test_every_dependency_has_a_lower_bound_and_an_exact_pin_that_keeps_it() -> None:
     for requirement in wanted():
-        assert any(each.operator == ">=" for each in requirement.specifier), f"{requirement} has no lower bound"
+        assert any(each.operator in (">=", "==") for each in requirement.specifier), f"{requirement} has no lower bound"
         pin = pins()[normalized(requirement.name)]
         (exact,) = pin.specifier
         assert exact.operator == "==", pin
         assert requirement.specifier.contains(exact.version), f"{pin} is not within {requirement}"
 
 
-def test_no_textual_is_allowed_that_is_newer_than_the_tested_one() -> None:
-    (textual,) = (each for each in wanted() if each.name == "textual")
-    (tested,) = pins()["textual"].specifier
-    assert f"<={tested.version}" in str(textual.specifier)
+@pytest.mark.parametrize("name", ["fakeredis", "lark", "textual", "textual-serve", "trio"])
+def test_a_library_whose_private_members_we_use_may_not_be_newer_than_the_tested_one(name: str) -> None:
+    (library,) = (each for each in wanted() if each.name == name)
+    (tested,) = pins()[name].specifier
+    assert [each.version for each in library.specifier if each.operator in ("<=", "==")] == [tested.version]
 
 
 def test_every_dependency_has_its_reason() -> None:

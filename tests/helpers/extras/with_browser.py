@@ -1,0 +1,25 @@
+"""Starts `playground web`, and waits for the dashboard as its page does."""
+
+import asyncio
+import re
+import subprocess
+
+import aiohttp
+
+
+async def watch(address):
+    async with asyncio.timeout(120), aiohttp.ClientSession(address, raise_for_status=True) as browser:
+        page = await (await browser.get("/")).text()
+        await browser.get(re.search(r'src="([^"]*\.js)"', page)[1])
+        async with browser.ws_connect("/ws?width=120&height=36", origin=address) as terminal:
+            async for frame in terminal:
+                if frame.type is aiohttp.WSMsgType.BINARY and b"n5" in frame.data:
+                    return
+    raise AssertionError("The screen has ended before it showed the cluster.")
+
+
+with subprocess.Popen(["playground", "web", "--port", "0"], stdout=subprocess.PIPE, text=True) as server:
+    try:
+        asyncio.run(watch(re.search(r"http://\S+", server.stdout.readline())[0]))
+    finally:
+        server.terminate()
