@@ -1,21 +1,7 @@
 """Writes the generated part of a release's folder: `python -P tests/release_files.py tests/released/COMMIT`.
 
 Run it with the release's own code. It also adds the release's lessons to the archive under which records are graded.
-
-The whole release takes these steps:
-
-1. Add a folder to `tests/released` with one example of each kind of file that the release writes, and tests that open
-   them to `tests/playground/debug/stored`. Never change these files afterwards. Then run this script.
-2. Save what it offers in `tests/surface`: the output of `python -P tests/helpers/surface.py` as `COMMIT.json`, that of
-   `python -P tests/helpers/signatures.py` as `COMMIT.calls`, and the manual's pages as `COMMIT-pages.list`. Then run
-   `python -P tests/first_fields.py`.
-3. Keep its manual: `python -P tests/release_manual.py tests/released/manuals/COMMIT.json`. Name it as `NEWEST` in
-   `tests/test_released_manuals.py`. Slow tests run its commands with every later release; searches for bugs and older
-   manuals are long tests. An exit code may change only if that file names the wrong result that was corrected.
-4. Afterwards, raise the version in `pyproject.toml` and in `playground/io/release.py`, and add the commit there.
-
-If the meaning of a file format changes, raise the format's version and add a migration.
-`playground/teaching/lessons/progress.py` has an example.
+`CONTRIBUTING.md` has the other steps of a release.
 """
 
 import io
