@@ -44,6 +44,7 @@ OF_0_7_0 = {
     "playground.runs.rolling_restart": "playground.runs.steps.rolling_restart",
     "playground.runs.run": "playground.runs.playing.run playground.runs.result playground.runs.settling",
     "playground.runs.scenario": "playground.runs.scenarios.scenario",
+    "playground.runs.scenario:load": "playground.runs.scenarios.what_if:load_edited",
     "playground.runs.scenario_requests": "playground.runs.steps.request_outcomes",
     "playground.runs.script": (
         "playground.runs.steps.script playground.runs.steps.state playground.runs.steps.claims "
