@@ -151,7 +151,8 @@ class Environment:
     def _send(self, node: Node, service: str, effect: Send) -> None:
         """Put a packet on its link. It leaves when the turn's service time is over."""
         self.messages += 1
-        name, target = node.name, effect.target
+        name = node.name
+        target = effect.target
         packet = Arrival(name, target, service, effect.message, self.now, self.messages)
         if self._audience.tap is not None:
             self._audience.tap(packet, effect)
@@ -163,7 +164,7 @@ class Environment:
             self.agenda.push(link.passes(service, leaves), packet)
         elif link is not None:
             self._send_over_disturbed(link, leaves, packet)
-        elif target == name:
+        elif target == name:  # A message to oneself has no link, but must not overtake an earlier one.
             node.self_due = max(leaves, node.self_due)
             self.agenda.push(node.self_due, packet)
         else:
@@ -276,7 +277,8 @@ class Environment:
 
     def _release(self, node: Node, service: str) -> None:
         """Perform the effects whose writes are synced. Start another sync if some still wait."""
-        waiting, file = node.waiting[service], node.disk.file(service)
+        waiting = node.waiting[service]
+        file = node.disk.file(service)
         while waiting:
             effect = waiting[0]
             if type(effect) is Fence and effect.writes > file.synced:
@@ -304,7 +306,9 @@ class Environment:
 
         Unless the power is gone, its operating system goes on, and resets the connections.
         """
-        inbox, asked, machines = node.inbox, list(node.asked), node.machines
+        inbox = node.inbox
+        asked = list(node.asked)
+        machines = node.machines
         node.clear()
         node.down_reason = reason
         for file in node.disk.files.values():

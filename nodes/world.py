@@ -116,7 +116,8 @@ class World(Traffic):
 
     def ask(self, node: str, service: str, command: Record) -> int:
         """Pass a command to a machine. Returns the request's id, under which `outcomes` will have the result."""
-        self._request_counts[service] = request_id = self._request_counts[service] + 1
+        self._request_counts[service] += 1
+        request_id = self._request_counts[service]
         self.agenda.push(self.now, Question(node, service, request_id, command))
         return request_id
 
@@ -251,13 +252,15 @@ class World(Traffic):
 
         Timers are set again far more often than they fire, so setting one leaves its item where it is on the agenda.
         """
-        node, key = self.nodes[item.node], (item.service, item.name)
+        node = self.nodes[item.node]
+        key = (item.service, item.name)
         timer = node.timers.get(key)
         if timer is None or timer.item is not item:
             self._drop_cancelled(node, key, item)
         elif timer.ticket:  # `_set_timer` has reserved a later place for this item.
             heappush(self.agenda.timers, (timer.looked_at, timer.ticket, item))
-            timer.item_at, timer.ticket = timer.looked_at, 0
+            timer.item_at = timer.looked_at
+            timer.ticket = 0
         elif timer.due > self.now:  # It was put off since the item was planned.
             timer.item_at = timer.looked_at = timer.due
             self.agenda.push(timer.due, item)
@@ -309,8 +312,9 @@ class World(Traffic):
                 self.agenda.push(max(node.busy_until, self.now), Ready(node.name, node.life))
 
     def _turn(self, node: Node, service: str, event: Event) -> None:
-        machine, now = node.machines[service], self.now
-        if node.clock.wrong:
+        machine = node.machines[service]
+        now = self.now
+        if node.clock.wrong:  # A machine knows only its own node's clock.
             now = node.clock.read(now)
             if isinstance(machine, WallClock):
                 machine.wall_offset = node.clock.wall_offset
@@ -475,12 +479,14 @@ class World(Traffic):
             self._report(Crashed(self.now, name, node.down_reason))
             return
         node.life += 1
-        node.up, node.down_reason, node.booted_at = True, "", self.now
+        node.up = True
+        node.down_reason = ""
+        node.booted_at = self.now
         self._report(Booted(self.now, name, node.life))
         for service, factory in node.factories.items():
             node.machines[service] = factory()
         for service in node.factories:
-            if node.up:
+            if node.up:  # An earlier service's first write may have crashed the node.
                 self._turn(node, service, Started(node.disk.saved(service)))
 
     def _resume(self, node: Node) -> None:

@@ -51,7 +51,9 @@ def ask_for_pre_votes(state: State) -> None:
     A server that was cut off would otherwise come back with a term raised many times, and depose a working leader.
     Nothing changes by asking (dissertation 9.6).
     """
-    state.role, state.leader, state.votes = "pre_candidate", None, {state.name: True}
+    state.role = "pre_candidate"
+    state.leader = None
+    state.votes = {state.name: True}
     state.effects.append(state.election_timer)
     state.explain(rules.PRE_VOTE, term=state.current_term + 1)
     if has_majority(state.configuration, state.votes):
@@ -65,7 +67,9 @@ def campaign(state: State, leadership_transfer: bool = False) -> None:
 
     The vote for itself counts only once it is on disk, like any other, so it comes back as a message.
     """
-    state.role, state.leader, state.votes = "candidate", None, {}
+    state.role = "candidate"
+    state.leader = None
+    state.votes = {}
     state.current_term += 1
     state.voted_for = state.name
     state.save_hard_state()
@@ -89,6 +93,7 @@ def request_vote_response(state: State, source: str, message: RequestVoteRespons
     if message.term > state.current_term and not (message.pre_vote and message.vote_granted):
         see_newer_term(state, message.term, source)
     elif _is_awaited(state, message):
+        # A refusal that was delayed must not take back a vote that has been granted since.
         state.votes[source] = message.vote_granted or state.votes.get(source, False)
         if not message.vote_granted or not has_majority(state.configuration, state.votes):
             return
@@ -220,9 +225,11 @@ def become_leader(state: State) -> None:
     Only an entry of its own term tells a leader how far its predecessors had committed (section 5.4.2, Figure 8).
     Without the no-op, that would take until the next write, and reads would wait for it (dissertation 6.4).
     """
-    votes, configuration = tally(state.configuration, state.votes), state.configuration
+    votes = tally(state.configuration, state.votes)
+    configuration = state.configuration
     state.explain(rules.WIN, term=state.current_term, votes=votes)
-    state.role, state.leader = "leader", state.name
+    state.role = "leader"
+    state.leader = state.name
     leading = state.leading = Leading(state.name, configuration, state.log.last_index, state.settings)
     state.effects += [CANCEL_ELECTION, state.heartbeat_timer]
     _set_quorum_timer(state)

@@ -22,7 +22,8 @@ def boot(state: State, saved: Saved) -> None:
     """Restore term, vote, snapshot and log, and start as a follower."""
     hard_state = saved.cell("hard_state")
     if isinstance(hard_state, HardState):
-        state.current_term, state.voted_for = hard_state.current_term, hard_state.voted_for
+        state.current_term = hard_state.current_term
+        state.voted_for = hard_state.voted_for
     snapshot = saved.cell("snapshot")
     if isinstance(snapshot, Snapshot):
         _restore_snapshot(state, snapshot)

@@ -143,10 +143,12 @@ def append_entries(state: State, source: str, message: AppendEntries) -> None:
     if not is_known and not accept_leader(state, message):
         _refuse_term(state, source, message)
         return
-    log, prev = state.log, message.prev_log_index
+    log = state.log
+    prev = message.prev_log_index
     state.heard_at = state.now
     state.effects.append(state.election_timer)
     prev_term = log.last_term if prev == log.last_index else log.term_at(prev)
+    # What lies before the snapshot's end is committed, so it agrees with every leader's log.
     if prev_term != message.prev_log_term and prev >= log.base_index:
         _refuse(state, source, message)
         return
@@ -156,6 +158,7 @@ def append_entries(state: State, source: str, message: AppendEntries) -> None:
         _store(state, message)
     response = AppendEntriesResponse(state.current_term, True, last, message.round)
     state.effects.append(Send(source, response))
+    # Entries after `last` may be a former leader's, so this message commits none of them.
     if message.leader_commit > state.commit_index and last > state.commit_index:
         _learn_commit_index(state, min(message.leader_commit, last))
 

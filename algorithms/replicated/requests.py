@@ -20,8 +20,11 @@ from algorithms.replicated.server import Caller, Leadership, Read, Server, Trans
 
 def client_request(server: Server, source: str, message: ClientRequest) -> None:
     """Put a command into the log and answer it once it is applied; answer a read without the log if possible."""
-    request, how, leading = message.request, server.settings.reads, server.leading
-    caller, command = Caller(source, request.client_id, request.sequence), request.command
+    request = message.request
+    how = server.settings.reads
+    leading = server.leading
+    caller = Caller(source, request.client_id, request.sequence)
+    command = request.command
     if type(command) is kv.Get and how == "local":
         server.explain(rules.LOCAL_READ, key=command.key)
         answer_read(server, Read(caller, command.key))

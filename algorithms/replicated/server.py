@@ -286,7 +286,7 @@ class Server(Explaining, ABC):
     def reply(self, caller: Caller, status: Status, value: kv.Value = None, hint: str | None = None) -> None:
         """Answer a client. Neither a committed result nor a refusal depends on this server's disk."""
         response = ClientResponse(caller.sequence, status, value, hint, client_id=caller.client_id)
-        self.effects.append(Send(caller.source, response, True))
+        self.effects.append(Send(caller.source, response, at_once=True))
 
     def refuse(self, caller: Caller, reason: str, retriable: bool = False) -> None:
         """Answer that the request was not carried out. With `retriable`, it may succeed a little later."""
@@ -355,7 +355,8 @@ class LogMachine(WallClock, ABC):
     def handle(self, event: Event, now: int) -> list[Effect]:
         """One turn. The first event of a life is `Started`; `now` is local time in microseconds."""
         state = self.state
-        state.now, state.wall_offset = now, self.wall_offset
+        state.now = now
+        state.wall_offset = self.wall_offset
         effects: list[Effect] = []
         state.effects = effects
         if type(event) is Received:

@@ -222,7 +222,8 @@ def adopt(state: State, ring: Ring) -> None:
     _explain_epoch(state, before, ring)
     state.proposal = None
     state.cancel_timer("proposal")
-    state.transition.held, state.transition.settling = {}, False
+    state.transition.held = {}
+    state.transition.settling = False
     state.transition.plan = None
     state.tombstones.ring_changed()
     anti_entropy.drop_all(state)

@@ -58,7 +58,8 @@ def watch(state: State) -> None:
     It starts anew after an obstacle. When a partition heals, the nodes of the other side come back one by one, and the
     last of them would otherwise be evicted at once.
     """
-    change, plan = _wanted_change(state), state.transition.plan
+    change = _wanted_change(state)
+    plan = state.transition.plan
     if change == (plan.change if plan else None):
         return
     state.transition.plan = OperatorPlan(change) if change else None
@@ -89,7 +90,8 @@ def poll(state: State) -> None:
     if plan is None or plan.is_confirmed:
         return
     state.operation_count += 1
-    plan.poll, plan.answers = state.operation_count, {}
+    plan.poll = state.operation_count
+    plan.answers = {}
     for member in state.ring.names:
         state.send(member, WhoIsDead(plan.poll))
     state.set_timer(TIMER, 2 * state.settings.exchange_timeout)

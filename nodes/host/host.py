@@ -129,7 +129,8 @@ class Host:
 
     def conduct(self, limit: int) -> bool:
         """As in `Driven`."""
-        task, self._conductor = self._conductor, None
+        task = self._conductor
+        self._conductor = None
         if task is None:
             return False
         if limit < FOREVER or self._sleepers:

@@ -62,7 +62,9 @@ def decide(verdicts: Iterable[Verdict], evidence: Evidence | None = None) -> Dec
     if "fail" in found:
         return Decision("fail")
     gaps = () if evidence is None else tuple(_gaps(evidence))
-    return Decision("undecided" if gaps or "unknown" in found else "pass", gaps)
+    if gaps or "unknown" in found:
+        return Decision("undecided", gaps)
+    return Decision("pass")
 
 
 def _gaps(evidence: Evidence) -> Iterator[Remark]:

@@ -73,7 +73,8 @@ class Diagnosis:
     def _gap(self, client: str) -> str:
         """Which of the servers that run are out of the client's reach; empty if none is."""
         if client not in self._gaps:
-            state, servers = self._state, self._state.servers
+            state = self._state
+            servers = self._state.servers
             running = list(filter(servers.runs, servers.names))
             beyond = [name for name in running if not servers.talk(client, name)] if servers.runs(client) else []
             if not beyond:
@@ -135,11 +136,15 @@ class Symptoms:
         for symptom, count in fitting.items():
             causes[symptom.cause] += count
         main = max(fitting, key=lambda one: (bool(one.cause), causes[one.cause], fitting[one]), default=Symptom(""))
-        if main.cause and (first := next(iter(self._faults))) and self._faults[first] != self._faults[main.cause]:
-            main = main._replace(earlier_cause=first)
+        if main.cause:
+            first = next(iter(self._faults))
+            if self._faults[first] != self._faults[main.cause]:  # Under the same faults, it is only another phase.
+                main = main._replace(earlier_cause=first)
         if not main.is_down:
             return main
-        least = NEARLY_ALL * sum(fitting.values()) - sum(count for one, count in fitting.items() if not one.shards)
+        # A look that found the whole service down counts for every shard. `least` is how many others a shard needs.
+        all_down = sum(count for one, count in fitting.items() if not one.shards)
+        least = NEARLY_ALL * sum(fitting.values()) - all_down
         if least <= 0:
             return main._replace(shards=())
         shards: Counter[str] = Counter()

@@ -50,22 +50,24 @@ class Measurement:
         return self._held or self._until(now)
 
     def _until(self, now: int) -> Experience:
-        meter, figures = self.meter, self.meter.figures(now)
+        meter = self.meter
+        figures = self.meter.figures(now)
         return Experience(
-            figures,
-            sorted((*self._requests, *meter.overdue(now)), key=lambda request: request.began),
-            meter.outages.all(now),
-            {client: meter.client_outages[client].all(now) for client in figures.cut_off},
-            meter.backlog.waits(now) if meter.backlog else (),
-            meter.patience,
-            meter.has_read,
+            figures=figures,
+            requests=sorted((*self._requests, *meter.overdue(now)), key=lambda request: request.began),
+            outages=meter.outages.all(now),
+            client_outages={client: meter.client_outages[client].all(now) for client in figures.cut_off},
+            unread=meter.backlog.waits(now) if meter.backlog else (),
+            patience=meter.patience,
+            has_read=meter.has_read,
         )
 
     def with_harm(
         self, experience: Experience, checking: Checking, checkers: Sequence[Checker], checks: Sequence[CheckResult]
     ) -> ServiceFigures:
         """The figures with all lost writes and stale reads so far. A zero needs requests, or reads, to count."""
-        lost, stale = checking.lost_writes(checkers, checks), self._count_stale(checkers, checks)
+        lost = checking.lost_writes(checkers, checks)
+        stale = self._count_stale(checkers, checks)
         was_asked = experience.figures.longest_wait is not None
         return replace(
             experience.figures,
@@ -82,4 +84,6 @@ class Measurement:
             return None
         # The requests reveal only those on keys with plain writes, so finding none proves nothing by itself.
         is_in_doubt = any(check.name == LINEARIZABLE and not check.holds for check in checks)
-        return self.meter.stale_reads or (None if is_in_doubt else 0)
+        if is_in_doubt and not self.meter.stale_reads:
+            return None
+        return self.meter.stale_reads

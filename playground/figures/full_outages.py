@@ -21,7 +21,8 @@ class FullOutages:
     """
 
     def __init__(self, patience: int = PATIENCE, regulars: Collection[str] = ()) -> None:
-        self.patience, self._regulars = patience, regulars
+        self.patience = patience
+        self._regulars = regulars
         self._longest = 0
         self._open = 0
         self._used: dict[str, int] = {}
@@ -34,11 +35,15 @@ class FullOutages:
         """How many requests have begun since then."""
         self._has_given_up = False
         """Whether a request has failed since then after a long wait."""
-        self._since = self._last_end = 0
+        self._since = 0
+        """When the first of them began."""
+        self._last_end = 0
 
     def begin(self, client: str, at: int) -> range:
         """A request begins. Returns the outage that turns out to be over, which is usually empty."""
-        ended = self._close(self._last_end, False) if self._is_forgotten(at) else range(0)
+        ended = range(0)
+        if self._is_forgotten(at):
+            ended = self._close(self._last_end, has_waited=False)
         self._open += 1
         self._ask(client, at)
         return ended
@@ -87,7 +92,10 @@ class FullOutages:
 
     def _ask(self, client: str, at: int) -> None:
         if not self._unserved:
-            self._since, self.asked, self._is_certain, self._has_given_up = at, 0, False, False
+            self._since = at
+            self.asked = 0
+            self._is_certain = False
+            self._has_given_up = False
         elif at - self._since >= self.patience:
             self._is_certain = self._affects_all(at)
         self.asked += 1
@@ -95,7 +103,10 @@ class FullOutages:
         self._used[client] = at
 
     def _stretch(self, now: int) -> range:
-        return range(self._since, now if self._open else self._last_end) if self._unserved else range(0)
+        """The time since the first unserved request. While none is open, nothing was seen after the last failure."""
+        if not self._unserved:
+            return range(0)
+        return range(self._since, now if self._open else self._last_end)
 
     def _is_forgotten(self, now: int) -> bool:
         """Whether all clients have stopped asking."""
@@ -118,7 +129,9 @@ class FullOutages:
 
     def _close(self, at: int, has_waited: bool) -> range:
         is_long = bool(self._unserved) and at - self._since >= self.patience
-        outage = range(self._since, at) if is_long and (has_waited or self._affects_all(at)) else range(0)
+        outage = range(0)
+        if is_long and (has_waited or self._affects_all(at)):
+            outage = range(self._since, at)
         self._longest = max(self._longest, len(outage))
         self._unserved = {}
         return outage

@@ -44,8 +44,11 @@ class ServiceMeter:
 
     def __init__(self, timeline: Timeline, workload: WorkloadSpec | None) -> None:
         system = system_of(timeline.spec.kind)
-        self._timeline, self._kind, self._reading = timeline, timeline.kind, system.requests.reading
-        self.patience, self.shard_noun = timeline.patience, self._kind.shard_noun
+        self._timeline = timeline
+        self._kind = timeline.kind
+        self._reading = system.requests.reading
+        self.patience = timeline.patience
+        self.shard_noun = self._kind.shard_noun
         self.open: dict[tuple[str, int], OpenRequest] = {}
         """The plain requests that are under way, by client and number, oldest first."""
         self.lengthy: dict[tuple[str, int], OpenRequest] = {}
@@ -57,9 +60,12 @@ class ServiceMeter:
         """Of the requests that count. `WAITING` ones were overdue when their clients stopped."""
         self.uncounted = 0
         """How many commands the figures leave out: no history records them, or their client stopped too soon."""
-        self._slow = self._longest_plain_wait = self._longest_wait = 0
+        self._slow = 0
+        self._longest_plain_wait = 0
+        self._longest_wait = 0
         self.stale_reads = 0
-        self.has_written = self.has_read = False
+        self.has_written = False
+        self.has_read = False
         self._stale = StaleReads()
         self._paused: dict[tuple[str, int], Record] = {}
         """The commands of paused clients. They count no longer, but their outcomes decide which reads are stale."""
@@ -91,24 +97,26 @@ class ServiceMeter:
 
     def _look(self, now: int) -> None:
         troubled = [outages for outages in (self.outages, *self.client_outages.values()) if outages.wants_look(now)]
-        if troubled:
-            diagnosis, self._next_look = Diagnosis(self._timeline.state()), now + LOOK
-            for outages in troubled:
-                outages.look(diagnosis, now)
-        else:
+        if not troubled:  # Asking that is cheap, so ask again soon. Only a diagnosis is costly.
             self._next_look = now + LOOK // 5
+            return
+        self._next_look = now + LOOK
+        diagnosis = Diagnosis(self._timeline.state())
+        for outages in troubled:
+            outages.look(diagnosis, now)
 
     def _begin(self, turn: Turn, number: int, command: Record, is_asked: bool) -> None:
-        client, call = turn.node, self._reading.call(command)
+        client = turn.node
+        call = self._reading.call(command)
         if (client, number) in self.open or (client, number) in self.lengthy:
             return
-        if call is None:
+        if call is None:  # No history records this command.
             if is_asked:
                 self.uncounted += 1
                 self.lengthy[client, number] = OpenRequest(client, number, turn.at, command, Kind.UNCOUNTED)
             return
         operation = call[0]
-        if operation in self._kind.background and not is_asked:
+        if operation in self._kind.background and not is_asked:  # The client does it by itself, and nobody waits.
             return
         self.has_written |= operation in WRITES
         self._stale.begin((client, number), *call)
@@ -116,7 +124,7 @@ class ServiceMeter:
             self.lengthy[client, number] = OpenRequest(client, number, turn.at, command, Kind.BLOCKING)
             return
         shards = self._kind.shards_of(self._timeline, client, number, command)
-        request = OpenRequest(client, number, turn.at, command, Kind.PLAIN, shards, operation in READING)
+        request = OpenRequest(client, number, turn.at, command, shards=shards, is_read=operation in READING)
         self.open[client, number] = request
         if client not in self.client_outages:
             self.client_outages[client] = Outages(self.patience, bool(self.shard_noun))
@@ -124,7 +132,8 @@ class ServiceMeter:
         self.client_outages[client].begin(request)
 
     def _take_answer(self, turn: Turn, answer: Answer) -> Request | None:
-        key, result = (turn.node, answer.request_id), answer.result
+        key = (turn.node, answer.request_id)
+        result = answer.result
         if key in self._paused:
             self.stale_reads += self._stale.end(key, *self._reading.outcome(self._paused.pop(key), result))
         if (request := self.open.pop(key, None) or self.lengthy.pop(key, None)) is None:
@@ -159,9 +168,10 @@ class ServiceMeter:
                 if request.kind is not Kind.UNCOUNTED:
                     self._paused[key] = request.command
                     ended.append(self._end(request, at, End.WAITING))
-        for key in [key for key in self._paused if key[0] == client and not may_go_on]:
-            del self._paused[key]
-            self._stale.end(key, "info")
+        if not may_go_on:  # Its answers will never come, so its writes may or may not have happened.
+            for key in [key for key in self._paused if key[0] == client]:
+                del self._paused[key]
+                self._stale.end(key, "info")
         counted = list(filter(self.counts, ended))
         self.uncounted += len(ended) - len(counted)
         return counted
@@ -172,7 +182,15 @@ class ServiceMeter:
             outage = self.outages.end(opened, at, end)
             self.client_outages[opened.client].end(opened, at, end)
             self._longest_plain_wait = max(self._longest_plain_wait, at - opened.began)
-        request = Request(opened.client, opened.began, at, end, opened.kind, error, outage)
+        request = Request(
+            client=opened.client,
+            began=opened.began,
+            ended=at,
+            end=end,
+            kind=opened.kind,
+            error=error,
+            ended_outage=outage,
+        )
         if self.counts(request):
             self._count(request)
         return request
@@ -217,16 +235,21 @@ class ServiceMeter:
 
     def figures(self, now: int) -> ServiceFigures:
         """What the clients have got until now. Lost writes, stale reads and recovery are for the run to add."""
-        ends, outages = self.ends, self.outages
-        served, failed = ends[End.OK] + ends[End.REFUSED], ends[End.FAILED] + ends[End.UNKNOWN]
+        ends = self.ends
+        outages = self.outages
+        served = ends[End.OK] + ends[End.REFUSED]
+        failed = ends[End.FAILED] + ends[End.UNKNOWN]
         waiting = ends[End.WAITING] + len(self.overdue(now))
         requests = served + failed + waiting
         p50, p99 = self.percentiles(now, 50, 99) or (None, None)
-        outage, full = outages.longest(now), outages.full.longest(now)
-        under_way = (*self.open.values(), *self.lengthy.values())
-        waits = [now - request.began for request in under_way if request.kind is not Kind.UNCOUNTED]
+        outage = outages.longest(now)
+        longest_outage = outage.length if outage else 0
+        full = outages.full.longest(now)
         apart = {client: own.not_shared_with(outages, now) for client, own in sorted(self.client_outages.items())}
         of_clients = {client: self.client_outages[client].longest(now) for client in apart}
+        # A client that retries has many short requests in one long wait, so its outages count as waits too.
+        under_way = (*self.open.values(), *self.lengthy.values())
+        waits = [now - request.began for request in under_way if request.kind is not Kind.UNCOUNTED]
         waits += [own.length for own in of_clients.values() if own and own.is_open]
         longest_ended = max([self._longest_wait, *(own.length for own in of_clients.values() if own)])
         unread = self.backlog.waits(now) if self.backlog else []
@@ -235,7 +258,7 @@ class ServiceMeter:
             requests=requests,
             served=served,
             availability=100 * served / requests if requests else None,
-            longest_outage=(outage.length if outage else 0) if requests else None,
+            longest_outage=longest_outage if requests else None,
             latency_p50=p50.value if p50 else None,
             latency_p99=p99.value if p99 else None,
             failed=failed,

@@ -76,7 +76,8 @@ class Outages:
     """
 
     def __init__(self, patience: int, is_sharded: bool, regulars: Collection[str] = ()) -> None:
-        self._patience, self._is_sharded = patience, is_sharded
+        self._patience = patience
+        self._is_sharded = is_sharded
         self.full = FullOutages(patience, regulars)
         self._full_symptoms = Symptoms()
         self._stretches: dict[Part, Stretch] = {}
@@ -84,27 +85,33 @@ class Outages:
         self._ended: list[Found] = []
         self.hindrances = Symptoms()
         """The faults that were in force while requests were slow."""
-        self._looked_at = self._shard_count = 0
+        self._looked_at = 0
+        self._shard_count = 0
         self._down: tuple[str, ...] = ()
+        """The shards that were down at the last look."""
         self._spread_at = 0
-        """The shards that were down at the last look, and when an outage has last spread to further ones."""
+        """When an outage has last spread to further shards."""
 
     # ------------------------------------------------------------ observing
 
     def begin(self, request: OpenRequest) -> None:
-        at, asked = request.began, self.full.asked
-        self._keep(self._full_outage(self.full.begin(request.client, at), asked))
-        if self.full.asked == 1:
+        at = request.began
+        asked = self.full.asked  # Of the time without a success that may end here; `begin` starts the count anew.
+        ended = self.full.begin(request.client, at)
+        self._keep(self._full_outage(ended, asked))
+        if self.full.asked == 1:  # The first request since a success, so earlier symptoms do not concern it.
             self._full_symptoms = Symptoms()
         for part in _parts_of(request):
             if part in self._stretches and self._is_forgotten(self._stretches[part], at):
                 self._close(part, at)
-            stretch = self._stretches.get(part) or self._stretches.setdefault(part, Stretch(at))
-            stretch.open[request.client, request.number] = at
+            if part not in self._stretches:
+                self._stretches[part] = Stretch(at)
+            self._stretches[part].open[request.client, request.number] = at
 
     def end(self, request: OpenRequest, at: int, end: End) -> int:
         """Returns the length of the full outage that ends with this request, which is usually 0."""
-        is_served, asked = end is End.OK or end is End.REFUSED, self.full.asked
+        is_served = end is End.OK or end is End.REFUSED
+        asked = self.full.asked
         full = self.full.end(request.client, request.began, at, is_served)
         self._keep(self._full_outage(full, asked))
         for part in _parts_of(request):
@@ -113,14 +120,17 @@ class Outages:
             elif (stretch := self._stretches.get(part)) and (request.client, request.number) in stretch.open:
                 del stretch.open[request.client, request.number]
                 stretch.last_end = at
+                # A client that was killed after a short wait says nothing about the service.
                 if end is not End.WAITING or at - request.began >= VERY_LONG * self._patience:
                     stretch.bad[request.client] = stretch.bad.get(request.client, 0) + 1
         return len(full)
 
     def _serve(self, part: Part, request: OpenRequest, at: int) -> None:
         shard, is_read = part
-        if (other := self._stretches.get((shard, not is_read))) and request.began > other.since:
-            other.others_served[1:] = [at] if other.others_served else [at, at]
+        other = self._stretches.get((shard, not is_read))
+        if other is not None and request.began > other.since:
+            first = other.others_served[0] if other.others_served else at
+            other.others_served = [first, at]
         if (stretch := self._stretches.get(part)) is None:
             return
         if at - request.began < self._patience:  # A prompt answer does not say when the shard came back.
@@ -136,7 +146,9 @@ class Outages:
         """Note what the state of the servers shows."""
         if self._down and now - self._looked_at <= SILENCE and not {*diagnosis.down} <= {*self._down}:
             self._spread_at = now
-        self._looked_at, self._shard_count, self._down = now, diagnosis.shard_count, diagnosis.down
+        self._looked_at = now
+        self._shard_count = diagnosis.shard_count
+        self._down = diagnosis.down
         if self.full.unserved_for(now):
             symptom = diagnosis.of_service(self.full.unserved)
             self._full_symptoms.add(symptom, diagnosis)
@@ -144,7 +156,8 @@ class Outages:
                 self.full.confirm()
         for part, stretch in list(self._stretches.items()):
             symptom = diagnosis.of_shard(*part, stretch.clients)
-            has_recovered, stretch.is_down_now = stretch.is_down_now and not symptom.is_down, symptom.is_down
+            has_recovered = stretch.is_down_now and not symptom.is_down
+            stretch.is_down_now = symptom.is_down
             if (has_recovered and not stretch.open) or self._is_forgotten(stretch, now):
                 self._close(part, now)
             else:
@@ -170,17 +183,40 @@ class Outages:
     # ------------------------------------------------------------ what counts as an outage
 
     def _outage_of(self, part: Part, stretch: Stretch, now: int) -> Found | None:
-        (shard, is_read), since, until = part, stretch.since, stretch.until(now)
-        if until - since < self._patience or not (stretch.symptoms.is_down or self._fails_all_clients(stretch, until)):
+        shard, is_read = part
+        since = stretch.since
+        until = stretch.until(now)
+        if until - since < self._patience:
             return None
-        others, symptom = stretch.others_served, stretch.symptoms.main
-        is_alone = bool(others) and others[0] < (since + until) // 2 < others[1]
-        if not (self._is_sharded or is_alone):  # Neither kind was served, so it is among the full outages.
+        has_second_witness = stretch.symptoms.is_down or self._fails_all_clients(stretch, until)
+        if not has_second_witness:
             return None
-        only = ("reads" if is_read else "writes") if is_alone else ""
-        shards = self._extent(symptom.shards if symptom.is_down else (shard,) * (shard != WHOLE))
-        outage = Outage(since, until, False, shards, self._shard_count, only, symptom.cause, symptom.earlier_cause)
-        return Found(outage, shard, symptom)
+        only = ""
+        # Requests of the other kind must be served in both halves. At one end only, they just came back sooner.
+        others = stretch.others_served
+        if others and others[0] < (since + until) // 2 < others[1]:
+            only = "reads" if is_read else "writes"
+        elif not self._is_sharded:  # Neither kind was served, so it is among the full outages.
+            return None
+        symptom = stretch.symptoms.main
+        if symptom.is_down:  # The servers' state knows all shards that are down, also those that nobody has asked.
+            shards = symptom.shards
+        elif shard == WHOLE:
+            shards = ()
+        else:
+            shards = (shard,)
+        return Found(self._outage(since, until, shards, symptom, only), shard, symptom)
+
+    def _outage(self, since: int, until: int, shards: Collection[str], symptom: Symptom, only: str = "") -> Outage:
+        return Outage(
+            since=since,
+            until=until,
+            shards=self._extent(shards),
+            shard_count=self._shard_count,
+            only=only,
+            cause=symptom.cause,
+            first_cause=symptom.earlier_cause,
+        )
 
     def _fails_all_clients(self, stretch: Stretch, until: int) -> bool:
         overdue = [client for (client, _), began in stretch.open.items() if until - began >= VERY_LONG * self._patience]
@@ -192,16 +228,16 @@ class Outages:
         if not time or len(time) < self._shortest_full(asked) * self._patience:
             return None
         symptom = self._full_symptoms.main
-        shards, count = self._extent(symptom.shards), self._shard_count
-        outage = Outage(time.start, time.stop, False, shards, count, "", symptom.cause, symptom.earlier_cause)
-        return Found(outage, WHOLE, symptom)
+        return Found(self._outage(time.start, time.stop, symptom.shards, symptom), WHOLE, symptom)
 
     def _shortest_full(self, asked: int) -> int:
         """In units of the patience. Among the requests to many shards, two slow ones in a row are common."""
         symptom = self._full_symptoms.main
         if symptom.is_down or not (symptom.is_hindered or self._is_sharded):
             return 1
-        return VERY_LONG if symptom.is_hindered or asked < 2 else LONG
+        if symptom.is_hindered or asked < 2:
+            return VERY_LONG
+        return LONG
 
     def _extent(self, shards: Collection[str]) -> tuple[str, ...]:
         """An outage names no shards if all are down."""
@@ -223,14 +259,17 @@ class Outages:
         if outage is None or not self._down or not self._is_sharded:
             return outage
         shards = () if WHOLE in self._down else self._extent(self._down)
-        return replace(outage, since=min(outage.until, max(outage.since, self._spread_at)), shards=shards)
+        # The shards that went down last have not been down since the outage began.
+        since = min(outage.until, max(outage.since, self._spread_at))
+        return replace(outage, since=since, shards=shards)
 
     def widest(self, now: int) -> Outage | None:
         """The very long outage that took down most shards, if they are more than those of the longest.
 
         One that begins with the longest is left out. It is the fail-over of the shards that could be saved.
         """
-        found, long = self._found(now), VERY_LONG * self._patience
+        found = self._found(now)
+        long = VERY_LONG * self._patience
         if (longest := _longest_of(found)) is None or not longest.shards:
             return None
         apart = (one for one in found if one.outage.length >= long and abs(one.outage.since - longest.since) >= long)
@@ -259,12 +298,14 @@ class Outages:
             return False
         # For a while, all requests of a client may happen to need the shards that are down.
         is_coincidence = shard == WHOLE and not (symptom.is_cut_off and outage.length >= VERY_LONG * self._patience)
-        covered, reached = 0, outage.since
+        covered = 0
+        reached = outage.since
         for other in explained:
             if not other.shards or is_coincidence or shard in other.shards:
                 covered += other.overlap(reached, outage.until)
                 reached = max(reached, other.until)
         alone = outage.length - covered
+        # A client's retries may outlast the service's outage, but hardly by more than the outage itself.
         return alone >= VERY_LONG * self._patience or (alone >= LONG * self._patience and alone > covered)
 
 

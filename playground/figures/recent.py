@@ -20,7 +20,7 @@ MAX_WAITS = 500
 GRUDGE = 500_000
 """A client counts as stuck for this long after a request has failed (us), so that the health does not flicker."""
 
-OK, SLOW, FAILED = 1, 2, 3
+OK, SLOW, FAILED = range(1, 4)
 """Places in a bucket, after its time."""
 
 
@@ -28,7 +28,8 @@ class RecentRequests:
     """Counts requests in slices of time. Give `add` each request that the `meter` returns."""
 
     def __init__(self, meter: ServiceMeter) -> None:
-        self._meter, self._patience = meter, meter.patience
+        self._meter = meter
+        self._patience = meter.patience
         self.succeeded = 0
         self.last_served = 0
         """When the request began that succeeded last."""
@@ -46,7 +47,8 @@ class RecentRequests:
         """The beginning and the end of the latest requests that took long."""
 
     def add(self, request: Request) -> None:
-        client, at = request.client, request.ended
+        client = request.client
+        at = request.ended
         if request.kind is not Kind.PLAIN:
             self._count(at, OK if request.is_served else FAILED)
             return
@@ -54,12 +56,16 @@ class RecentRequests:
         if is_slow:
             self._waits.append((request.began, at))
         if request.is_served:
-            self.succeeded, self.last_served, self.last_client = self.succeeded + 1, request.began, client
+            self.succeeded += 1
+            self.last_served = request.began
+            self.last_client = client
             if request.ended_outage or at != self._served_at:  # One turn can answer a whole batch.
-                self.last_outage, self._served_at = request.ended_outage, at
+                self.last_outage = request.ended_outage
+                self._served_at = at
             self._count(at, SLOW if is_slow else OK)
         elif request.end is not End.WAITING:
-            self._failed[client], self.last_failed = at, max(self.last_failed, request.began)
+            self._failed[client] = at
+            self.last_failed = max(self.last_failed, request.began)
             self._count(at, FAILED)
 
     def forget(self, client: str) -> None:
@@ -67,7 +73,8 @@ class RecentRequests:
         self._failed.pop(client, None)
 
     def _count(self, at: int, place: int) -> None:
-        start, buckets = at - at % BUCKET, self._buckets
+        start = at - at % BUCKET
+        buckets = self._buckets
         counts = list(buckets.pop()) if buckets and buckets[-1][0] == start else [start, 0, 0, 0]
         counts[place] += 1
         buckets.append(tuple(counts))
@@ -114,7 +121,8 @@ class RecentRequests:
             if at // width < first:
                 break
             in_slice = counts[at // width - first]
-            in_slice[:3] = in_slice[0] + ok, in_slice[1] + slow, in_slice[2] + failed
+            for place, count in enumerate((ok, slow, failed)):
+                in_slice[place] += count
         # A slow request also counts as waiting in every slice at whose end it was open.
         overdue = [(request.began, now + width) for request in self._meter.overdue(now)]
         for began, ended in (*overdue, *reversed(self._waits)):

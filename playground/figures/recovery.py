@@ -23,7 +23,8 @@ class RecoveryWork:
     """The work of one service. What happens before the first command is its start, and is left out."""
 
     def __init__(self, session: Session, service: str) -> None:
-        self._commands, self._timeline = session.interventions, session.timelines[service]
+        self._commands = session.interventions
+        self._timeline = session.timelines[service]
         self._inspection = session.system(service).inspection
         self._counts = Counter(dict.fromkeys(self._inspection.recovery, 0))
         self.removals: list[Removal] = []
@@ -47,9 +48,10 @@ class RecoveryWork:
         self.removals += (Removal(node, removed.setting, at) for node in removed.nodes if node not in out)
 
     def counts(self) -> dict[str, int]:
-        timeline, found = self._timeline, {}
+        timeline = self._timeline
+        found = {}
         if timeline.kind.has_leaders:
-            found["elections"] = len(timeline.elected[1:])
+            found["elections"] = len(timeline.elected[1:])  # The first leader is the start, and no recovery.
         if timeline.kind.has_shards:
             found["leader-changes"] = sum(seat.changes for seat in timeline.shards.values())
         return found | dict(self._counts)

@@ -45,7 +45,8 @@ class Trend:
     """Counts requests in the interval in which they end. Give `add` each request that the `meter` returns."""
 
     def __init__(self, meter: ServiceMeter) -> None:
-        self._meter, self._width = meter, FIRST_WIDTH
+        self._meter = meter
+        self._width = FIRST_WIDTH
         self._latencies: list[Counter[int]] = [Counter() for _ in range(MAX_INTERVALS)]
         """For each interval: how many requests took how long, to two digits."""
         self._served = [0] * MAX_INTERVALS
@@ -62,15 +63,20 @@ class Trend:
     def _reach(self, at: int) -> None:
         """Join neighbouring intervals until the last one contains `at`."""
         while at >= self._width * MAX_INTERVALS:
-            pairs, took, served = range(0, MAX_INTERVALS, 2), self._latencies, self._served
+            pairs = range(0, MAX_INTERVALS, 2)
+            took = self._latencies
+            served = self._served
             self._latencies = [took[place] + took[place + 1] for place in pairs] + [Counter() for _ in pairs]
             self._served = [served[place] + served[place + 1] for place in pairs] + [0 for _ in pairs]
-            self._width, self._stretches = self._width * 2, []
+            self._width *= 2
+            self._stretches = []
 
     def performance(self, now: int) -> Performance:
         """The figures from time 0 to `now`. Requests that still wait count in the last interval."""
         self._reach(now)
-        meter, width, ends = self._meter, self._width, self._meter.ends
+        meter = self._meter
+        width = self._width
+        ends = self._meter.ends
         last = now // width
         for place in range(len(self._stretches), last):
             self._stretches.append(_stretch(self._served[place], self._latencies[place], width))
@@ -82,12 +88,16 @@ class Trend:
         running = len(meter.open) + sum(request.kind is Kind.BLOCKING for request in meter.lengthy.values())
         unknown = ends[End.UNKNOWN] + ends[End.WAITING]
         counts = running, ends[End.OK], ends[End.REFUSED], ends[End.FAILED], unknown, meter.uncounted
-        return Performance(width, (*self._stretches[:last], latest), whole, counts)
+        return Performance(width=width, stretches=(*self._stretches[:last], latest), whole=whole, counts=counts)
 
 
 def _rounded(took: int) -> int:
+    """To two digits, so that an interval has few different latencies."""
     return round(took, 2 - len(str(took)))
 
 
 def _stretch(served: int, latencies: Counter[int], length: int) -> Stretch:
-    return Stretch(served * SECOND / length, *percentiles_of(latencies, (50, 99))) if latencies else Stretch()
+    if not latencies:
+        return Stretch()
+    p50, p99 = percentiles_of(latencies, (50, 99))
+    return Stretch(rate=served * SECOND / length, p50=p50, p99=p99)

@@ -64,7 +64,10 @@ def numbers_of(figures: ServiceFigures) -> dict[str, float]:
 
 def written(name: str, value: float | None, is_lower_bound: bool = False) -> str:
     """A value of the figure with this name."""
-    return "-" if value is None else AT_LEAST * is_lower_bound + measure_of(name).written(value)
+    if value is None:
+        return "-"
+    text = measure_of(name).written(value)
+    return AT_LEAST + text if is_lower_bound else text
 
 
 def value_of(figures: ServiceFigures, name: str) -> str:
@@ -90,9 +93,11 @@ def what_is_down(outage: Outage, noun: str) -> str:
 
 def sentences_of(service: str, figures: ServiceFigures) -> Iterator[str]:
     """What a service that has suffered went through, and why. Clients and consumers that fared worse follow."""
-    outage, unread = figures.outage, figures.unread
-    for told in sorted(filter(None, (outage, figures.wider_outage)), key=lambda one: one.since):
-        yield f"{service}: {what_is_down(told, figures.shard_noun)} {_time_of(told)}{_because(_causes(told), figures)}"
+    outage = figures.outage
+    unread = figures.unread
+    for each in sorted(filter(None, (outage, figures.wider_outage)), key=lambda one: one.since):
+        what = what_is_down(each, figures.shard_noun)
+        yield f"{service}: {what} {_time_of(each)}{_because(_causes(each), figures)}"
     is_troubled = figures.failed or figures.waiting or (figures.slow and figures.hindrance)
     if is_troubled and not outage and not figures.cut_off:
         yield f"{service}: no outage, but {_troubled(figures)}{_because(figures.hindrance, figures)}"
@@ -129,10 +134,13 @@ def _error(figures: ServiceFigures) -> str:
 
 
 def _troubled(figures: ServiceFigures) -> str:
-    failed, late = f"{counted(figures.failed, 'request')} failed", figures.slow + figures.waiting
+    failed = f"{counted(figures.failed, 'request')} failed"
+    late = figures.slow + figures.waiting
     if not late:
         return failed
-    slow = f"{counted(late, 'request')} {'was' if late == 1 else 'were'} {'slow' if figures.slow else 'not answered'}"
+    verb = "was" if late == 1 else "were"
+    state = "slow" if figures.slow else "not answered"
+    slow = f"{counted(late, 'request')} {verb} {state}"
     return f"{slow} and {figures.failed:,} failed" if figures.failed else slow
 
 
@@ -143,7 +151,8 @@ def _is_news(unread: Unread, outage: Outage | None) -> bool:
 
 
 def _unread_words(unread: Unread, figures: ServiceFigures) -> str:
-    behind, longest = figures.groups[unread.group].behind or unread, value_of(figures, "unread_for")
+    behind = figures.groups[unread.group].behind or unread
+    longest = value_of(figures, "unread_for")
     until = f"on, by {longest}" if behind.is_open else f"to {_instant(behind.until)}, by up to {longest}"
     why = f": {visible(_causes(behind))}." if behind.cause else "."
     return f'the group "{visible(unread.group)}" is behind from {_instant(behind.since)} {until}{why}'

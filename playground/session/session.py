@@ -126,6 +126,7 @@ class Session:
         """
         given = parse(command, where) if isinstance(command, str) else command
         if isinstance(command, str):
+            # The grammar alone would take a word such as "and" for the name of a node.
             meant = self._among_nodes(command, names or {})
             if meant and meant != given:
                 return self.do(meant, where, names)
@@ -135,7 +136,8 @@ class Session:
         bound = bind(given, used) if used else given
         typed = command.strip() if isinstance(command, str) else write(given)
         if len(known) < len(used):  # Without its names, only the bound command can be repeated.
-            typed, known = write(bound), ()
+            typed = write(bound)
+            known = ()
         return self._carry_out(bound, typed, known)
 
     def _among_nodes(self, line: str, names: Mapping[str, Group]) -> Command | None:
@@ -249,6 +251,7 @@ class Session:
 
     def run_until(self, at: int) -> None:
         """Run the world until `at` (true time, microseconds)."""
+        # A job in the background goes in strides, so that it can report its progress and be cancelled.
         while checkpoint(self.world.now) and self.world.now + JOB_STRIDE < at:
             self.world.run_until(self.world.now + JOB_STRIDE)
         self.world.run_until(at)

@@ -78,30 +78,60 @@ class Board:
     def take(self, run: LiveRun, view: Viewpoint, seconds: float | None = None) -> Picture:
         """A picture of the run as it is now, `seconds` after the last one; None for a still picture."""
         if run is not self._run:
-            self._run, self._memories, self._time = run, {}, ScreenTime()
-        spec, world, log = run.session.spec, run.session.world, run.log
+            self._run = run
+            self._memories = {}
+            self._time = ScreenTime()
+        spec = run.session.spec
+        world = run.session.world
+        log = run.log
         self._time.advance(world.now, seconds)
         aim = Aim(
-            view.service, view.node, spec.clients, spec.services, spec.nodes, view.chosen, view.link, view.everything,
-            view.hidden,
-        )  # fmt: skip
+            service=view.service,
+            selected=view.node,
+            clients=spec.clients,
+            services=spec.services,
+            nodes=spec.nodes,
+            chosen=view.chosen,
+            selected_link=view.link,
+            everything=view.everything,
+            hidden=view.hidden,
+        )
         moment = Moment(world, aim, log.services, {name: display.view for name, display in log.displays.items()})
         machines = machines_of(run.session)
-        topology, specs = topology_on_screen(run.session, machines), {each.name: each for each in spec.services}
+        topology = topology_on_screen(run.session, machines)
+        specs = {each.name: each for each in spec.services}
         followed = view.earlier_step or (run.following.followed if run.following is not None else None)
         if followed is not None and view.hides_plans:
             followed = replace(followed, ahead=())
 
         def scene(service: str) -> Scene:
-            memory = self._memories.get(service) or self._memories.setdefault(service, Memory())
+            if service not in self._memories:
+                self._memories[service] = Memory()
             flights = partial(self._all_flights if view.everything and view.zoom else self._flights, run, service)
             request = followed if followed is not None and followed.service == service else None
-            said = run.monitor.status(service).sentence
             return Scene(
-                run.session, moment, specs[service], topology, self._time, memory, flights, log.lines, request, said
+                session=run.session,
+                moment=moment,
+                spec=specs[service],
+                topology=topology,
+                time=self._time,
+                memory=self._memories[service],
+                flights=flights,
+                lines=log.lines,
+                followed=request,
+                sentence=run.monitor.status(service).sentence,
             )
 
-        return Picture(run, view, machines, topology, scene, self._time.age, followed, progress_of(run.session))
+        return Picture(
+            run=run,
+            view=view,
+            machines=machines,
+            topology=topology,
+            scene=scene,
+            age=self._time.age,
+            followed=followed,
+            progress=progress_of(run.session),
+        )
 
     def _all_flights(self, run: LiveRun, service: str) -> list[Flight]:
         """The service's own messages, then those of the others, which have their service's name for words."""

@@ -13,6 +13,7 @@ from rich.console import Console
 
 from algorithms.units import SECOND
 from nodes.observation import Observer
+from playground.checks.decision import EXIT_CODES
 from playground.checks.verdict import CheckResult
 from playground.cli.commands import planting
 from playground.cli.event_options import FILE, EventOptions
@@ -47,6 +48,10 @@ if TYPE_CHECKING:
     from playground.debug.stored.saving import Notes
 
 Move = Callable[[int], None]
+
+INTERRUPTED = 130
+BY_GRAVITY = (EXIT_CODES["pass"], EXIT_CODES["undecided"], EXIT_CODES["fail"], BUG, INTERRUPTED)
+"""The exit codes of runs. Several runs end with the last of these that any of them has."""
 
 QUICK = 0.2
 """Real seconds. A shorter run gets no progress bar, which would only flicker and is slow to import."""
@@ -100,23 +105,15 @@ def run_all(
 ) -> int:
     """Run every scenario, once or under each design that it compares. Returns the gravest exit code."""
     options.events.check()
-    if (node := OPTIONS.get().node) and len(names) == 1 and os.path.isfile(names[0]):
-        from playground.cli.handlers.test import retried
-
-        is_plain = not (
-            profile or settings or comparing or OPTIONS.get().changes or options.events.wanted or options.json
-        )
-        if is_plain and not _outputs(options, names) and (code := retried(names[0], node)) is not None:
-            return code
+    is_varied = bool(profile or settings or comparing)
+    if not is_varied and (code := _retry_saved_failure(names, options)) is not None:
+        return code
     plans = [_plan(name, options, profile, settings, comparing) for name in names]
     outputs = _outputs(options, names)
-    if len(plans) > 1 and (options.junit or options.html) and not all(isinstance(plan, Scenario) for plan in plans):
-        raise BadInput("with a comparison, --junit and --html work with one scenario only")
-    if len(plans) > 1 and (options.json or options.history or options.save or options.given or options.events.file):
-        raise BadInput(f"--json, --history, --save, {FILE} and --input work with one scenario only")
-    if options.json == "-" and options.events.shown:
-        raise BadInput(f"--json - and --events both print; write the events to a file with {FILE} FILE")
-    codes, joint = [], JointReports(outputs, tell if options.json == "-" else say)
+    _refuse_clashing_options(plans, options)
+    # With `--json -`, standard output has nothing but the JSON.
+    joint = JointReports(outputs, tell if options.json == "-" else say)
+    codes = []
     freeze_loaded_code()
     with with_lazy_collector():
         for plan in plans:
@@ -126,10 +123,31 @@ def run_all(
             else:
                 is_complete = plan.run()
                 code = plan.report(outputs, options.json == "-", options.verbose)
-                codes.append(code if is_complete else 130)
-            if codes[-1] == 130:
+                codes.append(code if is_complete else INTERRUPTED)
+            if codes[-1] == INTERRUPTED:
                 break
-    return max(codes, key=(0, 3, 1, BUG, 130).index)
+    return max(codes, key=BY_GRAVITY.index)
+
+
+def _retry_saved_failure(names: list[str], options: Options) -> int | None:
+    """`run FILE --node CODE` does what `test CODE FILE` does, if FILE is a saved failure. None if it does not apply."""
+    node = OPTIONS.get().node
+    if not node or len(names) != 1 or not os.path.isfile(names[0]):
+        return None
+    if OPTIONS.get().changes or options.events.wanted or options.json or _outputs(options, names):
+        return None
+    from playground.cli.handlers.test import retried
+
+    return retried(names[0], node)
+
+
+def _refuse_clashing_options(plans: Sequence[Scenario | Comparison], options: Options) -> None:
+    if len(plans) > 1 and (options.junit or options.html) and not all(isinstance(plan, Scenario) for plan in plans):
+        raise BadInput("with a comparison, --junit and --html work with one scenario only")
+    if len(plans) > 1 and (options.json or options.history or options.save or options.given or options.events.file):
+        raise BadInput(f"--json, --history, --save, {FILE} and --input work with one scenario only")
+    if options.json == "-" and options.events.shown:
+        raise BadInput(f"--json - and --events both print; write the events to a file with {FILE} FILE")
 
 
 def _plan(
@@ -207,7 +225,7 @@ def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], j
     joint.add(running, result, took)
     if result.verdict != "pass" and not interrupted:
         refuse_gap(programs.gap(result), "the run has failed")
-    return 130 if interrupted else result.exit_code
+    return INTERRUPTED if interrupted else result.exit_code
 
 
 def _events_so_far(recorder: Recorder | None, running: Run, options: Options, outputs: dict[str, Output]) -> None:

@@ -230,8 +230,10 @@ class Run(CheckedSession):
 
     def result(self, expired: Callable[[], bool] = never, interrupted: bool = False) -> RunResult:
         """The verdict on the run so far; `expired` can end the search for a linearization."""
-        world, expect = self.session.world, self.scenario.expect
-        results, experiences = self._results(expired), self.experiences()
+        world = self.session.world
+        expect = self.scenario.expect
+        results = self._results(expired)
+        experiences = self.experiences()
         figures = self._figures(experiences, results)
         found = [
             *self._named(results),
@@ -240,6 +242,7 @@ class Run(CheckedSession):
         ]
         overview = self._overview(experiences, figures) if _is_side_by_side(self.scenario) else None
         by_design = self._by_design(found, overview.figures if overview else {})
+        # A check may fail where the scenario says so, or where the design is documented to break it.
         excused = (name for finding in by_design if finding.is_accepted for name in finding.checks)
         allowed = (*_stated_allowances(self.scenario), *excused)
         checks = tuple(expected(check, expect.fails, allowed) for check in found)

@@ -47,9 +47,11 @@ def wait_until_settled(session: Session, allowed: int, look: Callable[[], None])
     The services have `allowed` microseconds, and in addition the time that the slowest needs to repair its data.
     After that, one that moves data may go on until it pauses for half of `allowed`, or for `LONGEST_EXTENSION` at most.
     """
-    world, systems = session.world, {each.name: session.system(each.name) for each in session.spec.services}
+    world = session.world
+    systems = {each.name: session.system(each.name) for each in session.spec.services}
     repair = max(system.checking.repair_time(world, name) for name, system in systems.items())
-    began = measure_at = world.now
+    began = world.now
+    measure_at = began
     deadlines = {name: Deadline(began + allowed + repair, allowed // 2) for name in systems}
     waiting = {name: system.checking.settling(session, name) for name, system in systems.items()}
     settled: dict[str, str] = {}
@@ -61,7 +63,7 @@ def wait_until_settled(session: Session, allowed: int, look: Callable[[], None])
                 del deadlines[name]
         if not deadlines:
             return CheckResult(LIVENESS, "pass", _joined(settled, len(systems)))
-        if world.now >= measure_at:
+        if world.now >= measure_at:  # Counting the data that has yet to move is costly, so it is done less often.
             measure_at = world.now + BACKLOG_GRID
             for name, deadline in deadlines.items():
                 deadline.observe(systems[name].checking.backlog(world, name), world.now)

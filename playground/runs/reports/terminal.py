@@ -98,9 +98,10 @@ def print_report(
     names_faults = _print_overview(result, console, verbose)
     for shown in result.shown:
         _print_shown(shown, verbose, console)
-    lines = (
-        (*summary_lines(result), size_line(result, wall_seconds)) if verbose else brief_lines(result, not names_faults)
-    )
+    if verbose:
+        lines = [*summary_lines(result), size_line(result, wall_seconds)]
+    else:
+        lines = [*brief_lines(result, not names_faults)]
     for line in lines:
         _print_line(visible(line), console)
         _print_notation(notations.new_in([line]), console)

@@ -96,7 +96,10 @@ def _is_step(text: str) -> bool:
 
 
 def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosScript:
-    """`settings` overrule those in the script. Raises BadInput, with the line of the first mistake."""
+    """Read the cluster, the seed and the steps of a script. `settings` overrule those in it.
+
+    Raises BadInput, with the line of the first mistake.
+    """
     texts = list(without_comments(source.split("\n")))
     if len(texts) not in STEPS:
         raise BadInput(f"{where}: a script has {STEPS.most} lines of steps at most, not {len(texts)}")
@@ -107,13 +110,17 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
     alternatives = undecided(header.alternatives, settings)
     further = (*first_design(alternatives), *settings)
     place = f"{where} (with {in_words(further)})" if further else where
-    spec, settings = header.spec, (*header.settings.values(), *further)
-    if settings:  # They depend on each other, as a ring's n and w do, so they are checked together.
-        spec = varied(spec, settings, place if further else _lines_of(header.settings, where))
-    lines, settle = with_waits(tuple(read_steps(steps, spec, place))), header.settle
-    if has_real_start(spec, settings):
-        lines, settle = after_real_start(lines), REAL_SETTLE if settle is None else settle
-    return ChaosScript(spec, header.seed, lines, settle, alternatives)
+    spec = header.spec
+    all_settings = (*header.settings.values(), *further)
+    if all_settings:  # They depend on each other, as a ring's n and w do, so they are checked together.
+        spec = varied(spec, all_settings, place if further else _lines_of(header.settings, where))
+    lines = with_waits(tuple(read_steps(steps, spec, place)))
+    settle = header.settle
+    if has_real_start(spec, all_settings):
+        lines = after_real_start(lines)
+        if settle is None:
+            settle = REAL_SETTLE
+    return ChaosScript(spec=spec, seed=header.seed, lines=lines, settle=settle, alternatives=alternatives)
 
 
 def _lines_of(numbers: Collection[int], where: str) -> str:

@@ -162,18 +162,22 @@ def load(name: str, settings: Sequence[str] = ()) -> Scenario:
     let a script be read that names nodes or zones which they create. Raises BadInput.
     """
     options = OPTIONS.get()
-    node, changes = options.node, options.changes
-    if name.lower().endswith(".py"):
+    node = options.node
+    changes = options.changes
+    if name.lower().endswith(".py"):  # The user's server takes the place of those in the scenario that it declares.
         if node:
             raise BadInput(f"{visible(name)} and --node both name the servers; leave one out")
         declared, own = hosting().declared(name, changes)
         found = replace(_find(declared), name=visible(Path(name).name), typed=as_argument(name))
-        node, changes = name, f"{own},{changes}"
+        node = name
+        changes = f"{own},{changes}"
     else:
         found = _find(name, settings)
     if changes:
         found = hosting().varied(found, changes)
-    spec = hosting().with_node(found.spec, node, None, options.lockstep, options.real_time) if node else found.spec
+    spec = found.spec
+    if node:
+        spec = hosting().with_node(spec, node, None, options.lockstep, options.real_time)
     return replace(found, spec=spec, typed=f"{found.typed}{options}")
 
 
