@@ -5,7 +5,6 @@ the exit codes that the release gives.
 """
 
 import json
-import subprocess
 import sys
 import tempfile
 from pathlib import Path
@@ -14,32 +13,22 @@ import playground
 
 sys.path.append(str(Path(__file__).parent))
 
-from helpers.manual import ONLY_OUR_PLUGIN, blocks, dialogues, files, run, write_files
+from helpers.manual import ONLY_OUR_PLUGIN, as_kept, pages, run, write_files
 
 RELEASE = Path(playground.__file__).parents[1]
-EXAMPLES = RELEASE / "examples"
 
 
-def examples():
-    names = subprocess.check_output(["git", "ls-files"], cwd=EXAMPLES, text=True).splitlines()
-    return {name: (EXAMPLES / name).read_text("utf-8") for name in names}
-
-
-def recorded(page):
-    text = page.read_text("utf-8")
-    contents = examples() if page.parent == EXAMPLES else files(text)
-    commands = [line for block in blocks("console", text) for line, _ in dialogues(block) if line != "echo $?"]
+def recorded(path):
+    page = as_kept(path)
     with tempfile.TemporaryDirectory() as folder, tempfile.TemporaryDirectory() as home:
-        write_files(contents, Path(folder))
+        write_files(page["files"], Path(folder))
         variables = {f"XDG_{kind}_HOME": home for kind in ("CONFIG", "STATE", "DATA")} | ONLY_OUR_PLUGIN
-        codes = [run(command, Path(folder), **variables).returncode for command in commands]
-    return {"files": contents, "commands": commands, "codes": codes}
+        codes = [run(command, Path(folder), **variables).returncode for command in page["commands"]]
+    return page | {"codes": codes}
 
 
 def main(target):
-    pages = [RELEASE / "README.md", *sorted((RELEASE / "docs").rglob("*.md")), EXAMPLES / "README.md"]
-    with_commands = [page for page in pages if blocks("console", page.read_text("utf-8"))]
-    manual = {page.relative_to(RELEASE).as_posix(): recorded(page) for page in with_commands}
+    manual = {name: recorded(path) for name, path in pages(RELEASE).items()}
     target.write_text(json.dumps(manual, indent=1, ensure_ascii=False) + "\n", encoding="utf-8")
 
 

@@ -64,6 +64,7 @@ def test_the_version_says_which_build_runs() -> None:
 
 
 @pytest.mark.long
+@pytest.mark.outside
 @pytest.mark.skipif(not shutil.which("cc") or not find_spec("setuptools"), reason="needs cc and setuptools")
 def test_the_compiled_build_forks_and_gives_the_digests_of_the_pure_one(tmp_path: Path) -> None:
     subprocess.run([sys.executable, "-P", ROOT / "tests" / "compiled.py", tmp_path], check=True)

@@ -41,7 +41,7 @@ USES = Path(__file__).with_name("helpers") / "extras"
 FOR_CONTRIBUTORS = ("test", "fast", "install", "docs", "bench")
 """The extras that begin like this are installed by `make`, with the constraints."""
 
-pytestmark = pytest.mark.long
+pytestmark = [pytest.mark.long, pytest.mark.outside]
 
 
 def run(command: str, folder: Path, **variables: str) -> str:

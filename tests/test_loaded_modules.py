@@ -22,6 +22,7 @@ def modules_of(program: str) -> set[str]:
     return set(subprocess.run(command, cwd=ROOT, capture_output=True, check=True).stderr.decode().split())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("program", "allowed"),
     [

@@ -15,14 +15,15 @@ from __future__ import annotations
 import ast
 import os
 import re
-import shutil
 from collections.abc import Mapping
 from pathlib import Path
 
 import click
 import msgspec
 import pytest
-from helpers.manual import ONLY_OUR_PLUGIN, blocks, dialogues, files, run, write_files
+from helpers.manual import ONLY_OUR_PLUGIN, as_kept, blocks, dialogues, pages, run, write_files
+from helpers.released_manuals import released_codes
+from helpers.tiers import cases
 
 from algorithms.machine import Record
 from nodes.network import Link
@@ -45,7 +46,7 @@ from tui.input.keys import KEYS
 ROOT = Path(__file__).parent.parent
 README = ROOT / "README.md"
 PAGES = {
-    str(path.relative_to(ROOT)): path.read_text(encoding="utf-8")
+    path.relative_to(ROOT).as_posix(): path.read_text(encoding="utf-8")
     for path in (README, *sorted((ROOT / "docs").rglob("*.md")))
 }
 CONTRIBUTING = (ROOT / "CONTRIBUTING.md").read_text(encoding="utf-8")
@@ -93,41 +94,35 @@ def test_a_fragment_of_a_line_is_no_transcript() -> None:
         assert_in_order(["5 seeds"], "5 of 5 seeds passed", "")
 
 
-MARKS = {
-    "README.md": (),
-    "docs/guide/python-services.md": pytest.mark.long,
-    "docs/guide/your-own-cluster.md": pytest.mark.long,
-}
-"""The commands of the guides search for failures and shrink them, which takes a minute."""
+TRANSCRIPTS = pages()
+QUICK = ("docs/guide/reports-and-verdicts.md",)
+LONG = ("docs/guide/python-services.md", "docs/guide/your-own-cluster.md")
+"""Their commands search for failures and shrink them, which takes a minute."""
 
 
-@pytest.mark.parametrize("warm", [True, pytest.param(False, marks=pytest.mark.long)], ids=["warm", "cold"])
 @pytest.mark.parametrize(
-    "page", [pytest.param(each, marks=MARKS.get(each, pytest.mark.slow)) for each in pages_with("console")]
+    ("name", "warm"),
+    cases(
+        quick=[(name, True) for name in QUICK],
+        slow=[(name, True) for name in TRANSCRIPTS if name not in (*QUICK, *LONG)],
+        # One page also starts a fresh interpreter for each command, as a user's shell does.
+        long=[*((name, True) for name in LONG), ("README.md", False)],
+    ),
 )
-def test_every_transcript_is_true(page: str, warm: bool, tmp_path: Path) -> None:
-    write_files(files(PAGES[page]), tmp_path)
-    assert_transcripts(PAGES[page], tmp_path, warm)
-
-
-@pytest.mark.slow
-def test_the_examples_run_in_an_empty_project_as_their_readme_says(tmp_path: Path) -> None:
-    shutil.copytree(ROOT / "examples", tmp_path, dirs_exist_ok=True)
-    assert_transcripts((tmp_path / "README.md").read_text(encoding="utf-8"), tmp_path)
-
-
-def assert_transcripts(text: str, folder: Path, warm: bool = True) -> None:
-    """Run the commands of a page in this folder."""
-    code = 0
-    for command, shown in (each for block in blocks("console", text) for each in dialogues(block)):
+def test_every_transcript_is_true(name: str, warm: bool, tmp_path: Path) -> None:
+    page = as_kept(TRANSCRIPTS[name])
+    write_files(page["files"], tmp_path)
+    codes = []
+    for command, shown in (each for block in blocks("console", ALL[name]) for each in dialogues(block)):
         if command == "echo $?":
-            assert shown == [str(code)]
+            assert shown == [str(codes[-1])]
             continue
-        ran = run(command, folder, warm, **ONLY_OUR_PLUGIN)
-        code = ran.returncode
+        ran = run(command, tmp_path, warm, **ONLY_OUR_PLUGIN)
+        codes.append(ran.returncode)
         assert "Traceback" not in ran.stderr, ran.stderr
-        assert shown or code == 0, ran.stdout + ran.stderr
+        assert shown or ran.returncode == 0, ran.stdout + ran.stderr
         assert_in_order(shown, ran.stdout + ran.stderr, command)
+    assert released_codes(name, page) in (None, codes)
 
 
 @pytest.mark.slow

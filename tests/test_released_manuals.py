@@ -1,46 +1,40 @@
-"""The commands and examples of each released manual still end with the exit codes that their release gave."""
+"""The commands and examples of each released manual still end with the exit codes that their release gave.
 
-import json
-from pathlib import Path
+Most pages change little from one release to the next. So a command runs only in the newest manual that has it with the
+same files, and `test_readme.py` compares the exit codes of the pages that are still as they were released.
+"""
 
 import pytest
 from helpers.manual import ONLY_OUR_PLUGIN, run, write_files
+from helpers.released_manuals import MANUALS, RELEASED, commands_left, expected_code, mentioned_files
+from helpers.tiers import cases
 
-RELEASED = Path(__file__).parent / "released"
 BEFORE_0_4_0 = {"f575810", "0be8155", "49eb6c43", "28f93e45"}
-NEWEST = "c06ae8ac"
-MANUALS = {path.stem: json.loads(path.read_bytes()) for path in sorted(RELEASED.glob("manuals/*.json"))}
-
-COSTLY = ("docs/guide/write-a-lab.md", "docs/guide/scenarios.md", "docs/guide/reports-and-verdicts.md")
-
-CORRECTED = {}
-"""By release and command: today's exit code, and the wrong result that was corrected. Nothing else is an excuse."""
+LEFT = commands_left()
+SEARCHES = ("playground test", "playground explore", "playground sweep")
 
 
-def distinct_pages():
-    """A page that several releases share runs once."""
-    releases = sorted(MANUALS, key=lambda release: release == NEWEST)
-    pages = {json.dumps(page): (release, name) for release in releases for name, page in MANUALS[release].items()}
-    return [pytest.param(*page, marks=pytest.mark.long if is_long(*page) else ()) for page in pages.values()]
-
-
-def is_long(release, name):
-    """Whether the newest release has replaced the page, or it costs much, and today's tested pages do the same."""
-    commands = MANUALS[release][name]["commands"]
-    return release != NEWEST or name in COSTLY or any(command.startswith("playground test") for command in commands)
+def searches(page):
+    """Such a page takes long, and today's pages and the search's own tests do much the same."""
+    return any(command.startswith(SEARCHES) for command, _ in LEFT[page])
 
 
 def test_every_release_from_0_4_0_on_has_its_manual():
     assert {path.parent.name for path in RELEASED.glob("*/README.md")} - BEFORE_0_4_0 == set(MANUALS)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(("release", "name"), distinct_pages())
+def test_a_command_depends_on_the_files_that_it_names_and_on_those_that_they_name():
+    files = {"a.toml": 'run = "b.py"', "b.py": "import c", "c.py": "", "d.py": "", "lab/e.toml": ""}
+    assert set(mentioned_files("playground run a.toml", files)) == {"a.toml", "b.py", "c.py"}
+    assert set(mentioned_files("playground grade ./lab", files)) == {"lab/e.toml"}
+
+
+@pytest.mark.parametrize(
+    ("release", "name"), cases(slow=[page for page in LEFT if not searches(page)], long=filter(searches, LEFT))
+)
 def test_the_commands_of_a_released_page_keep_their_exit_codes(release, name, tmp_path):
-    page = MANUALS[release][name]
-    write_files(page["files"], tmp_path)
-    for command, released in zip(page["commands"], page["codes"], strict=True):
-        expected, _wrong_result = CORRECTED.get((release, command), (released, None))
+    write_files(MANUALS[release][name]["files"], tmp_path)
+    for command, released in LEFT[release, name]:
         ran = run(command, tmp_path, **ONLY_OUR_PLUGIN)
-        assert ran.returncode == expected, f"$ {command}\n{ran.stdout}{ran.stderr}"
+        assert ran.returncode == expected_code(release, command, released), f"$ {command}\n{ran.stdout}{ran.stderr}"
         assert "Traceback" not in ran.stderr, command  # Python's own exit code for a crash is 1, too.

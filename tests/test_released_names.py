@@ -24,6 +24,7 @@ def missing(module, *names):
     return [f"{module}:{name}" for name in names if not hasattr(found, name)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", LISTS, ids=lambda path: path.stem)
 def test_every_released_name_can_be_imported(path):
     lines = path.read_text(encoding="utf-8").splitlines()

@@ -15,6 +15,7 @@ from pathlib import Path
 
 import pytest
 from helpers import surface
+from helpers.tiers import cases
 
 import playground
 from cluster_playground import pytest_plugin
@@ -43,7 +44,7 @@ def section(heading, release="0be8155"):
     return TEXTS[release].split(f"\n## {heading}")[1].split("\n## ")[0].splitlines()[1:]
 
 
-@pytest.mark.parametrize("part", surface.PARTS)
+@pytest.mark.parametrize("part", cases(quick=[part for part in surface.PARTS if part != "reports"], slow=["reports"]))
 def test_nothing_that_was_released_is_gone(part):
     assert released(part)
     assert sorted(set(released(part)) - set(surface.PARTS[part]())) == []

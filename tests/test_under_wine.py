@@ -23,6 +23,7 @@ from helpers.own_nodes import subclass
 
 pytestmark = [
     pytest.mark.long,
+    pytest.mark.outside,
     pytest.mark.skipif(sys.platform != "linux" or bool(wine.MISSING), reason=f"needs {', '.join(wine.MISSING)}"),
 ]
 

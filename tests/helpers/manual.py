@@ -10,6 +10,8 @@ from pathlib import Path
 
 from helpers.warm import run_python
 
+ROOT = Path(__file__).parents[2]
+
 ONLY_OUR_PLUGIN = {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_PLUGINS": "playground.testing.plugin"}
 """The environment in which pytest starts quickly."""
 
@@ -22,9 +24,26 @@ def blocks(kind: str, text: str) -> list[str]:
 def files(text: str) -> dict[str, str]:
     """The blocks that follow "`NAME.EXTENSION`:", by that name, and the examples that the page says to copy."""
     found = re.findall(r"`((?:[\w-]+/)*[\w-]+\.\w+)`:\n\n(`{3,})\w+\n(.*?)^\2$", text, re.DOTALL | re.MULTILINE)
-    folders = (Path(__file__).parents[2] / name for name in re.findall(r"a copy of the folder `(examples/\w+)`", text))
+    folders = (ROOT / name for name in re.findall(r"a copy of the folder `(examples/\w+)`", text))
     copied = {path.name: path.read_text("utf-8") for folder in folders for path in sorted(folder.glob("*.py"))}
     return copied | {name: content for name, _, content in found}
+
+
+def pages(root: Path = ROOT) -> dict[str, Path]:
+    """The pages of the manual that have a transcript, by their path from the root."""
+    paths = [root / "README.md", *sorted((root / "docs").rglob("*.md")), root / "examples" / "README.md"]
+    return {path.relative_to(root).as_posix(): path for path in paths if blocks("console", path.read_text("utf-8"))}
+
+
+def as_kept(page: Path) -> dict:
+    """The files and the commands of a page, as the manual of a release keeps them. All examples belong to theirs."""
+    text = page.read_text("utf-8")
+    contents = files(text)
+    if page.parent.name == "examples":
+        paths = (path for path in sorted(page.parent.rglob("*")) if path.is_file() and "__pycache__" not in path.parts)
+        contents = {path.relative_to(page.parent).as_posix(): path.read_text("utf-8", "replace") for path in paths}
+    commands = [line for block in blocks("console", text) for line, _ in dialogues(block) if line != "echo $?"]
+    return {"files": contents, "commands": commands}
 
 
 def write_files(contents: dict[str, str], folder: Path) -> None:
