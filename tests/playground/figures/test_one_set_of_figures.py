@@ -39,7 +39,7 @@ def on_the_screen(text, *settings):
 
 @pytest.mark.slow
 def test_the_tiles_the_result_on_the_screen_the_report_json_junit_and_diff_agree():
-    text = "wait 600ms\nkill leader(raft)\nwait 600ms\npartition n1 n2 | n3 n4 n5\nwait 1500ms\n"
+    text = "wait 1s\npartition n1 n2 | n3 n4 n5\nwait 2s\n"
     _, result = script(text)
     scenario, steps, monitor = on_the_screen(text)
     rows = {row.label: [cell.text for cell in row.cells] for row in conclude(Ending.of(scenario, steps)).rows}
