@@ -5,6 +5,7 @@ from __future__ import annotations
 from itertools import combinations
 
 import pytest
+from helpers.few_examples import few_examples
 from helpers.paxos.server_talk import FIVE, accepts, hear, leader, preparing, promise, put
 from hypothesis import given
 from hypothesis import strategies as st
@@ -25,6 +26,7 @@ def test_a_majority_is_the_default() -> None:
     ]
 
 
+@few_examples
 @given(st.integers(1, 6), st.integers(1, 6), st.integers(1, 6))
 def test_sizes_are_sound_exactly_if_any_two_such_quorums_meet(acceptors: int, one: int, two: int) -> None:
     everybody = range(acceptors)

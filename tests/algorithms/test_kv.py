@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from helpers.few_examples import few_examples
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -43,6 +44,7 @@ def test_an_append_treats_a_value_as_its_json_text(value: Value, text: str) -> N
     assert after(Put("x", value), Append("x", "!")).apply(Get("x")) == text
 
 
+@few_examples
 @given(st.dictionaries(st.text(max_size=3), st.integers()))
 def test_a_snapshot_is_sorted_and_restores_the_store(values: dict[str, int]) -> None:
     store = after(*(Put(key, value) for key, value in values.items()))

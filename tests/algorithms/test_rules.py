@@ -54,6 +54,7 @@ def test_no_two_rules_have_the_same_id() -> None:
 
 @pytest.mark.slow
 def test_every_rule_is_cited() -> None:
-    cited = {each for path in ALGORITHMS.rglob("*.py") for each in citations(path.read_text(encoding="utf-8"))}
+    sources = (path.read_text(encoding="utf-8") for path in ALGORITHMS.rglob("*.py"))
+    cited = {each for source in sources if "rules" in source for each in citations(source)}
     rules = [(system, name) for system in SYSTEMS for name in rules_of(system)]
     assert [rule for rule in rules if rule not in cited] == []

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from helpers.few_examples import few_examples
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -19,6 +20,7 @@ def test_a_clock_that_is_set_back_stops_it_only_once() -> None:
     assert [uptime.read(clock) for clock in (100, 150, -9_000, -8_990)] == [0, 50, 50, 60]
 
 
+@few_examples
 @given(st.lists(st.integers()))
 def test_it_never_goes_back(clocks: list[int]) -> None:
     uptime = Uptime()

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from math import ceil
 from typing import Any
 
+from helpers.few_examples import few_examples
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -34,6 +35,7 @@ LOADS = st.dictionaries(st.sampled_from("abcd"), st.integers(0, 50), min_size=1)
 CHOICES = st.builds(Choice, LOADS, st.text("xyz"), st.integers(0), st.integers(0, 2**64 - 1), st.integers(100, 300))
 
 
+@few_examples
 @given(CHOICES)
 def test_each_policy_keeps_its_promise_about_the_load(choice: Choice) -> None:
     load = {name: choice.loads[policy(choice)] for name, policy in POLICIES.items()}
@@ -43,6 +45,7 @@ def test_each_policy_keeps_its_promise_about_the_load(choice: Choice) -> None:
     assert load["bounded_loads"] + 1 <= ceil(choice.load_bound * (sum(ordered) + 1) / (100 * len(ordered)))
 
 
+@few_examples
 @given(CHOICES)
 def test_a_new_worker_takes_keys_only_for_itself(choice: Choice) -> None:
     hashed = POLICIES["consistent_hash"]

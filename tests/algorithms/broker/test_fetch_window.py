@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from helpers.few_examples import few_examples
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -40,6 +41,7 @@ def test_a_maximum_below_the_initial_window_is_respected() -> None:
     assert [window.max_bytes, filled(window)] == [64, 64]
 
 
+@few_examples
 @given(bandwidth=st.integers(STEP, 10 * MOST))
 def test_the_window_converges_to_responses_within_the_timeout_and_a_busy_link(bandwidth: int) -> None:
     """On a link with this bandwidth (bytes a second) and without losses."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 from helpers.broker.talk import Talk, sent
+from helpers.few_examples import few_examples
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -35,6 +36,7 @@ def test_the_hash_is_javas(text: str, number: int) -> None:
     assert java_hash(text) == number
 
 
+@few_examples
 @given(st.text(), st.text())
 def test_the_hash_of_a_text_follows_from_its_parts(first: str, second: str) -> None:
     units = len(second.encode("utf-16-be", "surrogatepass")) // 2

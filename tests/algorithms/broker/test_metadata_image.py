@@ -5,6 +5,7 @@ from __future__ import annotations
 import msgspec
 import pytest
 from helpers.broker.controller_talk import cluster, orders
+from helpers.few_examples import few_examples
 from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
@@ -54,6 +55,7 @@ def made_of(written: list[MetadataRecord]) -> Image:
 
 
 @pytest.mark.slow
+@few_examples
 @given(records())
 def test_a_restored_snapshot_equals_the_image(written: list[MetadataRecord]) -> None:
     image, other = made_of(written), Image()
@@ -64,11 +66,13 @@ def test_a_restored_snapshot_equals_the_image(written: list[MetadataRecord]) -> 
 
 
 @pytest.mark.slow
-@given(records(), st.data())
-def test_a_copy_is_independent(written: list[MetadataRecord], data: st.DataObject) -> None:
+@few_examples
+@given(records(), records())
+def test_a_copy_is_independent(written: list[MetadataRecord], more: list[MetadataRecord]) -> None:
     image = made_of(written)
     before, copy = image.contents(), image.copy()
-    copy.apply(data.draw(records())[-1], 99)
+    for record in more:
+        copy.apply(record, 99)
     assert image.contents() == before
 
 

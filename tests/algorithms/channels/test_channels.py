@@ -6,6 +6,7 @@ from random import Random
 
 import msgspec
 import pytest
+from helpers.tiers import cases
 
 from algorithms import kv
 from algorithms.channels.channels import Arrived, Broken, Channels, Happened
@@ -216,30 +217,29 @@ def test_a_large_payload_is_not_sent_again_before_it_is_known_to_be_lost() -> No
     assert again[0].sequence == sent[0].sequence
 
 
-@pytest.mark.slow
-def test_whatever_the_network_does_payloads_arrive_in_order() -> None:
+@pytest.mark.parametrize("seed", cases(quick=range(2), slow=range(2, 10), long=range(10, 60)))
+def test_whatever_the_network_does_payloads_arrive_in_order(seed: int) -> None:
     """Loss, copies and reordering by seed; some texts are too large for one segment."""
     texts = [str(number) * (1 if number % 7 else 20_000) for number in range(30)]
     patient = ChannelSettings(give_up=10**9)
-    for seed in range(60):
-        rng = Random(seed)
-        one, other = End("c1", settings=patient), End("n1", settings=patient)
-        connection = one.channels.connect("n1")
-        wire: list[tuple[End, str, Segment]] = []
-        now = 0
-        for text in texts:
-            wire += [(other, "c1", each) for each in one.send("n1", connection, text, now)]
-        while len(other.texts) < len(texts) and now < 10**8:
-            now += 60 * MS
-            rng.shuffle(wire)
-            flying, wire = wire, []
-            for end, source, segment in flying:
-                for _ in range(rng.choice((0, 1, 1, 2))):
-                    back = one if end is other else other
-                    wire += [(back, end.name, each) for each in end.hear(source, segment, now)]
-            wire += [(other, "c1", each) for each in one.ring("retry", now)]
-            wire += [(one, "n1", each) for each in other.ring("acknowledge", now)]
-        assert other.texts == texts, f"seed {seed}"
+    rng = Random(seed)
+    one, other = End("c1", settings=patient), End("n1", settings=patient)
+    connection = one.channels.connect("n1")
+    wire: list[tuple[End, str, Segment]] = []
+    now = 0
+    for text in texts:
+        wire += [(other, "c1", each) for each in one.send("n1", connection, text, now)]
+    while len(other.texts) < len(texts) and now < 10**8:
+        now += 60 * MS
+        rng.shuffle(wire)
+        flying, wire = wire, []
+        for end, source, segment in flying:
+            for _ in range(rng.choice((0, 1, 1, 2))):
+                back = one if end is other else other
+                wire += [(back, end.name, each) for each in end.hear(source, segment, now)]
+        wire += [(other, "c1", each) for each in one.ring("retry", now)]
+        wire += [(one, "n1", each) for each in other.ring("acknowledge", now)]
+    assert other.texts == texts
 
 
 def test_payloads_of_two_lives_of_the_accepting_side_are_never_mixed() -> None:

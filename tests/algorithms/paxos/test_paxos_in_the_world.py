@@ -7,6 +7,7 @@ from random import Random
 
 import pytest
 from helpers.paxos.in_a_world import SECOND, SERVERS, make, states, text, trouble, writers
+from helpers.tiers import cases
 
 from algorithms.machine import Ok
 from algorithms.replicated.messages import ChangeConfiguration, TransferLeadership
@@ -21,8 +22,7 @@ SETTINGS: tuple[dict[str, object], ...] = (
 )
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.parametrize("seed", cases(slow=[2], long=[0, 1, 3]))
 def test_whatever_happens_each_answered_command_was_applied_once_and_all_servers_agree(seed: int) -> None:
     world = make(seed, **SETTINGS[seed % 4])
     trouble(world, Random(f"{seed}:faults"), 12)
@@ -42,6 +42,7 @@ def test_whatever_happens_each_answered_command_was_applied_once_and_all_servers
             assert words.count(word[:-1]) <= 1
 
 
+@pytest.mark.slow
 def test_all_nodes_lose_power_and_what_was_answered_is_there() -> None:
     world = make(1)
     world.run_until(3 * SECOND)
@@ -54,12 +55,12 @@ def test_all_nodes_lose_power_and_what_was_answered_is_there() -> None:
         assert all(word in text(state) for word in sure)
 
 
-@pytest.mark.slow
-def test_an_idle_cluster_keeps_its_leader() -> None:
+@pytest.mark.parametrize("seconds", cases(slow=[6], long=[30]))
+def test_an_idle_cluster_keeps_its_leader(seconds: int) -> None:
     world = make(2)
     world.run_until(SECOND)
     first = [state.leader for state in states(world)]
-    world.run_until(30 * SECOND)
+    world.run_until(seconds * SECOND)
     assert [state.leader for state in states(world)] == first
     assert len(set(first)) == 1
 
@@ -87,7 +88,9 @@ def ask(world: World, command: ChangeConfiguration | TransferLeadership) -> obje
     return world.outcomes[request]
 
 
-@pytest.mark.parametrize("settings", [{}, {"snapshot_after": 50, "keep_slots": 5, "snapshot_chunk": 300}])
+@pytest.mark.parametrize(
+    "settings", cases(quick=[{"snapshot_after": 50, "keep_slots": 5, "snapshot_chunk": 300}], slow=[{}])
+)
 def test_all_acceptors_are_replaced_and_the_old_ones_are_switched_off(settings: dict[str, object]) -> None:
     world = make(4, ("n1", "n2"), **settings)
     world.run_until(3 * SECOND)
@@ -123,6 +126,7 @@ def test_a_world_that_was_put_aside_goes_on_as_if_nothing_had_been() -> None:
     assert world.turns == copy.turns
 
 
+@pytest.mark.slow
 def test_notes_change_nothing() -> None:
     runs = [make(7), make(7)]
     runs[0].drop_notes = True

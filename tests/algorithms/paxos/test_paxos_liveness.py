@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from itertools import product
 from random import Random
 from typing import Any
 
 import pytest
 from helpers.paxos.calm import recovers
 from helpers.paxos.schedule import NAMES, World, world
+from helpers.tiers import cases
 
 from algorithms.machine import Received, Rule
 from algorithms.replicated.messages import ChangeConfiguration
@@ -17,7 +19,7 @@ QUICK: dict[str, Any] = {"pre_prepare": False, "leader_stickiness": False, "chec
 SMALL: dict[str, Any] = {"snapshot_after": 5, "keep_slots": 1, "snapshot_chunk": 100, "max_batch": 2, "alpha": 3}
 
 
-@pytest.mark.parametrize("seed", range(20))
+@pytest.mark.parametrize("seed", cases(quick=[0, 1], slow=[2, 3], long=range(4, 20)))
 def test_after_all_that_can_happen_the_log_goes_on(seed: int) -> None:
     settings = {**(QUICK if seed % 3 == 0 else {}), **(SMALL if seed % 2 else {"alpha": 6})}
     random = Random(f"{seed}:schedule")
@@ -50,10 +52,23 @@ def goes_on(settings: dict[str, Any], acceptors: tuple[str, ...], victims: str, 
     return recovers(played)
 
 
-@pytest.mark.parametrize("exchanges", range(12))
-@pytest.mark.parametrize("victims", ["leader", "all"])
-@pytest.mark.parametrize("acceptors", [("n3", "n4", "n5"), ("n4", "n5"), ("n2",)], ids=" ".join)
-@pytest.mark.parametrize("settings", [SMALL, {"alpha": 6}], ids=["snapshots", "whole log"])
+KINDS = list(product([SMALL, {"alpha": 6}], [("n3", "n4", "n5"), ("n4", "n5"), ("n2",)], ["leader", "all"]))
+"""Settings, new acceptors and victims."""
+
+
+def crashes(shift: int) -> list[tuple[Any, ...]]:
+    """Each kind of crash once, each after another number of exchanges. Twelve shifts give all combinations."""
+    return [(*kind, (place + shift) % 12) for place, kind in enumerate(KINDS)]
+
+
+@pytest.mark.parametrize(
+    ("settings", "acceptors", "victims", "exchanges"),
+    cases(
+        quick=crashes(0),
+        slow=crashes(5),
+        long=(each for shift in range(1, 12) if shift != 5 for each in crashes(shift)),
+    ),
+)
 def test_the_log_goes_on_after_a_crash_at_each_step_of_a_change(settings, acceptors, victims, exchanges) -> None:
     assert goes_on(settings, acceptors, victims, exchanges)
 

@@ -10,9 +10,11 @@ from random import Random
 from typing import Any
 
 import pytest
+from helpers.few_examples import few_examples
 from helpers.paxos.schedule import NAMES, World, world
 from helpers.schedules import Broken
-from hypothesis import given, settings
+from helpers.tiers import cases
+from hypothesis import given
 from hypothesis import strategies as st
 
 from algorithms.ballots import NO_BALLOT, Ballot
@@ -34,34 +36,33 @@ SCHEDULES = st.binary(min_size=200, max_size=1_200)
 
 
 @pytest.mark.slow
+@few_examples
 @given(SCHEDULES)
-@settings(max_examples=60, deadline=None)
 def test_safe_with_nothing_that_keeps_the_peace(schedule: bytes) -> None:
     world(NAMES[:3], **PLAIN).run(schedule)
 
 
 @pytest.mark.slow
+@few_examples
 @given(SCHEDULES)
-@settings(max_examples=60, deadline=None)
 def test_safe_with_everything_on_and_much_compaction(schedule: bytes) -> None:
     world(**SMALL).run(schedule)
 
 
-@pytest.mark.parametrize("seed", range(30))
+@pytest.mark.parametrize("seed", cases(quick=range(3), slow=range(3, 6), long=range(6, 30)))
 def test_safe_in_long_schedules(seed: int) -> None:
     world(NAMES[: 3 + seed % 3], **{**PLAIN, **(SMALL if seed % 2 else {})}).run(schedule_of(seed))
 
 
+@pytest.mark.parametrize("seed", cases(quick=[0], long=range(1, 8)))
 @pytest.mark.parametrize(("phase_1", "phase_2"), [(4, 2), (5, 1), (2, 4)])
-def test_safe_with_any_two_quorums_that_meet(phase_1: int, phase_2: int) -> None:
-    quorums = {"phase_1_quorum": phase_1, "phase_2_quorum": phase_2}
-    for seed in range(8):
-        world(**PLAIN, **quorums).run(schedule_of(seed))
+def test_safe_with_any_two_quorums_that_meet(phase_1: int, phase_2: int, seed: int) -> None:
+    world(**PLAIN, phase_1_quorum=phase_1, phase_2_quorum=phase_2).run(schedule_of(seed))
 
 
 def test_two_values_are_chosen_where_two_quorums_need_not_meet() -> None:
     broken = {"phase_1_quorum": 3, "phase_2_quorum": 2, "allow_broken_quorums": True}
-    assert breaks(lambda: world(NAMES, **PLAIN, **broken)) == "Agreement"
+    assert breaks(lambda: world(NAMES, **PLAIN, **broken), first=1) == "Agreement"
 
 
 @cache
@@ -73,9 +74,12 @@ def schedule_of(seed: int, length: int = 6_000) -> bytes:
 # ---------------------------------------------------------------- planted bugs
 
 
-def breaks(make: Callable[[], World], tries: int = 60, length: int = 20_000) -> str:
-    """The law that some schedule breaks; empty if none of them does."""
-    for seed in range(tries):
+def breaks(make: Callable[[], World], tries: int = 60, length: int = 20_000, first: int = 0) -> str:
+    """The law that some schedule breaks; empty if none of them does.
+
+    A test names as `first` the seed that found its bug last time. That only saves time: later ones are tried too.
+    """
+    for seed in range(first, first + tries):
         try:
             make().run(schedule_of(seed, length))
         except Broken as broken:
@@ -120,7 +124,7 @@ def test_adopting_what_is_heard_last_is_caught(monkeypatch: pytest.MonkeyPatch) 
         self.adopted[proposal.slot] = proposal
 
     monkeypatch.setattr(Preparation, "adopt", last)
-    assert breaks(three) == "Agreement"
+    assert breaks(three, first=9) == "Agreement"
 
 
 def test_a_hole_that_is_closed_by_moving_up_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -130,7 +134,7 @@ def test_a_hole_that_is_closed_by_moving_up_is_caught(monkeypatch: pytest.Monkey
                 leading.settled = assign(leading, preparation.adopted[slot].value)
 
     monkeypatch.setattr(leader, "finish_predecessors", close_ranks)
-    assert breaks(three) == "Agreement"
+    assert breaks(three, first=2) == "Agreement"
 
 
 @pytest.mark.slow
@@ -141,7 +145,7 @@ def test_accepting_below_the_promise_is_caught(monkeypatch: pytest.MonkeyPatch) 
         return True if ballot < state.promised else follow(state, source, ballot)
 
     monkeypatch.setattr(acceptor, "_follow", obliging)
-    assert breaks(three) == "Agreement"
+    assert breaks(three, first=2) == "Agreement"
 
 
 def test_promising_any_ballot_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -167,7 +171,7 @@ def test_believing_what_was_accepted_in_another_ballot_is_caught(monkeypatch: py
         learner.advance(state, slot)
 
     monkeypatch.setattr(acceptor, "learn_accepted", credulous)
-    assert breaks(three) == "Agreement"
+    assert breaks(three, first=1) == "Agreement"
 
 
 @pytest.mark.slow
@@ -182,7 +186,7 @@ def test_a_log_that_is_read_backwards_is_caught(monkeypatch: pytest.MonkeyPatch)
                 state.acceptor.accepted[each.slot] = each
 
     monkeypatch.setattr(machine, "boot", backwards)
-    assert breaks(three) == "Agreement"
+    assert breaks(three, first=8) == "Agreement"
 
 
 def test_a_promise_that_leaves_something_out_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -204,7 +208,7 @@ def test_a_configuration_that_counts_at_once_is_caught(monkeypatch: pytest.Monke
         add(self, max(1, slot - 6 + 1), configuration)
 
     monkeypatch.setattr(Configurations, "add", at_once)
-    assert breaks(lambda: world(NAMES[:3], **PLAIN)) == "Agreement"
+    assert breaks(lambda: world(NAMES[:3], **PLAIN), first=4) == "Agreement"
 
 
 @pytest.mark.slow
@@ -216,7 +220,7 @@ def test_a_leader_that_runs_ahead_of_alpha_is_caught(monkeypatch: pytest.MonkeyP
         self.settings = self.settings.__class__(**{**PLAIN, "alpha": 60})
 
     monkeypatch.setattr(State, "__init__", far_sighted)
-    assert breaks(three) == "Agreement"
+    assert breaks(three, first=2) == "Agreement"
 
 
 def test_a_learner_that_forgets_where_the_snapshot_ends_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -226,13 +230,13 @@ def test_a_learner_that_forgets_where_the_snapshot_ends_is_caught(monkeypatch: p
         boot(state, Saved(tuple(each for each in saved.cells if each.name != "snapshot"), saved.journals))
 
     monkeypatch.setattr(machine, "boot", without)
-    assert breaks(small) == "Agreement"
+    assert breaks(small, first=1) == "Agreement"
 
 
 @pytest.mark.slow
 def test_reading_without_asking_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(requests, "wait_for_round", lambda state, leading, read: requests.answer_read(state, read))
-    assert breaks(three) == "Linearizability"
+    assert breaks(three, first=21) == "Linearizability"
 
 
 def test_reading_before_all_is_chosen_that_was_found_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -246,8 +250,8 @@ def test_reading_before_all_is_chosen_that_was_found_is_caught(monkeypatch: pyte
     assert breaks(three) == "Linearizability"
 
 
-@pytest.mark.slow
-def test_an_acceptor_state_without_its_commit_index_is_only_slower(monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.parametrize("seed", cases(slow=range(2), long=range(2, 10)))
+def test_an_acceptor_state_without_its_commit_index_is_only_slower(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     boot = recovery.boot
 
     def humble(state: State, saved: Saved) -> None:
@@ -257,4 +261,4 @@ def test_an_acceptor_state_without_its_commit_index_is_only_slower(monkeypatch: 
         boot(state, Saved((*others, Cell("acceptor", AcceptorState(promised))), saved.journals))
 
     monkeypatch.setattr(machine, "boot", humble)
-    assert not breaks(three, tries=10)
+    assert not breaks(three, tries=1, first=seed)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from math import ceil
 
+from helpers.few_examples import few_examples
 from helpers.placements import KEYS, members, names
 from hypothesis import given
 from hypothesis import strategies as st
@@ -18,6 +19,7 @@ def bounded(nodes: int, bound: float) -> HashRing:
     return HashRing(members(names(nodes)), 4, load_bound=bound)
 
 
+@few_examples
 @given(st.integers(1, 12), st.integers(101, 300), st.integers(0, 500))
 def test_no_node_takes_more_than_c_times_the_average(nodes: int, percent: int, keys: int) -> None:
     assigned = bounded(nodes, percent / 100).assign(KEYS[:keys])

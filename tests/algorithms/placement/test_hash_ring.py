@@ -9,6 +9,7 @@ from collections.abc import Callable
 from itertools import islice
 
 import pytest
+from helpers.few_examples import few_examples
 from helpers.placements import KEYS, members, names
 from hypothesis import given
 from hypothesis import strategies as st
@@ -45,12 +46,14 @@ def by_hand(ring: HashRing, position: int) -> int:
 
 
 @pytest.mark.slow
+@few_examples
 @given(rings, positions)
 def test_a_position_is_in_the_range_that_ends_at_the_next_token(ring: HashRing, position: int) -> None:
     assert ring.range_of(position) == by_hand(ring, position)
 
 
 @pytest.mark.slow
+@few_examples
 @given(rings)
 def test_a_range_includes_its_last_position_and_excludes_its_first(ring: HashRing) -> None:
     for number, bound in enumerate(ring.bounds):
@@ -58,6 +61,7 @@ def test_a_range_includes_its_last_position_and_excludes_its_first(ring: HashRin
         assert ring.range_of((bound + 1) % 2**64) == (number + 1) % len(ring.bounds)
 
 
+@few_examples
 @given(rings, st.text(max_size=5, alphabet="klmn"))
 def test_a_key_belongs_to_the_owner_of_its_range(ring: HashRing, key: str) -> None:
     number = ring.range_of(ring.position(key))
@@ -79,6 +83,7 @@ def test_a_ring_of_one_token_has_one_range() -> None:
 
 
 @pytest.mark.slow
+@few_examples
 @given(rings)
 def test_each_member_has_as_many_tokens_as_its_weight_says(ring: HashRing) -> None:
     owned = Counter(ring.owner_of_range(number) for number in range(len(ring.bounds)))
@@ -91,6 +96,7 @@ def test_each_member_has_as_many_tokens_as_its_weight_says(ring: HashRing) -> No
 
 
 @pytest.mark.slow
+@few_examples
 @given(rings, st.data())
 def test_a_walk_has_every_node_once_and_the_owner_first(ring: HashRing, data: st.DataObject) -> None:
     number = data.draw(st.integers(0, len(ring.bounds) - 1))
@@ -100,6 +106,7 @@ def test_a_walk_has_every_node_once_and_the_owner_first(ring: HashRing, data: st
 
 
 @pytest.mark.slow
+@few_examples
 @given(rings, st.data())
 def test_the_clockwise_order_is_that_of_the_tokens(ring: HashRing, data: st.DataObject) -> None:
     number = data.draw(st.integers(0, len(ring.bounds) - 1))
@@ -108,6 +115,7 @@ def test_the_clockwise_order_is_that_of_the_tokens(ring: HashRing, data: st.Data
 
 
 @pytest.mark.slow
+@few_examples
 @given(rings, st.data())
 def test_no_zone_is_repeated_before_every_zone_was_used(ring: HashRing, data: st.DataObject) -> None:
     number = data.draw(st.integers(0, len(ring.bounds) - 1))
@@ -135,6 +143,7 @@ def test_zones_can_be_ignored() -> None:
 
 
 @pytest.mark.slow
+@few_examples
 @given(rings, st.integers(1, 12))
 def test_a_preference_list_can_have_all_nodes(ring: HashRing, n: int) -> None:
     assert ring.preference_list_at(0, n) == tuple(islice(ring.walk(0), n))
@@ -145,6 +154,7 @@ def test_a_preference_list_can_have_all_nodes(ring: HashRing, n: int) -> None:
 
 
 @pytest.mark.slow
+@few_examples
 @given(rings, weights)
 def test_keys_move_only_to_a_new_node(ring: HashRing, weight: float) -> None:
     after = ring.with_node("new", weight, "x")
@@ -152,6 +162,7 @@ def test_keys_move_only_to_a_new_node(ring: HashRing, weight: float) -> None:
 
 
 @pytest.mark.slow
+@few_examples
 @given(rings, weights, st.data())
 def test_a_change_of_weight_moves_keys_only_to_the_node_or_only_from_it(
     ring: HashRing, weight: float, data: st.DataObject
@@ -193,6 +204,7 @@ def test_a_ring_is_as_even_as_its_hash(hashing: str, good: bool) -> None:
 
 
 @pytest.mark.slow
+@few_examples
 @given(some_members)
 def test_rings_of_the_same_members_are_equal_in_any_order(found: tuple[Member, ...]) -> None:
     one, other = HashRing(found, 4), HashRing(found[::-1], 4)

@@ -8,6 +8,7 @@ from hashlib import blake2b
 from pathlib import Path
 
 import pytest
+from helpers.few_examples import few_examples
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -39,6 +40,7 @@ def test_blake2b_words_are_those_of_rfc_7693_appendix_a() -> None:
     assert len(words) == 8
 
 
+@few_examples
 @given(st.text())
 def test_blake2b_is_the_digest_of_eight_bytes(text: str) -> None:
     digest = blake2b(text.encode(), digest_size=8).digest()

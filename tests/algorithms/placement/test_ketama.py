@@ -22,7 +22,7 @@ def servers(port: str = "") -> KetamaRing:
     return KetamaRing(tuple(Member(f"10.0.1.{i}{port}", weight) for i, weight in enumerate(WEIGHTS, 1)))
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_million_keys_have_the_points_and_owners_of_libketama(monkeypatch: pytest.MonkeyPatch) -> None:
     """libketama/test.sh of RJ/ketama: the MD5 of what ketama_test.c prints, an empty line and a million keys."""
     ring = servers(":11211")

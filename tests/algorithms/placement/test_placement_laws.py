@@ -6,8 +6,9 @@ import copy
 import pickle
 
 import pytest
+from helpers.few_examples import few_examples
 from helpers.placements import EVERY, KEYS, MONOTONE, names
-from hypothesis import given, settings
+from hypothesis import given
 from hypothesis import strategies as st
 
 every = st.sampled_from(list(EVERY))
@@ -16,6 +17,7 @@ counts = st.integers(1, 12)
 nodes = st.lists(st.text(max_size=4, alphabet="abcxyz0123-"), min_size=1, max_size=10, unique=True).map(tuple)
 
 
+@few_examples
 @given(every, nodes, st.sampled_from(KEYS))
 def test_a_preference_list_has_distinct_nodes_the_owner_first_and_begins_with_the_shorter_one(
     name: str, found: tuple[str, ...], key: str
@@ -27,7 +29,7 @@ def test_a_preference_list_has_distinct_nodes_the_owner_first_and_begins_with_th
     assert all(placement.preference_list(key, n) == whole[:n] for n in range(1, len(found)))
 
 
-@settings(max_examples=60)
+@few_examples
 @given(monotone, nodes)
 def test_keys_move_only_to_a_new_node(name: str, found: tuple[str, ...]) -> None:
     before = EVERY[name](found)
@@ -35,7 +37,7 @@ def test_keys_move_only_to_a_new_node(name: str, found: tuple[str, ...]) -> None
     assert all(after.owner(key) in (before.owner(key), "new") for key in KEYS[:300])
 
 
-@settings(max_examples=60)
+@few_examples
 @given(st.sampled_from(["ring", "ketama", "rendezvous"]), nodes, st.data())
 def test_only_the_keys_of_a_removed_node_move(name: str, found: tuple[str, ...], data: st.DataObject) -> None:
     before = EVERY[name]((*found, "other"))
@@ -44,6 +46,7 @@ def test_only_the_keys_of_a_removed_node_move(name: str, found: tuple[str, ...],
     assert all(after.owner(key) == before.owner(key) for key in KEYS[:300] if before.owner(key) != gone)
 
 
+@few_examples
 @given(every, nodes)
 def test_adding_and_removing_a_node_changes_nothing(name: str, found: tuple[str, ...]) -> None:
     before = EVERY[name](found)
@@ -51,6 +54,7 @@ def test_adding_and_removing_a_node_changes_nothing(name: str, found: tuple[str,
 
 
 @pytest.mark.slow
+@few_examples
 @given(every, nodes)
 def test_a_placement_is_a_value(name: str, found: tuple[str, ...]) -> None:
     one, other = EVERY[name](found), EVERY[name](found)

@@ -6,6 +6,7 @@ from collections import Counter
 from math import log
 
 import pytest
+from helpers.few_examples import few_examples
 from helpers.placements import KEYS, members, names
 from hypothesis import given
 from hypothesis import strategies as st
@@ -77,6 +78,7 @@ def test_jump_agrees_with_other_libraries(key: int, buckets: int, bucket: int) -
     assert jump(key, buckets) == bucket
 
 
+@few_examples
 @given(st.integers(0, 2**64 - 1), st.integers(1, 5_000))
 def test_jump_moves_a_key_to_the_new_bucket_or_not_at_all(key: int, buckets: int) -> None:
     assert jump(key, buckets + 1) in (jump(key, buckets), buckets)
@@ -111,6 +113,7 @@ def test_jump_needs_a_bucket() -> None:
 # ---------------------------------------------------------------- rendezvous
 
 
+@few_examples
 @given(st.lists(st.floats(0.1, 10.0), min_size=1, max_size=6), st.text(max_size=4))
 def test_the_highest_weighted_bid_wins(weights: list[float], key: str) -> None:
     of = hash_named("blake2b").of
@@ -163,6 +166,7 @@ def test_the_table_fills_as_in_the_papers_table_1() -> None:
     assert [(0, 2)[node] for node in populate([(3, 4), (3, 1)], 7)] == [0, 0, 0, 0, 2, 2, 2]
 
 
+@few_examples
 @given(st.integers(1, 20), st.sampled_from([23, 251, 1009]))
 def test_the_numbers_of_entries_differ_by_at_most_one(count: int, size: int) -> None:
     entries = Counter(Maglev(names(count), size).table)

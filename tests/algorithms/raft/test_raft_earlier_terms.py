@@ -310,3 +310,8 @@ def test_the_refusal_of_an_earlier_leadership_does_not_end_a_campaign_in_the_sam
     machine = candidate(term=1)
     assert hear(machine, "n2", AppendEntriesResponse(2, False, 0, 0)) == []
     assert machine.state.role == "candidate"
+
+
+def test_the_refusal_of_an_earlier_leadership_does_not_repeat_a_probe_from_the_first_entry():
+    machine = leader(term=1)
+    assert hear(machine, "n2", AppendEntriesResponse(2, False, 0, 0)) == []

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from helpers.few_examples import few_examples
 from helpers.raft.server_talk import entries
 from hypothesis import given
 from hypothesis import strategies as st
@@ -21,6 +22,7 @@ def of(terms: tuple[int, ...], base: int = 0) -> Log:
     return log
 
 
+@few_examples
 @given(TERMS, st.integers(0, 12))
 def test_compaction_hides_entries_and_moves_none(terms: tuple[int, ...], base: int) -> None:
     base = min(base, len(terms))
@@ -32,6 +34,7 @@ def test_compaction_hides_entries_and_moves_none(terms: tuple[int, ...], base: i
     assert [log.term_at(index) for index in range(base)] == [0] * base
 
 
+@few_examples
 @given(TERMS, st.integers(0, 12), st.integers(1, 12))
 def test_truncation_keeps_what_is_before(terms: tuple[int, ...], base: int, cut: int) -> None:
     base, cut = min(base, len(terms)), min(cut, len(terms) + 1)
@@ -41,18 +44,21 @@ def test_truncation_keeps_what_is_before(terms: tuple[int, ...], base: int, cut:
     assert (log.last_index, log.last_term) == (cut - 1, (0, *terms)[cut - 1])
 
 
+@few_examples
 @given(TERMS, st.integers(1, 6), st.integers(1, 14))
 def test_the_last_entry_of_a_term_is_found(terms: tuple[int, ...], term: int, before: int) -> None:
     found = [index for index, each in enumerate(terms, 1) if each == term and index < before]
     assert of(terms).last_of_term(term, before) == (found[-1] if found else None)
 
 
+@few_examples
 @given(TERMS.filter(len), st.integers(1, 12))
 def test_the_first_entry_of_a_term_is_found(terms: tuple[int, ...], index: int) -> None:
     index = min(index, len(terms))
     assert of(terms).first_of_term_at(index) == terms.index(terms[index - 1]) + 1
 
 
+@few_examples
 @given(TERMS, TERMS)
 def test_of_two_logs_the_one_with_the_newer_last_entry_is_more_up_to_date(
     ours: tuple[int, ...], theirs: tuple[int, ...]

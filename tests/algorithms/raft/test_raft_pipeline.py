@@ -150,3 +150,8 @@ def test_an_acknowledgement_of_the_next_entry_moves_next_index_past_it() -> None
     progress.accepted(2, now=0)
     progress.accepted(3, now=0)
     assert progress.next_index == 4
+
+
+def test_followers_at_the_same_index_share_one_batch() -> None:
+    effects = write(settled_leader(), 1)
+    assert told(effects, "n2") is told(effects, "n3")

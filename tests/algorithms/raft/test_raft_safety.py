@@ -8,9 +8,11 @@ from random import Random
 from typing import Any
 
 import pytest
+from helpers.few_examples import few_examples
 from helpers.raft.schedule import NAMES, World, maker
 from helpers.schedules import Broken
-from hypothesis import given, settings
+from helpers.tiers import cases
+from hypothesis import given
 from hypothesis import strategies as st
 
 from algorithms.machine import Append, Saved, Send, Words
@@ -33,19 +35,19 @@ SMALL: dict[str, Any] = {
 SCHEDULES = st.binary(min_size=200, max_size=1_200)
 
 
+@few_examples
 @given(SCHEDULES)
-@settings(max_examples=60, deadline=None)
 def test_safe_with_nothing_that_keeps_the_peace(schedule: bytes) -> None:
     World(maker(NAMES[:3], **PLAIN)).run(schedule)
 
 
+@few_examples
 @given(SCHEDULES)
-@settings(max_examples=60, deadline=None)
 def test_safe_with_everything_on_and_much_compaction(schedule: bytes) -> None:
     World(maker(**SMALL)).run(schedule)
 
 
-@pytest.mark.parametrize("seed", range(40))
+@pytest.mark.parametrize("seed", cases(quick=range(6), slow=range(6, 12), long=range(12, 40)))
 def test_safe_in_long_schedules(seed: int) -> None:
     World(maker(NAMES[: 3 + seed % 3], **PLAIN, **(SMALL if seed % 2 else {}))).run(schedule_of(seed))
 
@@ -60,9 +62,12 @@ def schedule_of(seed: int) -> bytes:
 # Figure 8 needs too rare a schedule to be found by chance; the transcript `figure_8_without_the_rule` has it.
 
 
-def breaks(make: Callable[[str], RaftMachine], tries: int = 100) -> str:
-    """The law that some schedule breaks; empty if none of them does."""
-    for seed in range(tries):
+def breaks(make: Callable[[str], RaftMachine], tries: int = 100, first: int = 0) -> str:
+    """The law that some schedule breaks; empty if none of them does.
+
+    A test names as `first` the seed that found its bug last time. That only saves time: later ones are tried too.
+    """
+    for seed in range(first, first + tries):
         try:
             World(make).run(schedule_of(seed))
         except Broken as broken:
@@ -73,12 +78,12 @@ def breaks(make: Callable[[str], RaftMachine], tries: int = 100) -> str:
 def test_a_vote_that_is_forgotten_in_a_crash_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     boot = recovery.boot
     monkeypatch.setattr(machine, "boot", lambda state, saved: boot(state, Saved(saved.cells[1:], saved.journals)))
-    assert breaks(maker(NAMES[:3], **PLAIN)) == "Election Safety"
+    assert breaks(maker(NAMES[:3], **PLAIN), first=5) == "Election Safety"
 
 
 def test_a_vote_for_anybody_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(election, "_why_not_its_log", lambda state, message: None)
-    assert breaks(maker(NAMES[:3], **PLAIN)) == "Leader Completeness"
+    assert breaks(maker(NAMES[:3], **PLAIN), first=7) == "Leader Completeness"
 
 
 def test_two_votes_in_a_term_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -88,7 +93,7 @@ def test_two_votes_in_a_term_are_caught(monkeypatch: pytest.MonkeyPatch) -> None
         return election._why_not_its_log(state, message)
 
     monkeypatch.setattr(election, "_why_not", only_its_log)
-    assert breaks(maker(NAMES[:3], **PLAIN)) == "Election Safety"
+    assert breaks(maker(NAMES[:3], **PLAIN), first=9) == "Election Safety"
 
 
 def test_truncating_what_does_not_conflict_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -100,12 +105,12 @@ def test_truncating_what_does_not_conflict_is_caught(monkeypatch: pytest.MonkeyP
             state.effects.append(Append("log", last + 1, ()))
 
     monkeypatch.setitem(RaftMachine.on_message, AppendEntries, careless)
-    assert breaks(maker(NAMES[:3], **PLAIN)) == "Leader Completeness"
+    assert breaks(maker(NAMES[:3], **PLAIN), first=44) == "Leader Completeness"
 
 
 def test_a_minority_that_commits_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(commitment, "agreed", lambda configuration, values: sorted(values.values())[-2])
-    assert breaks(maker(NAMES[:5], **PLAIN)) == "Leader Completeness"
+    assert breaks(maker(NAMES[:5], **PLAIN), first=1) == "Leader Completeness"
 
 
 def test_a_joint_configuration_that_counts_as_the_new_one_alone_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -116,9 +121,9 @@ def test_a_joint_configuration_that_counts_as_the_new_one_alone_is_caught(monkey
 
     monkeypatch.setattr(commitment, "agreed", new_alone)
     monkeypatch.setattr(log, "agreed", new_alone)
-    assert breaks(maker(NAMES[:3], **PLAIN)) == "Leader Completeness"
+    assert breaks(maker(NAMES[:3], **PLAIN), first=35) == "Leader Completeness"
 
 
 def test_an_acknowledgement_that_does_not_wait_for_the_disk_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(replication, "Send", lambda target, message, at_once=True: Send(target, message, True))
-    assert breaks(maker(NAMES[:3], **PLAIN)) == "Leader Completeness"
+    assert breaks(maker(NAMES[:3], **PLAIN), first=13) == "Leader Completeness"

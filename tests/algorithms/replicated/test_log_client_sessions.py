@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+from helpers.few_examples import few_examples
 from helpers.raft.client_talk import PUT, answers, ask, client, fire, outcome, reply, request, sends
 from hypothesis import given
 from hypothesis import strategies as st
@@ -165,6 +166,7 @@ def _name(send: Send) -> tuple[str, int]:
 ACTIONS = st.sampled_from(["ask", "ok", "not_leader", "refused", "swallowed", "try", "deadline"])
 
 
+@few_examples
 @given(st.lists(st.tuples(ACTIONS, st.integers(0, 5)), max_size=40))
 def test_whatever_the_servers_do_ok_is_done_and_failed_is_not_done(script: list[tuple[str, int]]) -> None:
     trial = Trial()

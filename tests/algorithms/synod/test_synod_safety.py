@@ -9,9 +9,10 @@ from random import Random
 from typing import Any
 
 import pytest
+from helpers.few_examples import few_examples
 from helpers.schedules import Broken
 from helpers.synod.schedule import Make, World
-from hypothesis import given, settings
+from hypothesis import given
 from hypothesis import strategies as st
 
 from algorithms.ballots import Ballot
@@ -33,20 +34,20 @@ def schedule_of(seed: int) -> bytes:
     return Random(f"{seed}:schedule").randbytes(2_000)
 
 
+@few_examples
 @given(SCHEDULES)
-@settings(max_examples=150, deadline=None)
 def test_three_acceptors_never_choose_two_values(schedule: bytes) -> None:
     World(FIVE[:3], maker()).run(schedule)
 
 
+@few_examples
 @given(SCHEDULES)
-@settings(max_examples=80, deadline=None)
 def test_nor_do_proposers_that_never_pause(schedule: bytes) -> None:
     World(FIVE[:3], maker(backoff=False)).run(schedule)
 
 
+@few_examples
 @given(SCHEDULES, st.integers(1, 5), st.integers(1, 5))
-@settings(max_examples=80, deadline=None)
 def test_nor_do_flexible_quorums_that_meet(schedule: bytes, phase_1: int, phase_2: int) -> None:
     second = max(phase_2, 6 - phase_1)
     World(FIVE, maker(FIVE, phase_1_quorum=phase_1, phase_2_quorum=second)).run(schedule)
@@ -64,9 +65,12 @@ def test_long_schedules_do_choose_something() -> None:
 # ---------------------------------------------------------------- planted bugs
 
 
-def breaks(make: Make, names: tuple[str, ...] = FIVE[:3], tries: int = 200) -> str:
-    """The law that some schedule breaks; empty if none of them does."""
-    for seed in range(tries):
+def breaks(make: Make, names: tuple[str, ...] = FIVE[:3], tries: int = 600, first: int = 0) -> str:
+    """The law that some schedule breaks; empty if none of them does.
+
+    A test names as `first` the seed that found its bug last time. That only saves time: later ones are tried too.
+    """
+    for seed in range(first, first + tries):
         try:
             World(names, make).run(schedule_of(seed))
         except Broken as broken:
@@ -87,7 +91,7 @@ def test_a_promise_that_is_not_kept_is_caught(monkeypatch: pytest.MonkeyPatch) -
         return Accepted(message.ballot, message.value)
 
     monkeypatch.setattr(Acceptor, "accept", accept)
-    assert breaks(maker()) == "Agreement"
+    assert breaks(maker(), first=24) == "Agreement"
 
 
 def test_a_proposer_that_takes_its_own_value_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -95,14 +99,13 @@ def test_a_proposer_that_takes_its_own_value_is_caught(monkeypatch: pytest.Monke
     assert breaks(maker()) == "Agreement"
 
 
-@pytest.mark.slow
 def test_a_proposer_that_takes_the_lowest_accepted_value_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     def choice(self: Proposer) -> str:
         heard = [each for each in self.promises.values() if each.value is not None]
         return min(heard, key=lambda each: each.accepted).value if heard else self.wanted
 
     monkeypatch.setattr(Proposer, "choice", choice)
-    assert breaks(maker(), tries=600) == "Agreement"
+    assert breaks(maker(), first=295) == "Agreement"
 
 
 def test_equal_ballots_of_two_proposers_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -113,12 +116,14 @@ def test_equal_ballots_of_two_proposers_are_caught(monkeypatch: pytest.MonkeyPat
         return Prepare(self.ballot)
 
     monkeypatch.setattr(Proposer, "prepare", nameless)
-    assert breaks(maker()) == "Agreement"
+    assert breaks(maker(), first=4) == "Agreement"
 
 
-@pytest.mark.slow
 def test_quorums_that_need_not_meet_are_caught() -> None:
-    assert breaks(maker(FIVE, phase_1_quorum=3, phase_2_quorum=2, allow_broken_quorums=True), FIVE) == "Agreement"
+    assert (
+        breaks(maker(FIVE, phase_1_quorum=3, phase_2_quorum=2, allow_broken_quorums=True), FIVE, first=157)
+        == "Agreement"
+    )
 
 
 def test_a_promise_told_before_it_is_on_disk_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -129,4 +134,4 @@ def test_a_promise_told_before_it_is_on_disk_is_caught(monkeypatch: pytest.Monke
         return sorted(effects, key=lambda each: isinstance(each, Save))
 
     monkeypatch.setattr(SynodMachine, "handle", hasty)
-    assert breaks(maker()) == "Agreement"
+    assert breaks(maker(), first=49) == "Agreement"

@@ -138,3 +138,12 @@ def test_the_metadata_of_a_broker_that_is_not_ready_change_nothing_and_are_reque
 
 def test_the_timer_of_a_request_that_was_answered_does_nothing() -> None:
     assert ready().turn(TimerFired("request 1")) == []
+
+
+def test_a_topic_with_an_id_is_forgotten_when_the_metadata_say_that_it_does_not_exist() -> None:
+    talk = Talk()
+    talk.ask(1, record())
+    talk.metadata(topic_id=4)
+    talk.fire("session age")
+    talk.metadata(leaders=())
+    assert talk.machine.session.partitions("orders") == ()

@@ -6,7 +6,7 @@ import pytest
 from helpers.broker.client_talk import Talk, partition, ready, record, sequences, values
 
 from algorithms.broker.client.sender import Identity
-from algorithms.broker.commands import Produced, ProducedEach, ProduceRecords
+from algorithms.broker.commands import Produced, ProducedEach, ProduceRecords, Transact
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
     InitProducerIdRequest,
@@ -482,3 +482,12 @@ def test_a_record_fails_after_a_request_timeout_only_if_its_topic_is_said_not_to
     talk.now = 100
     talk.metadata(leaders=(), topic=topic)
     assert (1 in talk.answers) is has_failed
+
+
+def test_a_batch_that_is_out_of_order_in_a_transaction_waits_for_the_batch_before() -> None:
+    talk = Talk(transactional_id="app", batch_size=1)
+    talk.ask(1, Transact((record(value="a"), record(value="b"))))
+    first = talk.until(ProduceRequest)
+    talk.produced(talk.take(ProduceRequest), Error.OUT_OF_ORDER_SEQUENCE_NUMBER)
+    talk.produced(first)
+    assert sequences(talk.until(ProduceRequest)) == [(7, 0, 1)]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 from helpers.broker.client_talk import Talk, partition
+from helpers.few_examples import few_examples
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -59,6 +60,7 @@ def follow(position: Position, log: PartitionLog) -> int:
     return times
 
 
+@few_examples
 @given(
     st.lists(st.integers(0, 3), max_size=8).map(sorted),
     st.lists(st.sampled_from([0, 2, 4, 6]), max_size=6).map(sorted),
@@ -274,11 +276,14 @@ def test_a_position_that_is_out_of_range_follows_the_reset_policy(policy, state)
     assert (talk.machine.consumer.state_word, talk.has(ListOffsetsRequest)) == (state, bool(state))
 
 
-def test_another_error_moves_no_position() -> None:
+def test_another_error_moves_no_position_and_the_partition_is_fetched_again_after_a_backoff() -> None:
     talk = alone()
     found = FetchedPartition(ORDERS, Error.NOT_LEADER_OR_FOLLOWER)
     talk.answer(talk.until(FetchRequest), FetchResponse, partitions=(found,))
     assert not talk.has(ListOffsetsRequest)
+    assert not talk.has(FetchRequest)
+    talk.fire("consumer fetch")
+    assert talk.take(FetchRequest).partitions[0].fetch_offset == 3
 
 
 @pytest.mark.parametrize("kind", [ListOffsetsRequest, FetchRequest])

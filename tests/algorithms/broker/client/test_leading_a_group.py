@@ -80,3 +80,16 @@ def test_a_static_leader_that_returns_still_watches_its_topic() -> None:
     refresh(talk, ("n1", "n2"))
     assert talk.has(JoinGroupRequest)
     assert not talk.has(HeartbeatRequest)
+
+
+def test_a_member_that_has_led_an_earlier_generation_leaves_a_grown_topic_to_the_present_leader() -> None:
+    talk = Talk()
+    talk.ask(1, Consume(("orders",), "g"))
+    members = (JoinedMember("m", "", Subscription(("orders",))),)
+    leads = {"generation": 4, "protocol": "range", "leader": "m", "member_id": "m", "members": members}
+    talk.answer(talk.until(JoinGroupRequest), JoinGroupResponse, **leads)
+    talk.serve(talk.until(HeartbeatRequest))
+    talk.serve(talk.until(SyncGroupRequest))
+    talk.fire("session age")
+    talk.metadata(leaders=("n1", "n2"))
+    assert talk.machine.consumer.state_word == "stable"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 from helpers.broker.client_talk import Talk, partition, record, values
+from helpers.few_examples import few_examples
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -30,6 +31,7 @@ def test_the_hash_of_keys_is_kafkas(text: str) -> None:
     assert murmur2(text.encode()) == PUBLISHED[text]
 
 
+@few_examples
 @given(st.text(), st.integers(1, 100))
 def test_a_key_always_has_a_partition(key: str, count: int) -> None:
     assert 0 <= partition_of_key(key, count) < count

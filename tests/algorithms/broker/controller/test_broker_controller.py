@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 from helpers.broker.controller_talk import NODES, ORDERS, alteration, cluster, draft, orders, state_of
+from helpers.few_examples import few_examples
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -187,6 +188,7 @@ def test_replicas_of_a_partition_are_on_as_many_racks_as_there_are() -> None:
         assert {plan.image.brokers[name].rack for name in each.replicas} == {"a", "b", "c"}
 
 
+@few_examples
 @given(st.integers(1, 30), st.integers(1, 5))
 def test_every_partition_has_its_replicas_on_different_brokers(count: int, factor: int) -> None:
     plan = draft(cluster())

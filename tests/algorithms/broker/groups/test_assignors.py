@@ -6,6 +6,7 @@ from collections import Counter
 from functools import cache
 
 import pytest
+from helpers.few_examples import few_examples
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -187,34 +188,30 @@ def group(wanted: dict[str, list[str]]) -> tuple[JoinedMember, ...]:
     return tuple(member(name, " ".join(topics)) for name, topics in wanted.items())
 
 
-@pytest.mark.parametrize("protocol", ASSIGNORS)
-@given(wanted=GROUPS, counts=COUNTS)
-def test_every_partition_has_one_owner_that_subscribes_to_it(
-    protocol: str, wanted: dict[str, list[str]], counts: dict[str, int]
-) -> None:
-    assignments = assign(protocol, group(wanted), topics(**counts))
-    owners = Counter(part for each in assignments for part in each.partitions)
-    readers = {topic for names in wanted.values() for topic in names}
-    assert owners == Counter(TopicPartition(t, n) for t, count in counts.items() if t in readers for n in range(count))
-    assert all(part.topic in wanted[each.member_id] for each in assignments for part in each.partitions)
-
-
-@pytest.mark.parametrize("protocol", ASSIGNORS)
+@few_examples
 @given(wanted=GROUPS, counts=COUNTS, data=st.data())
-def test_the_order_of_the_members_makes_no_difference(
-    protocol: str, wanted: dict[str, list[str]], counts: dict[str, int], data: st.DataObject
+def test_every_partition_has_one_owner_that_subscribes_to_it_whatever_the_order_of_the_members(
+    wanted: dict[str, list[str]], counts: dict[str, int], data: st.DataObject
 ) -> None:
     members = group(wanted)
     shuffled = tuple(data.draw(st.permutations(members)))
-    assert assign(protocol, shuffled, topics(**counts)) == assign(protocol, members, topics(**counts))
+    readers = {topic for names in wanted.values() for topic in names}
+    read = Counter(TopicPartition(t, n) for t, count in counts.items() if t in readers for n in range(count))
+    for protocol in ASSIGNORS:
+        assignments = assign(protocol, members, topics(**counts))
+        assert Counter(part for each in assignments for part in each.partitions) == read
+        assert all(part.topic in wanted[each.member_id] for each in assignments for part in each.partitions)
+        assert assign(protocol, shuffled, topics(**counts)) == assignments
 
 
+@few_examples
 @given(st.integers(1, 5), st.integers(0, 20))
 def test_sticky_is_balanced_if_all_subscribe_to_the_same_topics(count: int, size: int) -> None:
     sizes = [len(each.partitions) for each in assign("sticky", alike(count), topics(t0=size))]
     assert max(sizes) - min(sizes) <= 1
 
 
+@few_examples
 @given(st.integers(2, 5), st.integers(1, 20))
 def test_when_a_member_leaves_the_others_keep_their_partitions(count: int, size: int) -> None:
     first = assign("sticky", alike(count), topics(t0=size))
@@ -223,6 +220,7 @@ def test_when_a_member_leaves_the_others_keep_their_partitions(count: int, size:
     assert all(set(each.partitions) <= set(second[each.member_id]) for each in first[:-1])
 
 
+@few_examples
 @given(st.integers(1, 4), st.integers(1, 20))
 def test_a_new_member_gets_at_most_its_share_and_with_cooperative_nothing_that_is_owned(count: int, size: int) -> None:
     first = assign("sticky", alike(count), topics(t0=size))
@@ -265,6 +263,7 @@ def before(
 
 
 @pytest.mark.slow
+@few_examples
 @given(wanted=GROUPS, counts=COUNTS, data=st.data())
 def test_no_member_has_two_partitions_more_than_one_that_could_take_them(
     wanted: dict[str, list[str]], counts: dict[str, int], data: st.DataObject
@@ -278,6 +277,7 @@ def test_no_member_has_two_partitions_more_than_one_that_could_take_them(
 
 @pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["sticky", "cooperative_sticky"])
+@few_examples
 @given(wanted=GROUPS, counts=COUNTS, data=st.data())
 def test_a_balanced_assignment_does_not_change(
     protocol: str, wanted: dict[str, list[str]], counts: dict[str, int], data: st.DataObject
@@ -307,6 +307,7 @@ def rounds(members: tuple[JoinedMember, ...], counts: dict[str, int]) -> int:
 
 
 @pytest.mark.slow
+@few_examples
 @given(wanted=GROUPS, counts=COUNTS, data=st.data())
 def test_cooperative_never_assigns_an_owned_partition_and_terminates(
     wanted: dict[str, list[str]], counts: dict[str, int], data: st.DataObject
@@ -318,6 +319,7 @@ def test_cooperative_never_assigns_an_owned_partition_and_terminates(
     rounds(members, counts)
 
 
+@few_examples
 @given(names=st.lists(st.sampled_from(NAMES), min_size=1, unique=True), counts=COUNTS, data=st.data())
 def test_cooperative_needs_at_most_two_rebalances_if_all_subscribe_to_the_same_topics(
     names: list[str], counts: dict[str, int], data: st.DataObject

@@ -312,3 +312,9 @@ def test_the_bytes_of_an_external_leaders_assignment_are_passed_on(data, kind):
     request = SyncGroupRequest("c1.1", 90, "g", 2, "c1.1", "", (MemberAssignment("c1.1", (), data),))
     (response,) = responses(talk.hear("c1", request), "c1")
     assert (type(response), getattr(response, "data", None)) == (kind, data)
+
+
+def test_a_second_assignment_does_not_replace_the_one_that_is_being_written() -> None:
+    talk = GroupTalk(isr=("n1", "n2")).with_one()
+    talk.sync("c1", 1, c1=(OTHER,))
+    assert shares(talk.replicate(), "c1") == [(ORDERS,)]

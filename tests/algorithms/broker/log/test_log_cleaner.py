@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from helpers.few_examples import few_examples
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -130,6 +131,7 @@ KEYS = st.lists(st.tuples(st.sampled_from("abc"), st.one_of(st.none(), st.text("
 
 
 @pytest.mark.slow
+@few_examples
 @given(KEYS, st.integers(1, 5))
 def test_a_compacted_log_has_the_same_last_values(written: list[tuple[str, str | None]], a_segment: int) -> None:
     log = log_of(written, a_segment)
@@ -138,6 +140,7 @@ def test_a_compacted_log_has_the_same_last_values(written: list[tuple[str, str |
     assert {key: value for _, key, value in left} == dict(written)
 
 
+@few_examples
 @given(KEYS, st.integers(1, 5))
 def test_compaction_is_idempotent(written: list[tuple[str, str | None]], a_segment: int) -> None:
     log = log_of(written, a_segment)

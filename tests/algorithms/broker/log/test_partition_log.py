@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import pytest
 from helpers.broker.talk import batch
+from helpers.few_examples import few_examples
 from hypothesis import given
 from hypothesis import strategies as st
 
 from algorithms.broker.log.epochs import EpochStart
 from algorithms.broker.log.partition_log import PartitionLog, Roll
 from algorithms.broker.messages.data import EpochEnd
-from algorithms.broker.records import KeyValue, RecordBatch
+from algorithms.broker.records import KeyValue, RecordBatch, batch_size
 from algorithms.machine import Append, Trim
 
 
@@ -121,6 +122,7 @@ def test_the_first_record_that_is_not_older_is_found_by_its_time() -> None:
     assert log.offset_of_time(21) is None
 
 
+@few_examples
 @given(st.lists(st.integers(1, 4), min_size=1, max_size=12), st.integers(0, 50))
 def test_a_truncated_log_is_a_prefix(sizes: list[int], offset: int) -> None:
     log = log_of(*sizes)
@@ -131,6 +133,7 @@ def test_a_truncated_log_is_a_prefix(sizes: list[int], offset: int) -> None:
     assert log.end_offset <= max(offset, 0) or offset >= before[-1].next_offset
 
 
+@few_examples
 @given(st.lists(st.integers(1, 4), min_size=1, max_size=12), st.data())
 def test_a_read_contains_the_requested_offset(sizes: list[int], data: st.DataObject) -> None:
     log = log_of(*sizes)
@@ -186,3 +189,7 @@ def test_a_truncation_in_a_gap_keeps_the_batch_before_it() -> None:
 )
 def test_another_log_diverges_if_it_has_records_of_an_epoch_that_this_one_lacks(epoch, offset, end):
     assert with_gaps().diverging(epoch, offset) == end
+
+
+def test_a_segment_may_be_filled_to_its_last_byte() -> None:
+    assert len(log_of(1, 1, roll=Roll(2 * batch_size(batch("x")), 0)).segments) == 1

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pickle
 from dataclasses import dataclass, field
 
+from helpers.few_examples import few_examples
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -235,6 +236,7 @@ def seen(producers: Producers, log: list[RecordBatch]) -> list[object]:
     ]
 
 
+@few_examples
 @given(STEPS)
 def test_the_producer_state_can_be_rebuilt_from_the_log(steps: list[tuple[int, str]]) -> None:
     writer, taken = Writer(), Producers()
@@ -246,6 +248,7 @@ def test_the_producer_state_can_be_rebuilt_from_the_log(steps: list[tuple[int, s
     assert seen(kept, writer.log) == seen(after(*writer.log), writer.log) == seen(taken, writer.log)
 
 
+@few_examples
 @given(STEPS)
 def test_a_duplicate_is_never_appended(steps: list[tuple[int, str]]) -> None:
     writer, producers = Writer(), Producers()

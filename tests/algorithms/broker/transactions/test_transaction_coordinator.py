@@ -203,6 +203,12 @@ def test_the_repeated_requests_of_producer_0_are_recognised_too() -> None:
     assert [given_ids(talk.end(epoch=1, producer_id=0)) for _ in range(2)] == [[(0, 2)]] * 2
 
 
+def test_an_old_epoch_of_producer_0_is_fenced_too() -> None:
+    talk = with_producer_0()
+    talk.init()
+    assert errors(talk.init(0, 0)) == [Error.PRODUCER_FENCED]
+
+
 def test_an_end_without_a_producer_id_repeats_nothing() -> None:
     talk = Coordinator().begun()
     talk.init(source="c2")

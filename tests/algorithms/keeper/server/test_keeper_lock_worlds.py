@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 from helpers.keeper.world import SECOND, SERVICE, Keepers
+from helpers.tiers import cases
 
 from algorithms.keeper.client_settings import KeeperClientSettings
 from algorithms.keeper.commands import Create, Enqueue, EnterBarrier, Join, Lock, Members, Recipe, Reconnect, Unlock
@@ -42,8 +43,10 @@ def test_a_recipe_without_any_server_ends_in_time(command: Recipe) -> None:
     assert isinstance(found.do("c1", command), Failed | Unknown)
 
 
-@pytest.mark.parametrize("seed", range(4))
-def test_every_znode_of_a_lock_is_known_to_its_client(seed: int) -> None:
+@pytest.mark.parametrize("seed", cases(quick=[0], slow=[1, 4], long=[2, 3, 5, 6, 7]))
+def test_after_the_faults_every_znode_of_a_lock_is_known_to_its_client_and_every_client_gets_the_lock(
+    seed: int,
+) -> None:
     found = Keepers(seed, 3, 3)
     found.run(1)
     found.do("c1", Create("/l"))
@@ -53,15 +56,6 @@ def test_every_znode_of_a_lock_is_known_to_its_client(seed: int) -> None:
     known = [each.znode for name in found.clients for each in found.client(name).view().recipes]
     assert sorted(places(found)) == sorted(known)
 
-
-@pytest.mark.parametrize("seed", range(4, 8))
-def test_after_the_faults_every_client_gets_the_lock(seed: int) -> None:
-    found = Keepers(seed, 3, 3)
-    found.run(1)
-    found.do("c1", Create("/l"))
-    contend(found, 6)
-    found.world.inject(Calm())
-    found.run(8)
     for name in found.clients:
         found.do(name, Unlock("/l"))
     found.run(1)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from helpers.keeper.world import Keepers
 from helpers.schedules import Broken
+from helpers.tiers import cases
 
 from algorithms.keeper import delivery, leader, requests
 from algorithms.keeper.messages import ClientRequest, WatchEvent
@@ -112,6 +113,6 @@ def test_sessions_that_never_expire_are_caught(monkeypatch: pytest.MonkeyPatch) 
     assert "sessions without a client" in complaint()
 
 
-@pytest.mark.slow
-def test_without_a_planted_bug_nothing_is_caught() -> None:
-    assert complaint(2) == ""
+@pytest.mark.parametrize("seeds", cases(slow=[1], long=[6]))
+def test_without_a_planted_bug_nothing_is_caught(seeds: int) -> None:
+    assert complaint(seeds) == ""

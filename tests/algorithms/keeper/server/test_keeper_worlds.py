@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 from helpers.keeper.world import Keepers
+from helpers.tiers import cases
 
 from algorithms.keeper.client_settings import KeeperClientSettings
 from algorithms.keeper.commands import AddWatch, Create, Exists, GetData, Mode, Reconnect, SetData, Sync
@@ -220,8 +221,7 @@ def test_an_idle_ensemble_commits_nothing() -> None:
     assert found.server("n1").state.tree.last_zxid == before > Zxid(1, 0)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", range(8))
+@pytest.mark.parametrize("seed", cases(slow=[0, 1], long=range(2, 8)))
 def test_the_laws_hold_whatever_goes_wrong(seed: int) -> None:
     found = Keepers(seed, (3, 5, 3, 4)[seed % 4], 3, observers=seed % 3 == 0)
     found.prepare()

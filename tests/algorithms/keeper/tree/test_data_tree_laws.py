@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from hypothesis import given, settings
+from helpers.few_examples import few_examples
+from hypothesis import given
 from hypothesis import strategies as st
 
 from algorithms.keeper.commands import Check, Create, Delete, Mode, Multi, SetAcl, SetData, Write
@@ -68,7 +69,7 @@ def ran(steps: list[Step], at_once: bool | None = None) -> Primary:
 
 
 @pytest.mark.slow
-@settings(max_examples=60, deadline=None)
+@few_examples
 @given(STEPS)
 def test_applying_a_transaction_twice_changes_nothing_more(steps: list[Step]) -> None:
     primary = ran(steps)
@@ -82,20 +83,20 @@ def test_applying_a_transaction_twice_changes_nothing_more(steps: list[Step]) ->
 
 
 @pytest.mark.slow
-@settings(max_examples=60, deadline=None)
+@few_examples
 @given(STEPS)
 def test_equal_sequences_make_equal_trees_with_equal_digests(steps: list[Step]) -> None:
     assert ran(steps).tree.digest == ran(steps).tree.digest
 
 
 @pytest.mark.slow
-@settings(max_examples=60, deadline=None)
+@few_examples
 @given(STEPS)
 def test_transactions_do_not_depend_on_how_far_the_leader_has_delivered(steps: list[Step]) -> None:
     assert ran(steps, at_once=True).proposed == ran(steps, at_once=False).proposed == ran(steps).proposed
 
 
-@settings(max_examples=60, deadline=None)
+@few_examples
 @given(STEPS, st.integers(0, 30))
 def test_a_snapshot_with_the_rest_of_the_log_equals_the_whole_log(steps: list[Step], after: int) -> None:
     primary = ran(steps)
@@ -112,7 +113,7 @@ def test_a_snapshot_with_the_rest_of_the_log_equals_the_whole_log(steps: list[St
 
 
 @pytest.mark.slow
-@settings(max_examples=60, deadline=None)
+@few_examples
 @given(STEPS, st.lists(st.one_of(PARTS, CHECKS), min_size=1, max_size=4))
 def test_a_multi_is_applied_as_a_whole_or_not_at_all(
     steps: list[Step], parts: list[Create | Delete | SetData | Check]
@@ -134,7 +135,7 @@ def test_a_multi_is_applied_as_a_whole_or_not_at_all(
 
 
 @pytest.mark.slow
-@settings(max_examples=60, deadline=None)
+@few_examples
 @given(STEPS, st.sampled_from(SESSIONS))
 def test_the_end_of_a_session_deletes_ephemerals_that_are_still_outstanding(steps: list[Step], ends: int) -> None:
     primary = Primary()
@@ -153,7 +154,7 @@ def test_the_end_of_a_session_deletes_ephemerals_that_are_still_outstanding(step
 
 
 @pytest.mark.slow
-@settings(max_examples=60, deadline=None)
+@few_examples
 @given(STEPS)
 def test_every_transaction_of_a_leader_takes_effect(steps: list[Step]) -> None:
     """The stat of every changed znode has the transaction's zxid."""

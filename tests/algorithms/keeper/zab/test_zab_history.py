@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from helpers.few_examples import few_examples
 from helpers.keeper.zab_carrier import Everything, Pair
 from helpers.keeper.zab_talk import Talk, record, saved
 from hypothesis import given
@@ -47,6 +48,7 @@ def test_a_compacted_log_knows_after_which_zxid_it_is_complete() -> None:
 zxids = st.lists(st.tuples(st.integers(1, 4), st.integers(1, 9)), unique=True).map(sorted)
 
 
+@few_examples
 @given(zxids, st.tuples(st.integers(0, 5), st.integers(0, 9)), st.integers(0, 3))
 def test_compaction_does_not_renumber_the_rest_of_the_log(
     these: list[tuple[int, int]], upto: tuple[int, int], keep: int
@@ -59,6 +61,7 @@ def test_compaction_does_not_renumber_the_rest_of_the_log(
         assert log.index_of(each.zxid) == whole.index_of(each.zxid)
 
 
+@few_examples
 @given(zxids, st.tuples(st.integers(0, 5), st.integers(0, 9)))
 def test_at_or_before_finds_the_newest_zxid_that_is_not_newer(
     these: list[tuple[int, int]], theirs: tuple[int, int]

@@ -7,6 +7,7 @@ from random import Random
 import pytest
 from helpers.keeper.zab_schedule import Schedule
 from helpers.keeper.zab_world import Chaos
+from helpers.tiers import cases
 
 from nodes.faults import Calm, Fault, LyingDisk, PowerLoss, WipeDisk
 
@@ -14,7 +15,7 @@ SIZES = ((1, 0), (2, 0), (3, 0), (3, 1), (5, 0), (5, 2), (7, 0), (4, 0))
 """Voters and observers."""
 
 
-@pytest.mark.parametrize("seed", range(8))
+@pytest.mark.parametrize("seed", cases(quick=[0, 3], slow=[1, 4], long=[2, 5, 6, 7]))
 def test_whatever_happens_every_server_delivers_a_prefix_of_one_sequence(seed: int) -> None:
     """Clocks, links and disks fail; afterwards there is one leader, and all servers have all transactions."""
     chaos = Chaos(seed, *SIZES[seed % len(SIZES)])
@@ -23,7 +24,7 @@ def test_whatever_happens_every_server_delivers_a_prefix_of_one_sequence(seed: i
     assert chaos.laws.order
 
 
-@pytest.mark.parametrize("seed", range(10))
+@pytest.mark.parametrize("seed", cases(quick=range(5), long=range(5, 10)))
 def test_no_order_of_events_breaks_a_law(seed: int) -> None:
     """Packets arrive and timers run out in any order."""
     Schedule(*((3, 0), (2, 0), (5, 0), (3, 1), (4, 0))[seed % 5]).run(Random(seed).randbytes(6_000))
@@ -52,7 +53,7 @@ class Lies(Chaos):
         return WipeDisk(node) if what < 0.3 and not self.world.node(node).up else super().a_fault()
 
 
-@pytest.mark.parametrize("seed", range(8))
+@pytest.mark.parametrize("seed", cases(quick=[2], slow=[3], long=[0, 1, 4, 5, 6, 7]))
 def test_disks_that_lie_lose_data_and_crash_no_server(seed: int) -> None:
     """Committed transactions may be lost. But all servers keep running, and agree on the rest."""
     lies = Lies(seed, *SIZES[seed % len(SIZES)])

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from helpers.keeper.zab_carrier import Write
 from helpers.keeper.zab_world import SECOND, SERVICE, Chaos
+from helpers.tiers import cases
 
 from algorithms.keeper.settings import KeeperSettings
 from algorithms.machine import Note, Record
@@ -166,16 +167,16 @@ def test_a_server_that_can_only_send_or_only_receive_does_not_prevent_an_electio
     assert len(story.laws.established) == 2
 
 
-@pytest.mark.slow
-def test_a_leader_stays_though_every_tenth_packet_is_lost() -> None:
+@pytest.mark.parametrize("seconds", cases(slow=[5], long=[20]))
+def test_a_leader_stays_though_every_tenth_packet_is_lost(seconds: int) -> None:
     story = Story(5)
     for source in story.names:
         for target in story.names:
             if source != target:
                 story.world.inject(Lose(source, target, 0.1))
-    story.run(20, faults=False)
+    story.run(seconds, faults=False)
     assert len(story.laws.established) == 1
-    assert len(story.laws.order) > 600
+    assert len(story.laws.order) > 30 * seconds
 
 
 @pytest.mark.slow
