@@ -167,3 +167,32 @@ def test_a_broker_takes_no_role_before_its_metadata_include_this_life() -> None:
 
 def test_a_broker_campaigns_for_the_metadata_when_the_timer_of_its_quorum_runs_out() -> None:
     assert sent(Talk().fire("metadata election"), "n2") == [MetadataQuorum(RequestVote(1, "n1", 0, 0, pre_vote=True))]
+
+
+@pytest.mark.parametrize(
+    ("timer", "wait"),
+    [
+        ("checkpoint", 500_000),
+        ("isr", 1_500_000),
+        ("retention", 1_500_000),
+        ("metadata election", 150_000),
+        ("controller 1", 300_000),
+    ],
+)
+def test_a_boot_sets_the_timers_that_set_themselves_again(timer, wait):
+    assert timers(boot(Saved()))[timer] == wait
+    assert timers(Talk().fire(timer))[timer] == wait
+
+
+def test_a_request_is_repeated_to_the_controller_as_soon_as_one_is_known() -> None:
+    talk = with_a_controller()
+    assert [len(sent(talk.fire("controller 1"), "n2")) for _ in range(2)] == [1, 1]
+
+
+def test_a_broker_that_is_to_end_asks_to_shut_down_and_saves_its_checkpoints_before_the_mark() -> None:
+    talk = leading()
+    talk.produce("a")
+    talk.machine.handle(Asked(7, Terminate()), 0)
+    assert talk.state.is_shutting_down
+    effects = talk.hear("n2", BrokerHeartbeatResponse("n1.1", 2, should_shut_down=True))
+    assert [each.cell for each in effects if isinstance(each, Save)] == ["checkpoint orders-0", "clean shutdown"]

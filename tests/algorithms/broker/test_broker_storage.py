@@ -1,7 +1,7 @@
 """What a broker writes to its disk and when: syncs, checkpoints, retention and compaction; and what a boot finds."""
 
 import pytest
-from helpers.broker.talk import MS, NODES, ORDERS, SECOND, batch, leading
+from helpers.broker.talk import MS, NODES, ORDERS, SECOND, Talk, batch, leading
 
 from algorithms.broker.log.epochs import EpochStart
 from algorithms.broker.machine import BrokerMachine
@@ -10,7 +10,7 @@ from algorithms.broker.records import KeyValue, RecordBatch
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.storage import Checkpoint
 from algorithms.broker.topics import ExternalTopicConfig, TopicConfig
-from algorithms.machine import Append, Cell, Journal, Save, Saved, Started, TimerFired, Trim
+from algorithms.machine import Append, Cell, Erase, Journal, Save, Saved, Started, TimerFired, Trim
 
 ONE_BATCH = 64
 """A segment of this size is full after any batch."""
@@ -162,3 +162,45 @@ def test_a_broker_boots_with_a_log_whose_records_were_all_deleted():
     machine.handle(Started(Saved((checkpoint,), (Journal("log orders-0", 4, ()),))), 0)
     log = machine.state.replicas[ORDERS].log
     assert (log.start_offset, log.end_offset, log.first) == (5, 5, 4)
+
+
+def test_a_new_replica_has_a_checkpoint_before_it_has_a_log():
+    talk = Talk()
+    talk.topic(topic_id=4)
+    assert checkpoints(talk.partition(leader="n2")) == [Checkpoint(ORDERS, 0, 0, (), topic_id=4)]
+
+
+def test_a_replica_that_comes_back_continues_the_numbers_of_its_erased_journal():
+    talk = with_three(TopicConfig())
+    effects = talk.partition(leader="n2", epoch=1, isr=("n2",), replicas=("n2",))
+    assert [each for each in effects if isinstance(each, Trim | Erase)] == [
+        Trim("log orders-0", 4, sync=False),
+        Erase("checkpoint orders-0", sync=False),
+    ]
+    talk.partition(epoch=2, isr=("n1",))
+    assert [each.index for each in talk.produce("a") if isinstance(each, Append)] == [4]
+
+
+def test_after_a_boot_a_log_has_the_epochs_and_the_purged_offset_of_its_checkpoint_as_far_as_it_reaches():
+    epochs = EpochStart(1, 0), EpochStart(2, 3), EpochStart(5, 9)
+    machine = booted(Checkpoint(ORDERS, 9, 7, epochs, purged_offset=2), batch("a", base=3, epoch=2))
+    log = machine.state.replicas[ORDERS].log
+    assert (tuple(log.epochs.entries), log.purged_offset, log.start_offset) == (epochs[:2], 2, 4)
+
+
+def test_new_settings_of_a_topic_apply_to_its_logs():
+    talk = with_three(TopicConfig())
+    talk.topic(TopicConfig(segment_bytes=ONE_BATCH))
+    assert len(talk.replica.log.segments) == 3
+
+
+def test_a_compaction_lag_does_not_let_an_open_transaction_replace_a_record():
+    lag = (("min.compaction.lag.ms", "1"),)
+    talk = leading(
+        ExternalTopicConfig(cleanup_policy="compact", segment_bytes=ONE_BATCH, unused=lag), exact_cleaning=True
+    )
+    talk.produce("k")
+    talk.produce("k", producer_id=7, producer_epoch=0, base_sequence=0, is_transactional=True)
+    talk.produce("other")
+    talk.at(SECOND).fire("retention")
+    assert offsets(talk) == [0, 1, 2]

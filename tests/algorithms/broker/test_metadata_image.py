@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from algorithms.broker.image import Contents, Image
 from algorithms.broker.metadata import (
+    BrokerConfigRecord,
     BrokerRegistrationChangeRecord,
     MetadataRecord,
     PartitionRecord,
@@ -20,6 +21,7 @@ from algorithms.broker.metadata import (
     RemoveTopicRecord,
     TopicRecord,
 )
+from algorithms.broker.quorum import MetadataMachine
 from algorithms.broker.topics import TopicPartition
 
 BROKERS = ("n1", "n2", "n3")
@@ -96,3 +98,28 @@ def test_after_a_snapshot_a_replica_may_have_left_if_a_change_has_kept_the_leade
 
 def test_a_broker_that_never_registered_is_not_active() -> None:
     assert not cluster().is_active("n9")
+
+
+def test_a_copy_and_a_snapshot_of_the_quorum_have_all_that_the_image_has() -> None:
+    image = cluster(orders())
+    for record in (
+        TopicRecord("a", topic_id=5),
+        TopicRecord("b", topic_id=2),
+        ProducerIdsRecord("n1", 1_000),
+        BrokerConfigRecord("", ()),
+    ):
+        image.apply(record, 11)
+    restored = cluster(replace(orders(), partition=TopicPartition("gone", 0)))
+    restored.take_changed()
+    MetadataMachine(restored).restore(MetadataMachine(image).contents())
+    assert image.copy().contents() == restored.contents() == image.contents()
+    assert (restored.offset, restored.next_topic_id) == (11, 6)
+    assert [each.topic for each in restored.take_changed()] == ["gone", "orders"]
+
+
+def test_a_replica_counts_as_having_left_only_in_the_leader_epoch_in_which_it_did() -> None:
+    image, smaller = cluster(orders()), replace(orders(), replicas=("n1", "n2"))
+    image.apply(smaller, 11)
+    assert image.copy().may_have_left(smaller.partition, "n3")
+    image.apply(replace(smaller, leader_epoch=6), 12)
+    assert not image.may_have_left(smaller.partition, "n3")

@@ -95,8 +95,10 @@ def test_a_server_with_nothing_or_nobody_to_hand_over_to_shuts_down_at_once(make
 
 def test_a_leader_shuts_down_when_another_leads():
     machine = settled_leader()
-    assert results(ask(machine, Terminate())) == []
+    effects = ask(machine, Terminate())
+    assert (results(effects), sends(effects)) == ([], [("n3", TimeoutNow(1))])
     assert results(hear(machine, "n3", append_entries(2, leader_id="n3"))) == [Ok()]
+    assert results(hear(machine, "n3", append_entries(2, leader_id="n3"))) == []
 
 
 def test_a_leader_shuts_down_after_an_election_timeout_even_if_nobody_takes_over():

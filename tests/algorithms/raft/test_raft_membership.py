@@ -7,6 +7,7 @@ from helpers.raft.server_talk import (
     acknowledge,
     answer_round,
     append_entries,
+    cites,
     entry,
     fire,
     hear,
@@ -21,7 +22,8 @@ from helpers.raft.server_talk import (
     told,
 )
 
-from algorithms.machine import Effect, SetTimer
+from algorithms.machine import CancelTimer, Effect, SetTimer
+from algorithms.raft import rules
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import AppendEntries, AppendEntriesResponse, Configuration, Entry, RequestVoteResponse
 from algorithms.replicated.changes import CLIENT_PATIENCE
@@ -470,3 +472,34 @@ def test_a_client_is_not_asked_to_wait_on_for_a_learner_that_answers() -> None:
     fire(machine, "heartbeat")
     answer_round(machine, "n4")
     assert sends(fire(machine, "heartbeat", CLIENT_PATIENCE), ClientResponse) == []
+
+
+def test_a_learner_that_finishes_a_round_quickly_has_caught_up_though_the_log_has_grown() -> None:
+    machine = settled_leader()
+    ask(machine, "n1", "n2", "n4")
+    hear(machine, "c2", put("a"))
+    assert cites(acknowledge(machine, "n4", index=2, now=149_999), rules.CAUGHT_UP)
+
+
+def test_each_round_of_a_learner_has_its_own_target_and_its_own_time() -> None:
+    machine = settled_leader()
+    ask(machine, "n1", "n2", "n4")
+    hear(machine, "c2", put("a"))
+    acknowledge(machine, "n4", index=2, now=200_000)
+    hear(machine, "c2", put("b", 2))
+    assert not cites(acknowledge(machine, "n4", index=2, now=210_000), rules.CAUGHT_UP)
+    assert cites(acknowledge(machine, "n4", index=3, now=220_000), rules.CAUGHT_UP)
+
+
+def test_the_new_voters_have_an_election_timeout_to_answer_and_no_other_change_begins_meanwhile() -> None:
+    machine = settled_leader()
+    assert SetTimer("catch_up", 300_000, 300_000) in ask(machine, "n1", "n2")
+    assert told(ask(machine, "n1", "n3", sequence=2), "c1").retriable
+    assert CancelTimer("catch_up") in answer_round(machine, "n2")
+
+
+def test_a_late_try_that_asks_for_what_is_so_does_not_make_the_leader_forget_a_later_change() -> None:
+    machine = settled_leader()
+    for sequence in (3, 1):
+        ask(machine, *OLD, sequence=sequence)
+    assert told(ask(machine, *NEW, sequence=2), "c1").status == "refused"

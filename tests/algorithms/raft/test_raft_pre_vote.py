@@ -7,6 +7,7 @@ from helpers.raft.server_talk import (
     FIVE,
     acknowledge,
     append_entries,
+    cites,
     fire,
     hear,
     notes,
@@ -18,6 +19,7 @@ from helpers.raft.server_talk import (
 )
 
 from algorithms.machine import CancelTimer, SetTimer
+from algorithms.raft import rules
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import RequestVote, RequestVoteResponse
 
@@ -218,3 +220,7 @@ def test_pre_votes_that_come_after_a_leader_was_heard_start_no_campaign() -> Non
     for name in FIVE[1:]:
         hear(machine, name, RequestVoteResponse(2, True, True))
     assert (machine.state.role, machine.state.current_term) == ("follower", 1)
+
+
+def test_a_leader_that_ignores_a_campaign_says_that_it_leads_itself() -> None:
+    assert cites(hear(settled_leader(), "n3", RequestVote(5, "n3", 9, 1)), rules.STICK_TO_ITSELF)

@@ -240,3 +240,11 @@ def test_no_further_round_begins_for_a_read_whose_round_is_under_way() -> None:
     fire(machine, "heartbeat")
     effects = hear(machine, "n2", AppendEntriesResponse(1, True, 2, 2))
     assert sends(effects) == [("c1", answered("a", 1))]
+
+
+def test_a_round_from_before_a_change_of_the_members_gives_no_lease() -> None:
+    machine = with_x(reads="lease")
+    fire(machine, "heartbeat", now=1_000_000)
+    hear(machine, "c2", ChangeConfiguration(1, ("n1", "n2", "n4"), "admin"), now=1_000_000)
+    acknowledge(machine, "n2", now=1_010_000)
+    assert machine.state.leading.reads.lease_began is None

@@ -33,6 +33,7 @@ from algorithms.raft.messages import (
     Entry,
     InstallSnapshot,
     InstallSnapshotResponse,
+    RequestVote,
     Snapshot,
 )
 from algorithms.raft.snapshots import decode, encode
@@ -390,3 +391,41 @@ def test_a_newer_snapshot_replaces_a_lost_one_only_if_nothing_of_that_has_arrive
 
 def test_an_answer_that_comes_after_the_snapshot_is_installed_changes_nothing() -> None:
     assert hear(compacted(), "n3", InstallSnapshotResponse(2, 3, 0, True, 1)) == []
+
+
+def test_a_server_that_has_booted_from_a_snapshot_can_pass_it_on() -> None:
+    machine = leader(term=2, snapshot=SNAPSHOT, first=10)
+    assert told(hear(machine, "n2", AppendEntriesResponse(3, False, 9, 1, 0, 1)), "n2").data == DATA
+
+
+def test_the_answer_to_a_chunk_keeps_the_leader_in_office() -> None:
+    machine = sending()
+    fire(machine, "check_quorum")
+    hear(machine, "n3", InstallSnapshotResponse(2, 6, 50, False, 1))
+    fire(machine, "check_quorum")
+    assert machine.state.role == "leader"
+
+
+def test_a_follower_that_is_getting_a_snapshot_ignores_campaigns() -> None:
+    machine = server(term=3)
+    hear(machine, "n2", FIRST)
+    assert sends(hear(machine, "n3", RequestVote(4, "n3", 9, 3))) == []
+
+
+def test_a_leader_keeps_its_last_entries_even_if_every_follower_has_them() -> None:
+    machine = leader((1, 1), snapshot_after=3, keep_entries=2)
+    for name in ("n2", "n3"):
+        acknowledge(machine, name)
+    assert (machine.state.snapshot_index, machine.state.log.first_index) == (3, 2)
+
+
+def test_a_follower_that_has_more_than_was_sent_again_gets_what_follows_that() -> None:
+    machine = sending()
+    assert offsets(hear(machine, "n3", InstallSnapshotResponse(2, 6, 2_000, False, 1)))[0] == 2_000
+
+
+def test_a_snapshot_replaces_the_sessions_that_a_follower_had() -> None:
+    machine = server((1,), term=3)
+    hear(machine, "n2", append_entries(3, (1, 1), commit=1))
+    hear(machine, "n2", WHOLE)
+    assert machine.state.state_machine.sessions.snapshot() == SESSIONS

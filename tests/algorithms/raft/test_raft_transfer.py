@@ -148,3 +148,9 @@ def test_the_acknowledgements_of_others_do_not_repeat_the_message_to_the_target(
     acknowledge(machine, "n2")
     hear(machine, "c1", REQUEST)
     assert sends(acknowledge(machine, "n3"), TimeoutNow) == []
+
+
+def test_a_follower_sends_the_administrator_to_the_leader() -> None:
+    machine = server()
+    hear(machine, "n3", append_entries(1, leader_id="n3"))
+    assert told(hear(machine, "c1", REQUEST), "c1") == no_leader("n3")

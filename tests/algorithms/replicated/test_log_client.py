@@ -24,6 +24,7 @@ from algorithms.kv import Get
 from algorithms.lives import Life
 from algorithms.machine import (
     Asked,
+    CancelTimer,
     Cell,
     Failed,
     Ok,
@@ -385,3 +386,41 @@ def test_who_sticks_to_one_server_believes_in_that_one() -> None:
     ask(machine)
     reply(machine, "n2", "ok")
     assert machine.view().believed_leader == "n2"
+
+
+def test_the_wait_for_a_silent_server_doubles_at_most_four_times() -> None:
+    machine = client(stick_to="n1")
+    ask(machine)
+    waits = [each.shortest for _ in range(5) for each in fire(machine, "try 7") if isinstance(each, SetTimer)]
+    assert waits == [200_000, 400_000, 800_000, 1_600_000, 1_600_000]
+
+
+def test_the_usual_time_counts_from_the_try_and_follows_shorter_answers_slowly() -> None:
+    machine = client()
+    for sequence, took in ((1, 80_000), (2, 0)):
+        machine.handle(Asked(7, PUT), 1_000_000)
+        machine.handle(Received("n1", ClientResponse(sequence, "ok", client_id="c1.1.1")), 1_000_000 + took)
+    assert SetTimer("try 7", 140_000, 140_000) in ask(machine)
+
+
+def test_the_end_of_a_request_stops_its_timers() -> None:
+    machine = client()
+    ask(machine)
+    assert reply(machine, "n1", "ok")[:2] == [CancelTimer("try 7"), CancelTimer("deadline 7")]
+
+
+def test_the_try_after_a_pause_follows_hints_again() -> None:
+    machine = client()
+    ask(machine)
+    reply(machine, "n1", "not_leader")
+    fire(machine, "try 7")
+    assert targets(reply(machine, "n2", "not_leader", leader_hint="n3")) == ["n3"]
+
+
+def test_a_client_with_a_home_begins_every_request_there() -> None:
+    machine = client()
+    machine.home = "n2"
+    assert targets(ask(machine)) == ["n2"]
+    assert targets(reply(machine, "n2", "not_leader", leader_hint="n3")) == ["n3"]
+    reply(machine, "n3", "ok")
+    assert targets(ask(machine)) == ["n2"]

@@ -93,3 +93,24 @@ def test_a_window_that_is_half_used_grows_by_what_has_arrived() -> None:
 
 def test_nothing_is_lost_while_nothing_is_in_flight() -> None:
     assert not Window(WAIT, 1 << 20).is_lost(9)
+
+
+def grown(size):
+    window = Window(WAIT, 8 * LEAST)
+    window.size = size
+    window.add(1, size, 0, 0)
+    return window
+
+
+@pytest.mark.parametrize(("size", "halved"), [(8 * LEAST, 4 * LEAST), (LEAST, LEAST)])
+def test_a_loss_halves_the_window_down_to_the_smallest(size, halved):
+    window = grown(size)
+    window.lose()
+    assert window.size == halved
+
+
+@pytest.mark.parametrize(("took", "size"), [(0, 8 * LEAST), (4 * WAIT, 4 * LEAST), (99 * WAIT, LEAST)])
+def test_a_slow_answer_shrinks_the_window_to_what_would_have_been_quick_enough_within_its_bounds(took, size):
+    window = grown(8 * LEAST)
+    window.answered(1, took)
+    assert window.size == size

@@ -327,3 +327,11 @@ def test_no_offsets_are_requested_during_a_rebalance():
     talk.fire("consumer heartbeat")
     assert talk.machine.consumer.state_word == "joining"
     assert not talk.has(FindCoordinatorRequest)
+
+
+def test_a_partition_counts_as_being_read_once_its_position_is_known():
+    talk = consuming()
+    request = talk.until(OffsetFetchRequest)
+    assert talk.machine.consumer.reading() == []
+    talk.serve(request)
+    assert talk.machine.consumer.reading() == [ORDERS]

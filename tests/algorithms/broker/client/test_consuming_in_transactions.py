@@ -14,6 +14,7 @@ from algorithms.broker.commands import (
     PollAlone,
     Polled,
     Seek,
+    StopConsuming,
     Transact,
     Transacted,
 )
@@ -283,3 +284,12 @@ def test_a_commit_that_is_refused_for_good_takes_the_consumer_back() -> None:
     talk.answer(talk.until(EndTxnRequest), EndTxnResponse, error=Error.INVALID_TXN_STATE)
     assert isinstance(talk.answers[3], Failed)
     assert talk.has(OffsetFetchRequest)
+
+
+def test_a_commit_in_doubt_concerns_no_partition_that_the_consumer_has_lost() -> None:
+    talk = consuming()
+    end = talk.until(EndTxnRequest)
+    talk.ask(4, StopConsuming())
+    talk.silence(end)
+    talk.answer(talk.until(EndTxnRequest), EndTxnResponse, error=Error.INVALID_TXN_STATE)
+    assert isinstance(talk.answers[3], Unknown)

@@ -10,6 +10,7 @@ from algorithms.broker.commands import (
     BeginTransaction,
     CommitTransaction,
     Produced,
+    ProduceRecords,
     Transact,
     Transacted,
 )
@@ -411,3 +412,12 @@ def test_a_whole_transaction_whose_abort_was_not_answered_has_still_failed() -> 
     talk.silence(talk.take(EndTxnRequest))
     talk.answer(talk.until(EndTxnRequest), EndTxnResponse, error=Error.PRODUCER_FENCED)
     assert isinstance(talk.answers[1], Failed)
+
+
+def test_the_first_of_two_failures_in_one_turn_is_the_reason_of_the_abort() -> None:
+    talk = begun(max_request_size=20)
+    written(talk)
+    talk.ask(3, ProduceRecords((record(value="x" * 50), record(number=9))))
+    talk.ask(4, CommitTransaction())
+    ended(talk)
+    assert talk.answers[4].reason.startswith("MESSAGE_TOO_LARGE")

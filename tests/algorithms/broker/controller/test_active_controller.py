@@ -2,7 +2,7 @@
 
 import pytest
 from helpers.broker.controller_talk import Active
-from helpers.broker.talk import NODES, ORDERS, SECOND, sent
+from helpers.broker.talk import NODES, ORDERS, SECOND, sent, timers
 from helpers.raft.server_talk import cites
 
 from algorithms.broker import rules
@@ -21,8 +21,10 @@ from algorithms.broker.messages import (
     ShutDownRequest,
 )
 from algorithms.broker.metadata import BrokerRegistrationChangeRecord
+from algorithms.broker.topics import TopicConfig
 from algorithms.machine import Answer, Asked, Ok, Terminate
 from algorithms.raft.messages import AppendEntries, AppendEntriesResponse, LogSaved, TimeoutNow
+from algorithms.replicated.messages import ChangeConfiguration
 
 CREATE = CreateTopicsRequest("c1.1", 1, "orders", 1, 3)
 DELETE = DeleteTopicsRequest("c1.1", 2, "orders")
@@ -307,3 +309,39 @@ def test_a_controller_that_has_stopped_agrees_to_end_only_when_another_one_is_ac
     talk = stopped()
     assert Answer(7, Ok()) not in talk.machine.handle(Asked(7, Terminate()), 0)
     assert Answer(7, Ok()) in depose(talk)
+
+
+def test_a_controller_ticks_twice_in_a_heartbeat_interval_from_its_activation_on():
+    talk = Active(is_settled=False)
+    assert timers(talk.commit())["controller"] == timers(talk.fire("controller"))["controller"] == 100_000
+
+
+def test_a_draft_is_sent_to_the_other_voters_and_explained():
+    effects = Active().hear("c1", CREATE)
+    assert [type(each.message) for each in sent(effects, "n2")] == [AppendEntries]
+    assert cites(effects, rules.CREATE_TOPIC)
+
+
+def test_the_next_look_for_preferred_leaders_comes_a_whole_interval_later():
+    talk = Active(leader_imbalance_check_interval=SECOND)
+    tick(talk, SECOND)
+    talk.topic()
+    talk.partition(leader="n2")
+    tick(talk, 2 * SECOND - 1)
+    assert talk.replica.leader == "n2"
+
+
+def test_at_that_interval_a_topic_that_now_allows_it_gets_an_unclean_election():
+    talk = Active(leader_imbalance_check_interval=SECOND)
+    fence(talk, "n3")
+    talk.topic(TopicConfig(unclean_leader_election_enable=True))
+    talk.partition(leader="", isr=("n3",))
+    tick(talk, SECOND, heard=("n1", "n2"))
+    assert talk.replica.leader == "n1"
+
+
+def test_a_new_node_is_not_admitted_while_the_voters_are_being_changed():
+    talk = Active()
+    talk.hear("c1", MetadataQuorum(ChangeConfiguration(1, ("n1", "n2"), force=True)))
+    talk.hear("n4", BrokerRegistrationRequest("n4.1", 1, "n4", 1, ""))
+    assert talk.state.raft.configuration.learners == ()

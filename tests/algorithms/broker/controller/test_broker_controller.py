@@ -466,3 +466,18 @@ def test_a_broker_without_a_part_in_a_partition_changes_nothing_there_when_it_re
     plan = draft(cluster(orders(isr=(), leader="")), eligible_leader_replicas_enable=True)
     elections.broker_is_down(plan, "n5", may_lack=True)
     assert plan.records == []
+
+
+def test_a_reassignment_that_only_removes_replicas_is_done_at_once() -> None:
+    plan = draft(cluster(orders()))
+    reassign(plan, "n1", "n2")
+    assert plan.image.partitions[ORDERS].replicas == ("n1", "n2")
+
+
+def test_a_fenced_preferred_replica_is_not_elected_though_it_is_in_sync() -> None:
+    plan = draft(cluster(orders(isr=("n1",))))
+    brokers.fence(plan, "n1")
+    assert (
+        partitions.elect_leader(plan, ElectLeadersRequest("c1.1", 1, ORDERS)).error
+        is Error.PREFERRED_LEADER_NOT_AVAILABLE
+    )

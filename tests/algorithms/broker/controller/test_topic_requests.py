@@ -138,3 +138,12 @@ def test_settings_are_reset_before_the_new_ones_are_set():
 
 def test_an_unknown_cleanup_policy_is_refused():
     assert create(without(), config=TopicConfig(cleanup_policy="shred")) is Error.INVALID_CONFIG
+
+
+def test_the_partitions_of_one_leader_have_different_followers():
+    """KIP-36: when it fails, its load goes to all other brokers."""
+    plan = draft(cluster())
+    create(plan, partitions=20, factor=2)
+    assert [replicas[1:] for replicas, _, leader in placed(plan, "new") if leader == "n1"] == [
+        (each,) for each in NODES[1:]
+    ]

@@ -8,8 +8,10 @@ from helpers.broker.talk import ORDERS, SECOND
 
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
+    ConsumerGroupHeartbeatRequest,
     DeleteGroupsRequest,
     DescribeGroupsRequest,
+    LeaveGroupRequest,
     ListGroupsRequest,
     OffsetDeleteRequest,
 )
@@ -176,3 +178,24 @@ def test_offsets_do_not_expire_while_their_group_has_a_member_or_an_open_transac
     talk = expiring()
     use(talk)
     assert all(has_offsets_at(talk, each * SECOND) for each in (1, 99))
+
+
+def test_an_administrator_removes_a_static_member_by_its_instance_id():
+    talk = GroupTalk()
+    talk.join("c1", instance="i1")
+    assert answer(talk, LIST).groups == (("g", "consumer"),)
+    assert answer(talk, LeaveGroupRequest("c9.1", 1, "g", "", "i1")).error is Error.NONE
+    assert talk.group.members == {}
+
+
+@pytest.mark.parametrize("asked", [DELETE, deletion_of(ORDERS), ConsumerGroupHeartbeatRequest("c9.1", 1, "g", "m", 1)])
+def test_a_broker_that_is_not_the_coordinator_says_so(asked):
+    talk = GroupTalk()
+    talk.set_leader("n2", 1)
+    assert answer(talk, asked).error is Error.NOT_COORDINATOR
+
+
+def test_the_offsets_of_a_topic_that_a_member_of_the_consumer_protocol_reads_are_not_deleted():
+    talk = Coordinator().halved()
+    (refused,) = answer(talk, deletion_of(TopicPartition("t", 0))).partitions
+    assert refused.error is Error.GROUP_SUBSCRIBED_TO_TOPIC

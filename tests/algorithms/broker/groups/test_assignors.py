@@ -332,3 +332,14 @@ def test_sticky_ignores_the_claim_to_a_partition_that_no_longer_exists() -> None
     claimant = JoinedMember("a", "", Subscription(("t0",), (TopicPartition("t0", 5), TopicPartition("gone", 0)), 1))
     (assigned,) = assign("sticky", (claimant,), topics(t0=1))
     assert assigned.partitions == (TopicPartition("t0", 0),)
+
+
+def test_sticky_moves_a_partition_from_a_member_with_two_more_and_no_other() -> None:
+    owner = JoinedMember("a", "", Subscription(("t0", "t1"), tuple(TopicPartition("t0", each) for each in range(3)), 1))
+    assigned = assign("sticky", (owner, member("b", "t0")), topics(t0=3, t1=0))
+    assert [len(each.partitions) for each in assigned] == [2, 1]
+
+
+def test_round_robin_leaves_out_a_topic_that_nobody_reads() -> None:
+    (assigned,) = assign("round_robin", (member("a", "t1"),), topics(t0=1, t1=1))
+    assert assigned.partitions == (TopicPartition("t1", 0),)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from helpers.broker.consumer_protocol_talk import ID, JOINS, REBALANCE, SESSION, Coordinator, t, told
 from helpers.broker.group_talk import OFFSETS, at_offset, errors, responses, shares
-from helpers.broker.talk import SECOND
+from helpers.broker.talk import SECOND, timers
 from helpers.raft.server_talk import cites
 
 from algorithms.broker import rules
@@ -19,7 +19,7 @@ from algorithms.broker.messages import (
     OffsetFetchRequest,
 )
 from algorithms.broker.messages.group import GroupProtocol, Subscription
-from algorithms.broker.metadata import TopicRecord
+from algorithms.broker.metadata import PartitionRecord, TopicRecord
 from algorithms.broker.topics import TopicConfig
 
 # ---------------------------------------------------------------- reconciliation
@@ -332,3 +332,34 @@ def test_a_heartbeat_is_routine_if_it_only_keeps_the_session_alive(epoch, fields
 )
 def test_its_answer_is_routine_if_it_has_no_news(fields, is_routine):
     assert ConsumerGroupHeartbeatResponse("c1.1", 1, **fields).is_routine is is_routine
+
+
+def test_a_heartbeat_that_a_routine_one_has_overtaken_changes_nothing() -> None:
+    talk = Coordinator()
+    talk.says("c1", 0)
+    late = talk.request("c1", 1, topics=("old",))
+    talk.says("c1", 1)
+    assert responses(talk.hear("c1", late), "c1") == []
+
+
+def test_an_epoch_before_the_previous_one_is_fenced_whatever_the_member_owns() -> None:
+    talk = Coordinator().halved()
+    talk.says("c1", 2, topics=("t", "missing"), owns=(0, 1))
+    assert talk.says("c1", 1, owns=(0, 1)) is Error.FENCED_MEMBER_EPOCH
+
+
+def test_a_static_member_that_has_left_comes_back_only_by_joining() -> None:
+    talk = Coordinator()
+    talk.says("c1", 0, instance_id="i1")
+    talk.says("c2", 0)
+    talk.says("c1", 1)
+    talk.says("c1", -2, instance_id="i1")
+    assert talk.says("c1", 1, owns=(), instance_id="i1") is Error.FENCED_MEMBER_EPOCH
+
+
+def test_a_silent_member_whose_removal_cannot_be_written_is_tried_again_after_a_heartbeat_interval() -> None:
+    talk = Coordinator(isr=("n1", "n2"), min_isr=2)
+    talk.hear("c1", talk.request("c1", 0))
+    talk.decide(PartitionRecord(OFFSETS, ("n1", "n2"), ("n1",), "n1", 0, 1))
+    assert timers(talk.let_time_pass(SESSION)) == {"group check": talk.state.settings.group_consumer_heartbeat_interval}
+    assert list(talk.group.members) == ["c1.1"]

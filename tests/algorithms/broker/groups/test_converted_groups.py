@@ -132,3 +132,24 @@ def test_a_static_classic_member_is_upgraded_without_leaving_first():
 
 def test_the_id_of_a_classic_member_is_not_used_with_the_consumer_protocol():
     assert converted().says("c1", 2) is Error.INVALID_REQUEST
+
+
+@pytest.mark.parametrize(
+    "send",
+    [lambda talk: talk.beat("c1", 2), lambda talk: talk.hear("c1", joining(90, 2, 3))],
+    ids=["heartbeat", "join"],
+)
+def test_a_request_of_a_classic_member_renews_its_session_and_overtakes_earlier_joins(send):
+    talk = halved()
+    talk.number = 89
+    send(talk.at(SECOND))
+    assert talk.group.members["c1.1"].deadline == SECOND + LONG
+    assert responses(talk.hear("c1", joining(89)), "c1") == []
+
+
+def test_heartbeats_do_not_lengthen_the_time_to_join_again():
+    talk = halved()
+    talk.grow([4, 5])
+    for now in (0, SECOND):
+        talk.at(now).beat("c1", 2)
+    assert talk.group.members["c1.1"].revoke_by == REBALANCE

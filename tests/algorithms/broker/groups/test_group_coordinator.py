@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 from helpers.broker.group_talk import (
+    OFFSETS,
     ORDERS_ONLY,
     OTHER,
     REBALANCE,
@@ -14,12 +15,14 @@ from helpers.broker.group_talk import (
     responses,
     shares,
 )
-from helpers.broker.talk import ORDERS
+from helpers.broker.talk import ORDERS, timers
 
 from algorithms.broker.errors import Error
+from algorithms.broker.groups.group import NEVER
 from algorithms.broker.messages import HeartbeatRequest, JoinGroupResponse, SyncGroupRequest, SyncGroupResponse
 from algorithms.broker.messages.external import ExternalSyncGroupResponse
 from algorithms.broker.messages.group import GroupProtocol, JoinedMember, MemberAssignment, Subscription
+from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.settings import BrokerSettings
 
 DELAY = BrokerSettings().group_initial_rebalance_delay
@@ -318,3 +321,45 @@ def test_a_second_assignment_does_not_replace_the_one_that_is_being_written() ->
     talk = GroupTalk(isr=("n1", "n2")).with_one()
     talk.sync("c1", 1, c1=(OTHER,))
     assert shares(talk.replicate(), "c1") == [(ORDERS,)]
+
+
+def test_the_coordinator_sets_its_timer_for_the_earliest_deadline_and_only_when_that_comes_sooner() -> None:
+    talk = GroupTalk()
+    assert timers(talk.join("c1")) == {"group check": talk.state.settings.group_initial_rebalance_delay}
+    assert timers(talk.join("c2")) == {}
+    talk = GroupTalk().with_one()
+    talk.set_leader("n2", 1)
+    talk.state.groups.timer_at = NEVER
+    assert timers(talk.set_leader("n1", 2))["group check"] == SESSION
+
+
+def test_a_member_changes_its_session_timeout_by_joining_again() -> None:
+    talk = GroupTalk().with_two()
+    talk.join("c2", "c2.1", session=3 * SESSION)
+    talk.let_time_pass(2 * SESSION)
+    assert "c2.1" in talk.group.members
+
+
+def test_a_member_that_has_waited_long_for_its_generation_or_asks_for_its_assignment_has_a_whole_session() -> None:
+    talk = GroupTalk().with_one()
+    talk.join("c2")
+    talk.at(talk.now + SESSION - 1).join("c1", "c1.1")
+    assert talk.group.members["c2.1"].deadline == talk.now + SESSION
+    talk.sync("c1", 2)
+    talk.at(talk.now + 5).sync("c2", 2)
+    assert talk.group.members["c2.1"].deadline == talk.now + SESSION
+
+
+def test_an_assignment_that_could_not_be_written_is_written_when_the_leader_brings_it_again() -> None:
+    talk = GroupTalk(min_isr=2).with_one()
+    talk.decide(PartitionRecord(OFFSETS, ("n1", "n2"), ("n1", "n2"), "n1", 0, 1))
+    talk.sync("c1", 1, c1=(ORDERS,))
+    assert shares(talk.replicate(), "c1") == [(ORDERS,)]
+
+
+def test_a_member_that_waits_for_its_assignment_is_told_when_its_coordinator_is_deposed() -> None:
+    talk = GroupTalk().with_one()
+    talk.join("c2")
+    talk.join("c1", "c1.1")
+    talk.sync("c2", 2)
+    assert errors(talk.set_leader("n2", 1), "c2") == [Error.NOT_COORDINATOR]

@@ -193,3 +193,32 @@ def test_another_log_diverges_if_it_has_records_of_an_epoch_that_this_one_lacks(
 
 def test_a_segment_may_be_filled_to_its_last_byte() -> None:
     assert len(log_of(1, 1, roll=Roll(2 * batch_size(batch("x")), 0)).segments) == 1
+
+
+def test_a_batch_and_a_segment_are_as_young_as_their_newest_record_wherever_that_stands() -> None:
+    log = log_of()
+    log.append(RecordBatch(tuple(KeyValue("k", "v", each) for each in (1, 9, 2)), 0, 0), False)
+    log.append(RecordBatch((KeyValue("k", "v", 3),), 3, 0), False)
+    assert log.segments[0].max_timestamp == 9
+
+
+def test_the_start_of_a_log_neither_goes_back_nor_passes_its_end_and_dropped_segments_do_not_count() -> None:
+    log = log_of(1, 1, roll=Roll(1, 10))
+    for offset in (9, 0):
+        log.advance_start(offset)
+    assert (log.start_offset, log.size, log.epochs.entries) == (2, batch_size(batch("x")), [EpochStart(0, 2)])
+
+
+def test_a_truncation_takes_back_the_purged_offset() -> None:
+    log = log_of(1, 1, 1)
+    log.purged_offset = 3
+    log.truncate(1)
+    assert log.purged_offset == 1
+
+
+def test_a_compaction_keeps_the_end_of_the_log_and_its_epochs() -> None:
+    log = log_of(1)
+    log.append(batch("x", base=1, epoch=2), False)
+    log.append(batch("x", base=2, epoch=2), False)
+    log.replace(log.batches[1:2])
+    assert (log.end_offset, log.epochs.entries) == (3, [EpochStart(0, 0), EpochStart(2, 1)])

@@ -270,3 +270,14 @@ def test_a_producer_expires_only_after_more_than_its_time() -> None:
 def test_after_a_deletion_a_real_producer_that_is_known_only_from_a_marker_may_start_anywhere() -> None:
     real = ExternalBatch(batch(5).records, 0, 0, 7, 0, 5, data=b"", count=1, received_at=0)
     assert after(marker("COMMIT", 0)).verdict(real, log_start_offset=10) is None
+
+
+def test_the_marker_of_an_administrator_does_not_let_a_deposed_coordinator_write_again() -> None:
+    producers = after(marker("COMMIT", 0, coordinator_epoch=5), marker("ABORT", 1, coordinator_epoch=-1))
+    assert producers.marker_verdict(7, 0, 4) is Error.TRANSACTION_COORDINATOR_FENCED
+
+
+def test_every_producer_up_to_the_highest_that_has_expired_may_have() -> None:
+    producers = after(batch(0, producer=9), batch(0, base=1, producer=3))
+    producers.expire(1, after=0)
+    assert [producers.may_have_expired(each) for each in (9, 10)] == [True, False]

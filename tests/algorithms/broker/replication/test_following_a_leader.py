@@ -16,10 +16,11 @@ from algorithms.broker.messages import (
     OffsetForLeaderEpochResponse,
 )
 from algorithms.broker.messages.data import EpochAsked, EpochEnd, EpochEndOffset, FetchedPartition, FetchPartition
-from algorithms.broker.metadata import PartitionRecord
+from algorithms.broker.metadata import PartitionRecord, RemoveTopicRecord
 from algorithms.broker.records import batch_size
 from algorithms.broker.replication.follower import BACKOFF
 from algorithms.broker.settings import BrokerSettings
+from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Append, Effect, Save, Send
 
 
@@ -300,3 +301,57 @@ def test_an_empty_follower_of_an_empty_or_compacted_log_keeps_its_start() -> Non
     talk.leader_answers("n2", FetchedPartition(ORDERS, Error.NONE, 0, 0, 0))
     talk.leader_answers("n2", FetchedPartition(ORDERS, Error.NONE, 6, 6, 0, (batch("f", base=5, epoch=0),)))
     assert (talk.replica.log.start_offset, talk.replica.log.end_offset) == (0, 6)
+
+
+def test_a_truncation_does_not_raise_the_high_watermark() -> None:
+    talk = follower()
+    talk.leader_answers("n2", FetchedPartition(ORDERS, Error.NONE, 1, 1, 0))
+    talk.leader_answers("n2", FetchedPartition(ORDERS, diverging=EpochEnd(0, 2)))
+    assert talk.replica.high_watermark == 1
+
+
+def test_a_follower_that_shares_no_epoch_with_its_leader_drops_its_whole_log() -> None:
+    talk = follower()
+    talk.leader_answers("n2", FetchedPartition(ORDERS, diverging=EpochEnd(-1, 2)))
+    assert talk.replica.log.end_offset == 0
+
+
+def test_a_follower_that_starts_over_forgets_its_producers_and_saves_its_new_start() -> None:
+    talk = follower()
+    numbered = batch("d", base=3, epoch=0, producer_id=7, producer_epoch=0, base_sequence=0)
+    talk.leader_answers("n2", FetchedPartition(ORDERS, Error.NONE, 2, 2, 0, (numbered,)))
+    effects = talk.leader_answers("n2", FetchedPartition(ORDERS, Error.OFFSET_OUT_OF_RANGE, 20, 20, 9))
+    (saved,) = [each.value for each in effects if isinstance(each, Save)]
+    assert (saved.high_watermark, saved.log_start_offset, talk.replica.producers.count) == (9, 9, 0)
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        PartitionRecord(ORDERS, NODES, NODES, "n1", 1, 1),
+        PartitionRecord(ORDERS, NODES, NODES, "", 1, 1),
+        RemoveTopicRecord("orders"),
+    ],
+    ids=["leads", "offline", "deleted"],
+)
+def test_a_broker_that_follows_no_more_takes_no_answer_and_fetches_nothing(change):
+    talk = follower()
+    talk.decide(change)
+    assert talk.leader_answers("n2", FetchedPartition(ORDERS, diverging=EpochEnd(0, 0))) == []
+
+
+def test_a_follower_waits_longer_and_asks_for_more_as_the_answers_suggest() -> None:
+    talk = follower()
+    timeout, size = talk.state.settings.replica_fetch_timeout, talk.state.fetchers["n2"].window.max_bytes
+    full = FetchedPartition(ORDERS, Error.NONE, 3, 3, 0, (batch("d" * size, base=3, epoch=0),))
+    effects = talk.leader_answers("n2", full)
+    assert (sent(effects, "n2")[0].max_bytes, timers(effects)) == (2 * size, {"fetcher n2": timeout})
+    assert timers(talk.at(timeout).leader_answers("n2", FetchedPartition(ORDERS))) == {"fetcher n2": 2 * timeout}
+
+
+def test_a_partition_that_has_returned_records_is_asked_for_last() -> None:
+    talk = follower()
+    other = TopicPartition("orders", 1)
+    talk.decide(PartitionRecord(other, NODES, NODES, "n2"))
+    effects = talk.leader_answers("n2", FetchedPartition(ORDERS, Error.NONE, 3, 3, 0, (batch("d", base=3, epoch=0),)))
+    assert [each.partition for each in asked(effects)] == [other, ORDERS]

@@ -20,7 +20,7 @@ from algorithms.broker.messages import (
 )
 from algorithms.broker.messages.administration import PartitionAlteration, PartitionAltered
 from algorithms.broker.messages.data import LATEST, FetchPartition, OffsetAsked, OffsetListed, PartitionBatch
-from algorithms.broker.metadata import BrokerRegistrationChangeRecord
+from algorithms.broker.metadata import BrokerRegistrationChangeRecord, PartitionRecord, RemoveTopicRecord
 from algorithms.broker.records import KeyValue, RecordBatch, size_of
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicConfig, TopicPartition
@@ -597,3 +597,35 @@ def test_a_broker_that_leads_nothing_any_more_has_nothing_to_time_out() -> None:
     talk.produce("a")
     talk.partition(leader="n2", epoch=1)
     assert talk.at(SECOND).fire("expire") == []
+
+
+def test_a_follower_that_is_always_one_fetch_behind_does_not_lag() -> None:
+    """KIP-16: under constant load it is never exactly at the end."""
+    talk = leading(isr=("n1", "n2"))
+    for second in range(6):
+        talk.at(second * SECOND).produce("a", acks=1)
+        talk.follower_fetches("n2", second)
+    talk.produce("a", acks=1)
+    talk.follower_fetches("n2", 5)
+    talk.fire("isr")
+    assert talk.replica.leading.proposed is None
+
+
+def test_with_a_strict_minimum_nothing_is_committed_below_it() -> None:
+    talk = leading(min_insync_replicas=2, strict_min_isr=True)
+    talk.produce("a", acks=1)
+    assert talk.replica.high_watermark == 0
+
+
+@pytest.mark.parametrize("change", [PartitionRecord(ORDERS, NODES, NODES, "n1", 1, 1), RemoveTopicRecord("orders")])
+def test_a_write_that_waits_is_answered_when_its_leader_epoch_ends(change):
+    talk = leading(isr=NODES)
+    talk.produce("a")
+    assert [each.error for each in produced(talk.decide(change))] == [Error.NOT_LEADER_OR_FOLLOWER]
+
+
+def test_a_write_after_a_timeout_gets_its_own_timer() -> None:
+    talk = leading(isr=NODES)
+    talk.produce("a")
+    talk.at(SECOND).fire("expire")
+    assert timers(talk.produce("b", number=2)) == {"expire": SECOND}

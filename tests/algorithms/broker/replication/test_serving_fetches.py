@@ -1,7 +1,7 @@
 """How much a fetch gets, how long it waits, and which replica serves it (KIP-74, KIP-392, KIP-595)."""
 
 import pytest
-from helpers.broker.talk import NODES, ORDERS, batch, fetched, leading, sent, values
+from helpers.broker.talk import NODES, ORDERS, batch, fetched, leading, sent, timers, values
 
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
@@ -227,3 +227,37 @@ def test_a_fetch_that_waits_for_min_bytes_is_not_woken_by_fewer():
     talk = leading()
     fetch(talk, min_bytes=2 * SIZE)
     assert sent(talk.produce("a", acks=0), "c1") == []
+
+
+def test_a_fetch_that_waits_gets_a_record_as_soon_as_that_is_committed():
+    talk = with_records("a", isr=("n1", "n2"))
+    fetch(talk)
+    assert [values(each) for each in fetched(talk.follower_fetches("n2", 1))] == [["a"]]
+
+
+def test_a_fetch_waits_for_its_max_wait_and_is_answered_once():
+    talk = leading()
+    assert timers(talk.follower_fetches("n2", 0))["fetch n2.1 1"] == 500
+    assert len(fetched(talk.fire("fetch n2.1 1"), "n2")) == 1
+    assert fetched(talk.produce("a"), "n2") == []
+
+
+def test_a_followers_fetch_that_waits_is_fenced_when_the_same_leader_begins_a_new_epoch():
+    talk = leading()
+    talk.follower_fetches("n2", 0)
+    assert [each.error for each in fetched(talk.partition(epoch=1), "n2")] == [Error.FENCED_LEADER_EPOCH]
+
+
+def test_a_consumer_that_waits_at_a_follower_gets_a_record_when_the_follower_learns_that_it_is_committed():
+    talk = with_records("a", isr=NODES, replica_selector="rack_aware")
+    talk.partition(leader="n2", epoch=1)
+    fetch(talk)
+    assert [
+        values(each) for each in fetched(talk.leader_answers("n2", FetchedPartition(ORDERS, high_watermark=1)))
+    ] == [["a"]]
+
+
+def test_the_last_stable_offset_is_never_above_the_high_watermark():
+    talk = with_records("a", isr=NODES)
+    talk.produce("b", acks=1, producer_id=7, producer_epoch=0, base_sequence=0, is_transactional=True)
+    assert talk.replica.last_stable_offset == 0

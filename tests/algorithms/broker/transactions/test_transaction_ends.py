@@ -296,3 +296,15 @@ def test_a_transaction_is_open_in_its_own_partitions_until_it_is_complete() -> N
     decided = talk.transaction.now
     assert (decided.is_open_in(PAYMENTS), decided.is_open_in(ORDERS)) == (True, False)
     assert not replace(decided, state="CompleteCommit").is_open_in(PAYMENTS)
+
+
+def test_with_version_1_a_repeated_end_gets_the_same_response() -> None:
+    talk = Coordinator(version=1).begun()
+    assert [errors(talk.end()) for _ in range(2)] == [[Error.NONE]] * 2
+
+
+def test_a_second_confirmation_of_the_markers_does_not_complete_a_transaction_again() -> None:
+    talk = Coordinator().begun()
+    (asked,) = markers(talk.end())
+    talk.mark(asked)
+    assert talk.mark(asked) == []

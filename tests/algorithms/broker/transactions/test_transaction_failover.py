@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pickle
 
-from helpers.broker.talk import SECOND
+from helpers.broker.talk import SECOND, Talk, timers
 from helpers.broker.transaction_talk import (
     APP,
     PAYMENTS,
@@ -16,6 +16,7 @@ from helpers.broker.transaction_talk import (
 )
 
 from algorithms.broker.errors import Error
+from algorithms.broker.messages import AllocateProducerIdsResponse, InitProducerIdRequest
 from algorithms.broker.view import TransactionView
 
 # ---------------------------------------------------------------- a new coordinator
@@ -104,3 +105,24 @@ def test_a_coordinator_that_is_deposed_while_it_loads_requests_no_marker() -> No
     talk.end()
     talk.set_leader(STATE, "n1", 1, isr=("n1", "n2"))
     assert markers(talk.set_leader(STATE, "n2", 2)) == []
+
+
+def test_a_coordinator_looks_for_late_transactions_from_its_election_until_it_is_deposed() -> None:
+    talk = Coordinator()
+    assert timers(talk.fire("transaction check")) == {"transaction check": 1_000_000}
+    talk.set_leader(STATE, "n2", 1)
+    assert timers(talk.fire("transaction check")) == {}
+    assert timers(talk.set_leader(STATE, "n1", 2))["transaction check"] == 1_000_000
+
+
+def test_the_timer_for_markers_runs_as_long_as_some_are_missing() -> None:
+    talk = Coordinator().begun()
+    assert "transaction markers" in timers(talk.end())
+    assert "transaction markers" in timers(talk.at(1).fire("transaction markers"))
+
+
+def test_producers_that_wait_for_ids_are_told_when_the_controller_refuses_a_block() -> None:
+    talk = Talk()
+    talk.hear("c1", InitProducerIdRequest("c1.1", 1, "", 0))
+    refusal = AllocateProducerIdsResponse("n1.1", max(talk.state.asked), Error.STALE_BROKER_EPOCH)
+    assert errors(talk.hear("n2", refusal)) == [Error.COORDINATOR_NOT_AVAILABLE]
