@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from helpers.ring.postman import EVERYWHERE, Held, LoggedPurpose, Postman, two
 from helpers.ring.server_talk import NODES, booted, explained, fired, notes, sent, timers, told
 from helpers.ring.values import at_random, disk, some_keys, written
@@ -242,3 +243,17 @@ def test_the_peers_are_those_of_the_present_table() -> None:
     peers(machine, 1)
     told(machine, "n2", RingIs(Ring(2, (FIVE[0], Member("n6")))))
     assert peers(machine, 2) == ["n6", "n6"]
+
+
+@pytest.mark.parametrize("is_indexed", [False, True])
+def test_the_index_follows_a_jump_from_one_move_into_another_and_an_erasure(is_indexed: bool) -> None:
+    """The spans that the two moves touch overlap, so some keys are sorted twice."""
+    machine = booted(saved=disk({f"k{number}": written("x") for number in range(150)}), settings=SETTINGS)
+    if is_indexed:
+        check_ownership(machine)
+    six = (*FIVE, Member("n6"))
+    told(machine, "n2", RingIs(Ring(2, FIVE, FIVE[:4])))
+    told(machine, "n2", RingIs(Ring(5, six, six[1:])))
+    for number in range(50):
+        machine.state.drop(f"k{number}")
+    check_ownership(machine)

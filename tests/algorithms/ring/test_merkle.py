@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from random import Random
 
+import pytest
 from helpers.ring.values import A_QUARTER, at_random
 from hypothesis import given
 
@@ -114,3 +115,8 @@ def test_keys_spread_over_all_leaves() -> None:
     held = [len(full.under(leaf)) for leaf in leaves_below(ROOT)]
     assert min(held) >= 5
     assert max(held) <= 50
+
+
+@pytest.mark.parametrize("position", [0, 2**64 - 1])
+def test_the_first_and_the_last_leaf_count_like_all_others(position: int) -> None:
+    assert tree({"k": (position, 1)}).digest(ROOT) != tree({"k": (position, 2)}).digest(ROOT)

@@ -326,12 +326,12 @@ def test_a_stand_in_is_not_repaired() -> None:
     assert sent(holds(machine, COORDINATOR, operation, OLD), Store) == []
 
 
-def test_read_repair_can_be_switched_off() -> None:
-    machine = coordinator(RingSettings(read_repair=False))
+@pytest.mark.parametrize("is_on", [False, True])
+def test_read_repair_can_be_switched_off(is_on: bool) -> None:
+    machine = coordinator(RingSettings(read_repair=is_on))
     operation = number(read(machine))
-    for home, versions in zip(HOMES, (OLD, NEW, NEW), strict=True):
-        effects = holds(machine, home, operation, versions)
-    assert sent(effects, Store) == []
+    holds(machine, FIRST, operation, OLD)
+    assert to(holds(machine, SECOND, operation, NEW), Store) == [FIRST] * is_on
 
 
 # ---------------------------------------------------------------- while ranges move, and epochs
@@ -516,3 +516,17 @@ def test_a_home_stores_a_hinted_write_before_a_blocking_read_counts_it(
     effects = told(machine, "n1", Fetch(1, 6, KEY, 2))
     assert saves(effects) == ({f"key/{KEY}": NEW} if stores else {})
     assert effects[-1].message == Fetched(6, KEY, NEW)
+
+
+def test_a_duplicate_read_is_not_carried_out_twice() -> None:
+    machine = coordinator()
+    assert sent(read(machine), Fetch)
+    assert read(machine) == []
+
+
+def test_once_the_client_has_its_answer_a_replica_that_was_repaired_twice_is_not_read_again() -> None:
+    machine = coordinator()
+    operation = number(read(machine, Quorum(n=5)))
+    for home, versions in zip(HOMES, (NOTHING, OLD, NEW), strict=True):
+        holds(machine, home, operation, versions)
+    assert has_it(machine, FIRST, operation) == has_it(machine, FIRST, operation) == []

@@ -126,3 +126,14 @@ def test_a_duplicate_request_gets_no_answer_of_its_own() -> None:
     machine = coordinator()
     assert sent(write(machine), Store)
     assert write(machine) == []
+
+
+def test_a_write_without_a_quorum_is_answered_even_if_all_who_were_asked_have_acknowledged() -> None:
+    machine = coordinator(STRICT)
+    write(machine)
+    dead(machine, FIRST, SECOND)
+    operation = number(told(machine, "n1", RingIs(leaving(FIRST))))
+    has_it(machine, THIRD, operation)
+    has_it(machine, COORDINATOR, operation)
+    silence(machine, operation)
+    assert response(silence(machine, operation, 500_000)).status == "uncertain"

@@ -88,7 +88,12 @@ def test_an_erased_key_is_gone_from_memory_and_disk() -> None:
 
 def test_only_keys_are_loaded_whatever_their_names() -> None:
     storage = Storage(RingSettings())
-    cells = (Cell("key/a/b", written("x")), Cell("key/", written("y")), Cell("monkey/k", written("z")))
+    cells = (
+        Cell("key/a/b", written("x")),
+        Cell("key/", written("y")),
+        Cell("monkey/k", written("z")),
+        Cell("key/k", Saved()),
+    )
     storage.load(Saved(cells))
     assert list(storage.keys) == ["a/b", ""]
 

@@ -34,8 +34,8 @@ def test_each_protocol_period_pings_one_member_3_1() -> None:
 
 def test_each_round_pings_every_other_member_once_4_3() -> None:
     machine = booted()
-    targets = [sent(fired(machine, "probe"), Ping)[0][0] for _ in range(4)]
-    assert sorted(targets) == ["n2", "n3", "n4", "n5"]
+    for _ in range(5):
+        assert sorted(first_probe(machine)[1] for _ in range(4)) == ["n2", "n3", "n4", "n5"]
 
 
 def test_each_round_has_another_order_4_3() -> None:

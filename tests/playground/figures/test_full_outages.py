@@ -112,6 +112,13 @@ def test_a_full_outage_at_its_edges(requests, now, outage):
     assert figures_of(requests, now).longest_full_outage == outage * MS
 
 
+def test_a_stretch_is_no_outage_before_the_patience_is_over_even_if_the_servers_are_down():
+    full = FullOutages()
+    full.begin("c1", 0)
+    full.confirm()
+    assert (full.longest(99 * MS), full.longest(100 * MS)) == (0, 100 * MS)
+
+
 def test_each_stretch_without_a_success_is_judged_by_itself():
     full = FullOutages()
     full.begin("c1", 0)

@@ -76,7 +76,7 @@ def trend_of(requests):
 def test_each_interval_has_the_rate_and_the_latencies_of_the_requests_that_end_in_it() -> None:
     early = [("c1", 0, took, Ok()) for took in (10, 20, 99)]
     found = trend_of(
-        [*early, ("c1", 95, 100, Ok()), ("c1", 76, 310, Failed("late")), ("c1", 320, 321, Failed("at once"))]
+        [*early, ("c1", 95, 100, Ok()), ("c1", 76, 310, Failed("late")), ("c1", 220, 221, Failed("at once"))]
     )
     assert found.performance(400 * MS) == Performance(
         width=100 * MS,
