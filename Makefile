@@ -5,7 +5,8 @@ PYTHON ?= python3
 VENV := .venv
 BIN := $(VENV)/bin
 CLIENTS := build/clients
-INSTALL := $(BIN)/python -m pip install --quiet --constraint constraints.txt --editable
+PINNED := --quiet --constraint constraints.txt
+INSTALL := $(BIN)/python -m pip install $(PINNED) --editable
 
 # A process that runs out of tests takes some from another. Neighbours mostly stay together, and share what they cache.
 PYTEST := -m pytest --numprocesses auto --dist worksteal
@@ -13,7 +14,7 @@ PYTEST := -m pytest --numprocesses auto --dist worksteal
 # The tests start many interpreters, and without cached bytecode each would compile the project again.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: play fast quick style test test-ci test-fast test-long kazoo stories digests pictures animation lint tables docs bench bench-compare clean
+.PHONY: play fast quick style test test-ci test-fast test-long costs kazoo stories digests pictures animation lint tables docs bench bench-compare clean
 
 play: $(VENV)/.installed
 	@$(BIN)/playground
@@ -25,10 +26,11 @@ fast: $(VENV)/.installed-fast
 test-fast: fast $(VENV)/.installed-test
 	cd build/fast && PYTHONPATH="$$PWD" "$(abspath $(BIN))/python" $(PYTEST) -m 'not long'
 
-# mypy uses only one core, so it runs beside the tests and has the last word.
+# mypy uses only one core, so it runs beside the tests and has the last word. It fills the time in which they wait,
+# so they need no extra process here.
 test: style
 	@mkdir -p build; $(BIN)/mypy > build/mypy.txt 2>&1 & mypy=$$!; \
-	  $(BIN)/python $(PYTEST) --quiet; tests=$$?; \
+	  $(BIN)/python $(PYTEST) --numprocesses logical --quiet; tests=$$?; \
 	  wait $$mypy; types=$$?; printf 'mypy: '; cat build/mypy.txt; exit $$((tests || types))
 
 # The released name of `test`.
@@ -41,10 +43,17 @@ test-ci: test
 	  $(BIN)/python $(PYTEST) --quiet --durations 10 -m 'slow and not long'; tests=$$?; \
 	  wait $$mypy; types=$$?; cat build/platforms.txt; exit $$((tests || types))
 
-# Monkeys with much time, the README's installs, and twenty times as many hostile inputs, other ones each time.
+# Further seeds and sizes, the README's installs, real servers, and many more hostile inputs, other ones each time.
 test-long: $(VENV)/.installed-test $(VENV)/.installed-install $(CLIENTS)/.installed
 	NODE_PATH="$(abspath $(CLIENTS))/node_modules" QUIX_PYTHON="$(abspath $(CLIENTS))/bin/python" $(BIN)/python $(PYTEST) -m long
 	$(BIN)/python -m pytest --hypothesis-profile=long tests/playground/cli/test_hostile_input.py
+
+# What each test, fixture and file costs, and which tests have the wrong mark: make costs TESTS='-m long tests/tui'
+TESTS ?= -m 'not long'
+
+costs: $(VENV)/.installed-test
+	-$(BIN)/python $(PYTEST) --quiet -p tests.costs $(TESTS)
+	@$(BIN)/python -P tests/costs.py
 
 # kazoo's own tests, with a served keeper in place of ZooKeeper. Without other plugins: two of the tests count all
 # objects of a class TreeNode, and Hypothesis has one, too.
@@ -126,9 +135,14 @@ $(VENV)/.installed: $(VENV)/.made pyproject.toml constraints.txt
 	$(INSTALL) .
 	@touch $@
 
-# The tests import few of these libraries' 6,000 files, and Python compiles those when they do.
+# uv installs these in a fifth of pip's time. It does not read pip's settings, so pip takes over if they name an index,
+# or if uv fails. The tests import few of the libraries' 6,000 files, and Python compiles those when they do.
 $(VENV)/.installed-test: $(VENV)/.made pyproject.toml constraints.txt
-	$(INSTALL) '.[test]' --no-compile
+	@echo "Installing what the tests need into $(VENV)."
+	@{ ! $(BIN)/python -m pip config list | grep -q index \
+	  && $(BIN)/python -m pip install $(PINNED) uv \
+	  && $(BIN)/python -m uv pip install $(PINNED) --editable '.[test]'; } \
+	  || $(INSTALL) '.[test]' --no-compile
 	@touch $@ $(VENV)/.installed
 
 $(VENV)/.installed-install: $(VENV)/.made pyproject.toml constraints.txt

@@ -330,7 +330,7 @@ def test_every_dependency_has_a_lower_bound_and_an_exact_pin_that_keeps_it() -> 
         assert requirement.specifier.contains(exact.version), f"{pin} is not within {requirement}"
 
 
-@pytest.mark.parametrize("name", ["fakeredis", "lark", "textual", "textual-serve", "trio"])
+@pytest.mark.parametrize("name", ["fakeredis", "hypothesis", "lark", "textual", "textual-serve", "trio"])
 def test_a_library_whose_private_members_we_use_may_not_be_newer_than_the_tested_one(name: str) -> None:
     (library,) = (each for each in wanted() if each.name == name)
     (tested,) = pins()[name].specifier
@@ -360,6 +360,16 @@ def test_no_file_names_a_package_index() -> None:
     shipped = ["pyproject.toml", "constraints.txt", "Makefile", ".ci/run"]
     for name in shipped:
         assert "://" not in (ROOT / name).read_text(encoding="utf-8"), name
+
+
+def test_the_workflow_runs_each_tool_of_make_test_with_the_pinned_versions() -> None:
+    makefile = (ROOT / "Makefile").read_text(encoding="utf-8")
+    recipes = "".join(re.findall(r"^(?:test|style):.*\n((?:\t.*\n)+)", makefile, re.MULTILINE))
+    tools = {each.strip() for each in re.findall(r"\$\(BIN\)/([\w .-]+)", recipes)}
+    workflow = (ROOT / ".github" / "workflows" / "tests.yml").read_text(encoding="utf-8")
+    assert "lint-imports" in tools
+    assert [tool for tool in tools if f"run --no-sync {tool}" not in workflow] == []
+    assert "--constraint constraints.txt" in workflow
 
 
 def test_the_check_that_guards_changes_fails_when_the_tests_fail(tmp_path: Path) -> None:

@@ -1,4 +1,4 @@
-# The quick tests on Linux, macOS and Windows, with the README's command, and the types as each system sees them.
+# What `make test` runs, with the same versions, on Linux, macOS and Windows. Windows has no make, so it is spelt out.
 name: Tests
 on:
   push:
@@ -29,7 +29,11 @@ jobs:
         with:
           fetch-depth: 0 # Some tests read released commits.
       - uses: astral-sh/setup-uv@v6
-      - run: uv run playground run raft-leader-crash
-      - run: uv run --extra test pytest -n auto
-      - if: matrix.python == '3.11' && !cancelled()
-        run: uv run --extra test mypy
+      - run: uv venv
+      - run: uv pip install --constraint constraints.txt --editable ".[test]"
+      - run: uv run --no-sync ruff check .
+      - run: uv run --no-sync ruff format --check .
+      - run: uv run --no-sync lint-imports
+      - run: uv run --no-sync python -m pytest --numprocesses auto --dist worksteal
+      - if: ${{ !cancelled() }}
+        run: uv run --no-sync mypy
