@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 from helpers.broker.kafka_talk import NOON
 from helpers.dialing import Dial, settled, warmed_up
+from helpers.tiers import cases
 
 from playground.serving.cluster import served_scenario
 from playground.session.language.sockets import SocketClock
@@ -36,8 +37,7 @@ class Socket(Dial):
         return data
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("real_timings", [True, False])
+@pytest.mark.parametrize("real_timings", cases(slow=[True], long=[False]))
 def test_only_the_listed_probes_differ(real_timings, monkeypatch, capsys):
     run = warmed_up(served_scenario(["broker"], 1, (), print, real_timings).spec)
     world = run.session.world
@@ -55,6 +55,7 @@ def test_only_the_listed_probes_differ(real_timings, monkeypatch, capsys):
     kafka = (PROBES / "kafka_probes.kafka-4.3.txt").read_text("utf-8").splitlines()
     different = [one.partition(" => ")[0] for one, other in zip(ours, kafka, strict=True) if one != other]
     assert sorted(different) == sorted(SIZES if real_timings else SIZES + TIMINGS)
+    run.session.interventions.clear()  # The result would parse them all, and the largest requests take half a minute.
     assert settled(run) == {}
 
 

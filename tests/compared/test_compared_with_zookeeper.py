@@ -16,7 +16,7 @@ from kazoo.security import OPEN_ACL_UNSAFE, make_acl, make_digest_acl
 
 from playground.serving.background import serving
 
-pytestmark = pytest.mark.long
+pytestmark = [pytest.mark.long, pytest.mark.outside]
 
 JAR = Path("/usr/share/java/zookeeper.jar")
 SEEDS, STEPS = 6, 300

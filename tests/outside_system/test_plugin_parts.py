@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 from helpers.screen.boards import Watched
+from helpers.tiers import cases
 from msgspec.structs import replace
 
 from playground.io.errors import BadInput
@@ -74,10 +75,12 @@ def invariants_of_saving_counters():
     return next(each for each in run(story).checks if each.name == "lemmas")
 
 
+@pytest.mark.slow
 def test_correct_counters_keep_the_general_invariants():
     assert invariants_of_saving_counters().verdict == "pass"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("old", "new", "sentence"),
     [
@@ -198,6 +201,7 @@ def test_a_cluster_without_it_keeps_the_built_in_language():
     assert "increment" not in [form.verb for form in language().commands]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("changes", "sentence"),
     [
@@ -216,8 +220,7 @@ def test_forms_that_do_not_fit_are_refused_and_spoil_no_other_cluster(changes, s
     assert write(parse("put x 1")) == "put x 1"
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("command", ["run", "shrink"])
+@pytest.mark.parametrize("command", cases(slow=["run"], long=["shrink"]))
 def test_the_command_line_knows_it(command, tmp_path):
     story = tmp_path / "story.toml"
     text = STORY.read_text(encoding="utf-8")

@@ -1,4 +1,7 @@
-"""The same few programs, written for each of Kafka's client libraries. All of them use the topic `t`."""
+"""The same few programs, written for each of Kafka's client libraries. All of them use the topic `t`.
+
+Each program imports its library itself, so that collecting the tests imports none.
+"""
 
 from __future__ import annotations
 
@@ -9,9 +12,6 @@ from collections.abc import Callable, Iterable
 from contextlib import closing
 from threading import Event, Thread
 
-import aiokafka
-import confluent_kafka
-import kafka
 import pytest
 
 PATIENCE = 120
@@ -35,12 +35,16 @@ class KafkaPython:
     of values. `consume` reads as a member of `g` until `stop` is set, and then leaves."""
 
     def produce(self, hosts: str, values: Values, idempotent: bool) -> None:
+        import kafka
+
         settings = {"enable_idempotence": idempotent, "acks": "all", "compression_type": "gzip"}
         with closing(kafka.KafkaProducer(bootstrap_servers=hosts, **settings)) as producer:
             for sent in [producer.send("t", each, each) for each in values]:
                 sent.get(PATIENCE)
 
     def transact(self, hosts: str, transactions: Transactions) -> None:
+        import kafka
+
         with closing(kafka.KafkaProducer(bootstrap_servers=hosts, transactional_id="x")) as producer:
             producer.init_transactions()
             for values, commits in transactions:
@@ -50,6 +54,8 @@ class KafkaPython:
                 (producer.commit_transaction if commits else producer.abort_transaction)()
 
     def consume(self, hosts: str, deliver: Deliver, stop: Event) -> None:
+        import kafka
+
         with closing(kafka.KafkaConsumer("t", bootstrap_servers=hosts, **CONSUMER)) as consumer:
             while not stop.is_set():
                 for records in consumer.poll(500).values():
@@ -59,6 +65,8 @@ class KafkaPython:
 
 class Aiokafka:
     def produce(self, hosts: str, values: Values, idempotent: bool) -> None:
+        import aiokafka
+
         async def program() -> None:
             settings = {"enable_idempotence": idempotent, "acks": "all", "compression_type": "gzip"}
             async with aiokafka.AIOKafkaProducer(bootstrap_servers=hosts, **settings) as producer:
@@ -70,6 +78,8 @@ class Aiokafka:
         asyncio.run(asyncio.wait_for(program(), PATIENCE))
 
     def transact(self, hosts: str, transactions: Transactions) -> None:
+        import aiokafka
+
         async def program() -> None:
             async with aiokafka.AIOKafkaProducer(bootstrap_servers=hosts, transactional_id="x") as producer:
                 for values, commits in transactions:
@@ -80,6 +90,8 @@ class Aiokafka:
         asyncio.run(asyncio.wait_for(program(), PATIENCE))
 
     def consume(self, hosts: str, deliver: Deliver, stop: Event) -> None:
+        import aiokafka
+
         async def program() -> None:
             async with aiokafka.AIOKafkaConsumer("t", bootstrap_servers=hosts, **CONSUMER) as consumer:
                 while not stop.is_set():
@@ -92,6 +104,8 @@ class Aiokafka:
 
 class Confluent:
     def produce(self, hosts: str, values: Values, idempotent: bool) -> None:
+        import confluent_kafka
+
         settings = {"bootstrap.servers": hosts, "enable.idempotence": idempotent, "compression.type": "zstd"}
         self._send(confluent_kafka.Producer(settings), values)
 
@@ -102,6 +116,8 @@ class Confluent:
         assert (producer.flush(PATIENCE), set(errors)) == (0, {None})
 
     def transact(self, hosts: str, transactions: Transactions) -> None:
+        import confluent_kafka
+
         producer = confluent_kafka.Producer({"bootstrap.servers": hosts, "transactional.id": "x"})
         producer.init_transactions(PATIENCE)
         for values, commits in transactions:
@@ -110,6 +126,8 @@ class Confluent:
             (producer.commit_transaction if commits else producer.abort_transaction)(PATIENCE)
 
     def consume(self, hosts: str, deliver: Deliver, stop: Event) -> None:
+        import confluent_kafka
+
         with closing(confluent_kafka.Consumer({"bootstrap.servers": hosts, **DOTTED})) as consumer:
             consumer.subscribe(["t"])
             while not stop.is_set():

@@ -58,6 +58,7 @@ WRITERS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("writer", WRITERS)
 def test_every_format_gives_the_same_verdict(writer: str, checked: Checked) -> None:
     for model in ("cas-register", "list-append", "kafka", "set-full"):

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from itertools import pairwise, product
+from random import Random
+
 import msgspec
 import pytest
-from hypothesis import Phase, given, settings
-from hypothesis import strategies as st
+from helpers.tiers import cases
 
 from playground.checks.histories.history import Operation, Value
 from playground.checks.linearizability import check_linearizable
@@ -57,43 +60,42 @@ def every_key_is_explained(operations: list[Operation]) -> bool:
 
 # ---------------------------------------------------------------- small histories of every kind
 
-NUMBERS = st.sampled_from([None, 0, 1, 2])
-TEXTS = st.sampled_from([None, "", "a", "b", "ab", "ba", "aa"])
-LETTERS = st.sampled_from(["a", "b", ""])
-OUTCOMES = st.sampled_from(["ok", "ok", "ok", "info", "info", "fail"])
-OUTCOMES_OF_CAS = st.sampled_from(["ok", "ok", "refused", "fail", "info"])
-COUNTS = st.integers(1, 7)
-ORDERS = [st.permutations([place for place in range(count) for _ in range(2)]) for count in range(8)]
-"""By the number of operations: the order of their beginnings and ends."""
+NUMBERS = (None, 0, 1, 2)
+TEXTS = (None, "", "a", "b", "ab", "ba", "aa")
+LETTERS = ("a", "b", "")
+OUTCOMES = ("ok", "ok", "ok", "info", "info", "fail")
+OUTCOMES_OF_CAS = ("ok", "ok", "refused", "fail", "info")
+
+Kind = tuple[tuple[str, ...], tuple[Value, ...]]
+"""The functions and the values of a history."""
+REGISTERS = ("get", "get", "put"), NUMBERS
+SWAPS = ("get", "put", "cas", "cas"), NUMBERS
+APPENDS = ("get", "get", "append"), TEXTS
+EVERYTHING = ("get", "put", "cas", "append"), TEXTS
+KINDS = REGISTERS, SWAPS, APPENDS, EVERYTHING
 
 
-def histories(fs: tuple[str, ...], values: st.SearchStrategy[Value]) -> st.SearchStrategy[list[Operation]]:
-    """Operations with random overlaps, outcomes and results; most are not linearizable, many are nearly so."""
-    # Hypothesis validates every new strategy, so none is made while drawing.
-    functions = st.sampled_from(fs)
-    arguments = {"get": st.none(), "put": values, "cas": st.tuples(values, values), "append": LETTERS}
-
-    @st.composite
-    def history(draw: st.DrawFn) -> list[Operation]:
-        places: dict[int, list[int]] = {}
-        for position, place in enumerate(draw(ORDERS[draw(COUNTS)]), 1):
-            places.setdefault(place, []).append(position)
-        operations = []
-        for process, (began, ended) in places.items():
-            f = draw(functions)
-            outcome = draw(OUTCOMES_OF_CAS if f == "cas" else OUTCOMES)
-            result = draw(values) if f == "get" and outcome == "ok" else None
-            end = None if outcome == "info" else ended
-            operations.append(Operation(process, f, "x", draw(arguments[f]), outcome, result, began, end))
-        return sorted(operations, key=lambda each: each.began)
-
-    return history()
+def any_history(rng: Random, fs: tuple[str, ...], values: tuple[Value, ...]) -> list[Operation]:
+    """Operations with random overlaps, outcomes and results; many are not linearizable, or only just."""
+    count = rng.randint(1, 7)
+    positions = rng.sample(range(1, 2 * count + 1), 2 * count)
+    operations = []
+    for process in range(count):
+        began, ended = sorted(positions[2 * process : 2 * process + 2])
+        f = rng.choice(fs)
+        value = rng.choice(values)
+        arguments = {"get": None, "put": value, "cas": (rng.choice(values), value), "append": rng.choice(LETTERS)}
+        outcome = rng.choice(OUTCOMES_OF_CAS if f == "cas" else OUTCOMES)
+        result = value if f == "get" and outcome == "ok" else None
+        end = None if outcome == "info" else ended
+        operations.append(Operation(process, f, "x", arguments[f], outcome, result, began, end))
+    return sorted(operations, key=lambda each: each.began)
 
 
-REGISTERS = histories(("get", "get", "put"), NUMBERS)
-SWAPS = histories(("get", "put", "cas", "cas"), NUMBERS)
-APPENDS = histories(("get", "get", "append"), TEXTS)
-EVERYTHING = histories(("get", "put", "cas", "append"), TEXTS)
+def histories(count: int, kinds: tuple[Kind, ...] = KINDS) -> Iterator[list[Operation]]:
+    """Hypothesis would take several times as long to draw a history as the checker takes to decide it."""
+    rng = Random(count)
+    return (any_history(rng, *rng.choice(kinds)) for _ in range(count))
 
 
 def put(value: Value, began: int, ended: int | None, outcome: str = "ok", f: str = "put") -> Operation:
@@ -109,37 +111,34 @@ def get(value: Value, began: int, ended: int) -> Operation:
 
 
 @pytest.mark.slow
-@settings(max_examples=600, deadline=None)
-@given(st.one_of(REGISTERS, SWAPS, APPENDS, EVERYTHING))
-def test_the_verdict_is_that_of_trying_every_order(operations: list[Operation]) -> None:
-    assert check_linearizable(operations).holds == explained(operations)
+def test_the_verdict_is_that_of_trying_every_order() -> None:
+    for operations in histories(1_000):
+        assert check_linearizable(operations).holds == explained(operations), operations
 
 
 @pytest.mark.slow
-@settings(max_examples=150, deadline=None)
-@given(st.one_of(REGISTERS, SWAPS, APPENDS, EVERYTHING), st.one_of(SWAPS, APPENDS))
-def test_each_key_is_checked_for_itself(one: list[Operation], other: list[Operation]) -> None:
-    behind = 2 * len(one)
-    moved = [
-        msgspec.structs.replace(
-            each, key="y", began=each.began + behind, ended=each.ended + behind if each.ended else None
-        )
-        for each in other
-    ]
-    assert check_linearizable(one + moved).holds == (explained(one) and explained(other))
+def test_each_key_is_checked_for_itself() -> None:
+    for one, other in pairwise(histories(150)):
+        behind = 2 * len(one)
+        moved = [
+            msgspec.structs.replace(
+                each, key="y", began=each.began + behind, ended=each.ended + behind if each.ended else None
+            )
+            for each in other
+        ]
+        assert check_linearizable(one + moved).holds == (explained(one) and explained(other))
 
 
 @pytest.mark.slow
-@settings(max_examples=300, deadline=None)
-@given(st.one_of(REGISTERS, SWAPS, APPENDS, EVERYTHING))
-def test_a_witness_proves_that_the_whole_history_is_illegal(operations: list[Operation]) -> None:
-    witness = check_linearizable(operations).witness
-    if witness is None:
-        return
-    assert not explained(list(witness.operations))
-    assert witness.minimal
-    shorter = [cut(each, witness.ends - 1) for each in operations if each.began < witness.ends]
-    assert explained(shorter), "the prefix before the witness's end is legal"
+def test_a_witness_proves_that_the_whole_history_is_illegal() -> None:
+    for operations in histories(400):
+        witness = check_linearizable(operations).witness
+        if witness is None:
+            continue
+        assert not explained(list(witness.operations))
+        assert witness.minimal
+        shorter = [cut(each, witness.ends - 1) for each in operations if each.began < witness.ends]
+        assert explained(shorter), "the prefix before the witness's end is legal"
 
 
 def cut(operation: Operation, position: int) -> Operation:
@@ -151,12 +150,11 @@ def cut(operation: Operation, position: int) -> Operation:
 
 
 @pytest.mark.slow
-@settings(max_examples=60, deadline=None)
-@given(st.integers(0, 10_000), st.sampled_from(["get put", "get put cas", "get append", "get put cas append"]))
-def test_what_really_happened_is_linearizable(simulate, seed: int, fs: str) -> None:
-    for values in (3, None):
-        history = simulate(seed, 150, keys=2, concurrency=6, fs=fs, unknown=0.1, values=values)
-        assert check_linearizable(history).holds is True
+def test_what_really_happened_is_linearizable(simulate) -> None:
+    for seed, fs in product(range(5), ["get put", "get put cas", "get append", "get put cas append"]):
+        for values in (3, None):
+            history = simulate(seed, 150, keys=2, concurrency=6, fs=fs, unknown=0.1, values=values)
+            assert check_linearizable(history).holds is True
 
 
 # ---------------------------------------------------------------- the tale of each rule
@@ -271,10 +269,10 @@ def test_many_unknown_writes_do_not_make_it_slow() -> None:
     assert check_linearizable([*writes, *reads, again]).holds is False
 
 
-@pytest.mark.slow
-def test_many_equal_unknown_operations_do_not_make_it_slow() -> None:
-    unknown = [put(number % 3, number, None, "info") for number in range(1, 201)]
-    reads = [get(number * 2 % 3, 2 * number + 1_000, 2 * number + 1_001) for number in range(204)]
+@pytest.mark.parametrize("count", cases(slow=[60], long=[200]))
+def test_many_equal_unknown_operations_do_not_make_it_slow(count: int) -> None:
+    unknown = [put(number % 3, number, None, "info") for number in range(1, count + 1)]
+    reads = [get(number * 2 % 3, 2 * number + 1_000, 2 * number + 1_001) for number in range(count + 4)]
     assert check_linearizable([*unknown, *reads]).holds is False
 
 
@@ -285,15 +283,14 @@ def test_a_long_history_needs_no_deep_stack(simulate) -> None:
 
 
 @pytest.mark.slow
-@settings(max_examples=150, deadline=None)
-@given(st.one_of(REGISTERS, SWAPS))
-def test_looking_ahead_changes_no_verdict(operations: list[Operation]) -> None:
-    search = Search(Problem(operations), never, easy=0)
-    assert search.run(1_000_000) == explained(operations)
-    if not search.legal:
-        assert not explained(
-            [cut(each, search.end_of_prefix) for each in operations if each.began < search.end_of_prefix]
-        )
+def test_looking_ahead_changes_no_verdict() -> None:
+    for operations in histories(300, (REGISTERS, SWAPS)):
+        search = Search(Problem(operations), never, easy=0)
+        assert search.run(1_000_000) == explained(operations)
+        if not search.legal:
+            assert not explained(
+                [cut(each, search.end_of_prefix) for each in operations if each.began < search.end_of_prefix]
+            )
 
 
 def test_an_outage_after_which_many_writes_are_open_at_once_is_checked_quickly() -> None:
@@ -433,10 +430,6 @@ class Found(Exception):
 
 
 def look_for_a_wrong_verdict() -> None:
-    @settings(max_examples=400, deadline=None, database=None, derandomize=True, phases=[Phase.generate])
-    @given(st.one_of(REGISTERS, SWAPS, APPENDS, EVERYTHING))
-    def look(operations: list[Operation]) -> None:
+    for operations in histories(1_000):
         if Search(Problem(operations), never).run(1_000_000) != explained(operations):
-            raise Found
-
-    look()
+            raise Found(operations)

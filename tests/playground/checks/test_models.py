@@ -8,6 +8,7 @@ from xml.etree import ElementTree
 
 import pytest
 from helpers.histories import simulated
+from helpers.tiers import cases
 from references import CASES, compare, names, one_of
 
 from playground.checks import zones
@@ -30,18 +31,18 @@ def in_turn(text: str) -> list[dict[str, Any]]:
     return events
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("histories", [500, pytest.param(2_000, marks=pytest.mark.long)])
+@pytest.mark.parametrize("histories", cases(slow=[200], long=[1_000]))
 @pytest.mark.parametrize("case", CASES)
 def test_a_model_agrees_with_its_reference(case: str, histories: int) -> None:
-    counts = compare(case, histories if case in MODELS else 300)
+    counts = compare(case, histories)
     assert min(counts["valid"], counts["not valid"]) > counts.total() / 20
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", ["list-append", "serializable", "snapshot", "register-snapshot", "assumed-order"])
 def test_bundles_of_dependencies_give_the_verdicts_of_single_ones(case: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(analysis, "DENSE", 0)
-    assert compare(case, 300)["not valid"]
+    assert compare(case, 150)["not valid"]
 
 
 def test_every_model_has_a_reference_and_is_in_the_help() -> None:

@@ -266,6 +266,7 @@ def test_a_history_in_which_nothing_succeeded_has_no_verdict(model: str) -> None
     assert result.headline.startswith("Unknown, because no operation succeeded")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", MODELS)
 def test_no_model_passes_a_long_history_when_the_time_is_up(model: str) -> None:
     found = simulated(Random(1), CASES[model].workload, 600, unknown=0)[1]

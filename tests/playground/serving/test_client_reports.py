@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from helpers.broker import kafka_talk as kafka
 from helpers.dialing import Dial, cluster_of, warmed_up
 
@@ -9,6 +10,8 @@ from nodes.observation import Watch
 from playground.runs.playing.real_clients import ClientReport
 from playground.serving.experience import Experience
 from playground.systems.broker.kafka.witness import KafkaWitness
+
+pytestmark = pytest.mark.slow
 
 SECOND = 1_000_000
 

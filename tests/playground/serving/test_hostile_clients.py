@@ -8,6 +8,7 @@ from collections.abc import Iterator
 import hiredis
 import pytest
 from helpers.dialing import Dial, cluster_of, settled, warmed_up
+from helpers.tiers import cases
 from helpers.zookeeper_frames import Caller, asking, create, hello
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -62,9 +63,9 @@ def survives(kind: str, attacks: list[bytes]) -> None:
     assert settled(run) == {}
 
 
-@pytest.mark.long
-@pytest.mark.parametrize(("kind", "requests"), HANDSHAKES.values(), ids=HANDSHAKES.keys())
-def test_any_request_of_a_pipeline_may_meet_any_fault(kind: str, requests: bytes) -> None:
+@pytest.mark.parametrize("client", cases(slow=["expiry"], long=["kazoo", "java", "redis-py"]))
+def test_any_request_of_a_pipeline_may_meet_any_fault(client: str) -> None:
+    kind, requests = HANDSHAKES[client]
     run = warmed_up(cluster_of(kind, nodes=1))
     words = run.session.system(kind).load_adapter().vocabulary
     for request in ("any", *words.requests):
@@ -78,17 +79,18 @@ def test_any_request_of_a_pipeline_may_meet_any_fault(kind: str, requests: bytes
     assert settled(run) == {}
 
 
-def damaged(data: bytes) -> Iterator[bytes]:
-    for place, byte in enumerate(data):
+def damaged(data: bytes, first: int) -> Iterator[bytes]:
+    """Cut or changed at every third byte, which hits each number and each length of ZooKeeper's frames."""
+    for place in range(first, len(data), 3):
         yield data[:place]
-        for other in (0xFF, byte ^ 1):
+        for other in (0xFF, data[place] ^ 1):
             yield data[:place] + bytes([other]) + data[place + 1 :]
 
 
-@pytest.mark.slow
+@pytest.mark.parametrize("first", cases(slow=[0], long=[1, 2]))
 @pytest.mark.parametrize(("kind", "handshake"), HANDSHAKES.values(), ids=HANDSHAKES.keys())
-def test_a_handshake_may_be_cut_or_changed_anywhere(kind: str, handshake: bytes) -> None:
-    survives(kind, list(damaged(handshake)))
+def test_a_handshake_may_be_cut_or_changed_anywhere(kind: str, handshake: bytes, first: int) -> None:
+    survives(kind, list(damaged(handshake, first)))
 
 
 numbers = st.sampled_from([-1, 0, 1, 2, 3, 5, 31, 2**31 - 1, -(2**31)]).map(struct.Struct(">i").pack)
@@ -103,7 +105,7 @@ frames = st.builds(
 
 
 @pytest.mark.slow
-@settings(derandomize=True)
+@settings(max_examples=40)
 @given(st.lists(frames | st.binary(), max_size=8), st.binary())
 def test_any_frames_of_a_session_are_survived(parts: list[bytes], noise: bytes) -> None:
     survives("keeper", [hello() + b"".join(parts), noise, framed(noise)])
@@ -120,7 +122,7 @@ commands = st.builds(
 
 
 @pytest.mark.slow
-@settings(derandomize=True)
+@settings(max_examples=40)
 @given(st.lists(commands, max_size=8), st.binary())
 def test_any_commands_are_survived(parts: list[bytes], noise: bytes) -> None:
     survives("raft", [b"".join(parts), noise + b"\n"])

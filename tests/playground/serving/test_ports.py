@@ -119,6 +119,7 @@ def test_a_connection_beyond_the_limit_is_turned_away(rig: Rig) -> None:
     assert [rig.ask(rig.connect()) for _ in range(3)] == [b"+PONG\r\n", b"+PONG\r\n", b""]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("limits", "why"),
     [(Limits(unsent=100_000), "wait for it"), (Limits(patience=0), "read nothing"), (Limits(memory=200_000), "most")],

@@ -55,6 +55,7 @@ def served(*what: str, settings=(), real_timings=False):
     return served_scenario(what, None, settings, print, real_timings)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("text", [KAFKA, ZOOKEEPER], ids=["kafka", "zookeeper"])
 def test_a_failover_takes_as_long_as_in_the_real_system(text: str) -> None:
     result = run(read_scenario(text, "real", "the test"), 1)
@@ -70,6 +71,7 @@ def seconds_until(service: str, steps: str, more: str = "") -> float:
     return (result.faults[-1].at - result.faults[-2].at) / SECOND
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "least", "most"),
     [("kill old", 0.2, 1), ("power-loss old", 9, 11), ("pause old", 9, 11), ("isolate old; kill old", 9, 11)],
@@ -83,6 +85,7 @@ def test_only_a_silent_leader_of_zookeeper_costs_the_sync_limit(fault: str, leas
     assert least < seconds_until("keeper", steps, "nodes = 3") < most
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["kill", "pause"])
 def test_kafka_waits_for_the_session_of_a_killed_broker_as_for_a_silent_one(fault: str) -> None:
     """BrokerHeartbeatManager fences a broker by broker.session.timeout.ms after its last heartbeat alone."""
@@ -98,6 +101,7 @@ def test_served_followers_notice_a_kill_from_edition_3_on(edition: int, is_quick
     assert len(running.session.timelines["keeper"].elected) == 1 + is_quick
 
 
+@pytest.mark.slow
 def test_the_keeper_takes_more_connections_from_one_address_than_zookeeper() -> None:
     """A known difference: NIOServerCnxnFactory.doAccept closes the 61st, by maxClientCnxns."""
     session = warmed_up(cluster_of("keeper")).session

@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 from helpers.dialing import settled
+from helpers.tiers import cases
 from helpers.warm import run_python
 
 from playground.cli.main import app
@@ -65,14 +66,16 @@ def test_the_steps_of_a_scenario_wait_for_a_program_that_starts_slowly(tmp_path:
     assert (code, failed(report)) == (0, [])
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_random_faults_strike_while_the_program_runs_and_are_healed() -> None:
     code, report, _ = serve("raft", "--chaos", "leaders", "--", sys.executable, "-Sc", PING + "ping(); time.sleep(5)")
     assert (code, "victims: leader" in report["drawn"][0], "warnings" in report) == (0, True, False)
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("profile", [name for name, each in PROFILES.items() if not each.is_for_programs])
+OTHER_PROFILES = [name for name, each in PROFILES.items() if not each.is_for_programs and name != "leaders"]
+
+
+@pytest.mark.parametrize("profile", cases(slow=["leaders"], long=OTHER_PROFILES))
 def test_the_random_faults_of_any_profile_alone_fail_no_check(profile: str) -> None:
     run = Run(served_scenario(["broker", "keeper", "raft"], None, (), print))
     warm_up(run)
@@ -188,21 +191,26 @@ def test_a_module_shares_a_cluster_that_may_fail_a_check(tmp_path: Path) -> None
     assert "ERROR test_checked.py::test_stale_read" in output
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("program", ["broken", "fixed"])
 @pytest.mark.parametrize(
-    ("folder", "suffix", "check"),
-    [
-        ("early_commit", "py", "program"),
-        ("idempotence", "py", "duplicate"),
-        ("idempotence", "js", "duplicate"),
-        ("fencing", "py", "program"),
-    ],
+    ("folder", "program", "failures"),
+    cases(
+        slow=[("idempotence", "broken.py", ["duplicate"])],
+        long=[
+            ("idempotence", "fixed.py", []),
+            ("idempotence", "broken.js", ["duplicate"]),
+            ("idempotence", "fixed.js", []),
+            ("early_commit", "broken.py", ["program"]),
+            ("early_commit", "fixed.py", []),
+            ("fencing", "broken.py", ["program"]),
+            ("fencing", "fixed.py", []),
+        ],
+    ),
 )
-def test_an_example_fails_until_it_is_fixed(folder: str, suffix: str, check: str, program: str) -> None:
+def test_an_example_fails_until_it_is_fixed(folder: str, program: str, failures: list[str]) -> None:
+    is_js = program.endswith(".js")
     has_kafkajs = ["node", "-e", "require('kafkajs')"]
-    if suffix == "js" and (not shutil.which("node") or subprocess.run(has_kafkajs, capture_output=True).returncode):
+    if is_js and (not shutil.which("node") or subprocess.run(has_kafkajs, capture_output=True).returncode):
         pytest.skip("kafkajs (NODE_PATH) is not installed")
-    command = "node" if suffix == "js" else sys.executable, EXAMPLES / folder / f"{program}.{suffix}"
+    command = "node" if is_js else sys.executable, EXAMPLES / folder / program
     code, report, _ = serve(EXAMPLES / folder / "faults.toml", "--for", "2min", "--", *command)
-    assert (code, failed(report)) == ((1, [check]) if program == "broken" else (0, []))
+    assert (code, failed(report)) == (int(bool(failures)), failures)

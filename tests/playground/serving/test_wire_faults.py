@@ -41,7 +41,7 @@ def test_the_next_requests_get_the_error_and_are_not_carried_out() -> None:
     assert replayed_digest(brokers.run) == brokers.run.digest
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_every_version_of_every_request_can_be_refused() -> None:
     brokers = kafka.Brokers()
     talk = brokers.dial()
@@ -135,6 +135,7 @@ def test_a_zookeeper_request_can_be_refused() -> None:
         assert ReplyHeader.deserialize(talk.read(), 4)[0].err == error
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("command", "words"),
     [
@@ -169,6 +170,7 @@ def test_a_tcp_link_delivers_each_packet_once_and_in_order() -> None:
     assert max(due - 5_000 * place for place, (due,) in enumerate(carried)) > 200_000
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("of_kind", ["", " of ProduceRequest"])
 @pytest.mark.parametrize(("tcp", "copies"), [(True, 1), (False, 2)])
 def test_tcp_hides_a_duplicated_request(tcp: bool, copies: int, of_kind: str) -> None:

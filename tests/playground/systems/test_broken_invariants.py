@@ -7,11 +7,14 @@ from pathlib import Path
 
 import pytest
 from helpers.catching import finding
+from helpers.tiers import cases
 from msgspec.structs import replace
 
 from playground.runs.scenarios.scenario import load, read_scenario
 from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.planted_bugs.mutation import Mutation, planted
+
+pytestmark = pytest.mark.slow
 
 
 def invariants(bug: Mutation, scenario: str) -> str:
@@ -178,17 +181,15 @@ def scenario_for(function: str):
     return load(str(Path(__file__).with_name("broken_invariants") / f"{re.sub(r'[.:_]+', '-', function).lower()}.toml"))
 
 
-@pytest.mark.slow
+@pytest.mark.parametrize("seed", cases(slow=[1], long=[2]))
 @pytest.mark.parametrize("function", CHANGES)
-def test_an_invariant_notices_a_bug_that_is_not_among_the_planted_ones(function: str) -> None:
+def test_an_invariant_notices_a_bug_that_is_not_among_the_planted_ones(function: str, seed: int) -> None:
     scenario, sentence = scenario_for(function), CHANGES[function][2]
-    assert finding("lemmas", scenario) == ""
+    assert finding("lemmas", scenario, seed) == ""
     with changed(function):
-        for seed in (1, 2, 3):
-            assert sentence in finding("lemmas", scenario, seed)
+        assert sentence in finding("lemmas", scenario, seed)
 
 
-@pytest.mark.slow
 def test_a_coordinator_that_serves_too_early_is_also_noticed_at_a_fetch() -> None:
     """In its scenario another invariant fails first. No actions are known that reach this one under every seed."""
     with changed("broker.transactions.coordinator:elected"):

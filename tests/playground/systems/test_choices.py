@@ -48,13 +48,15 @@ def written(value: Any) -> str:
     return str(value).lower() if isinstance(value, bool) else f'"{value}"' if isinstance(value, str) else str(value)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("system", "table", "name", "values"), CASES)
 def test_a_setting_takes_each_of_its_values(system: str, table: str, name: str, values: tuple[Any, ...]) -> None:
     for value in values:
         Run(scenario(system, table, name, written(value))).session.run_until(100_000)
 
 
-@pytest.mark.parametrize(("system", "table", "name", "values"), CASES)
-def test_a_setting_takes_no_other_value(system: str, table: str, name: str, values: tuple[Any, ...]) -> None:
-    with pytest.raises(BadInput, match=f'^choice.toml, line 7: "{name}"'):
-        scenario(system, table, name, FORBIDDEN[type(values[0])])
+def test_a_setting_takes_no_other_value() -> None:
+    for system, table, name, values in (each.values for each in CASES):
+        with pytest.raises(BadInput, match=f'^choice.toml, line 7: "{name}"'):  # noqa: PT012
+            scenario(system, table, name, FORBIDDEN[type(values[0])])
+            pytest.fail(f"{table}.{name} of {system} takes any value.")

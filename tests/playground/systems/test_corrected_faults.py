@@ -14,6 +14,8 @@ from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.scenarios.scenario import load
 from playground.session.planted_bugs.mutation import Mutation, planted
 
+pytestmark = pytest.mark.slow
+
 FOLDER = Path(__file__).with_name("corrected")
 FAILS = "failed-wait-is-hidden"
 PASS = sorted(each.stem for each in FOLDER.glob("*.toml") if each.stem != FAILS)
@@ -24,7 +26,6 @@ def failures(name, seed=1):
     return {check.name: check for check in result.checks if check.verdict != "pass"}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", PASS)
 def test_a_corrected_fault_stays_corrected(name):
     assert failures(name) == {}
@@ -188,7 +189,6 @@ def bug(target, old, new):
     return planted(Mutation("old-behaviour", "", "", "", Rule("", ""), target, old, new, ()))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("name", "change", "check", "words"), OLD_BEHAVIOUR, ids=[each[0] for each in OLD_BEHAVIOUR])
 def test_a_check_notices_the_old_behaviour(name, change, check, words):
     with bug(*change):

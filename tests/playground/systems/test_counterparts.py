@@ -10,6 +10,8 @@ from playground.runs.playing.run import Run, RunResult
 from playground.runs.scenarios.scenario import load, read_scenario, source_of
 from playground.session import recording
 
+pytestmark = pytest.mark.slow
+
 
 def changed(name: str, old: str, new: str) -> RunResult:
     source = source_of(name)

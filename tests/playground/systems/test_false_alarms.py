@@ -8,6 +8,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from helpers.tiers import cases
 
 from algorithms.machine import Rule
 from nodes.observation import Watch
@@ -241,8 +242,7 @@ def objections(name, seed):
     return {check.name: check.detail for check in checks if check.verdict != "pass"}
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", [1, *(pytest.param(each, marks=pytest.mark.long) for each in range(2, 11))])
+@pytest.mark.parametrize("seed", cases(slow=[1], long=[2]))
 @pytest.mark.parametrize("name", sorted(each.stem for each in FOLDER.glob("*.toml")))
 def test_a_correct_run_passes_because_of_its_exemption(name, seed):
     (target, old, new), check, words = WITHOUT_EXEMPTION[name]

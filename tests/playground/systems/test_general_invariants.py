@@ -10,6 +10,8 @@ from playground.runs.scenarios.scenario import read_scenario
 from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.planted_bugs.mutation import planted
 
+pytestmark = pytest.mark.slow
+
 WRITES = "wait 1s\nput a 1\nwait 100ms\nput b 2\nwait 100ms\nput a 3\nwait 3s"
 STEPS = {
     "raft": WRITES,

@@ -10,6 +10,8 @@ from playground.session.plugin.catalogue import names as systems
 from playground.session.plugin.registry import system_of
 from playground.session.session import Session
 
+pytestmark = pytest.mark.slow
+
 STEPS = ("kill c1", "restart c1", "kill n1", "kill c1", "restart n1", "calm", "power-loss c1", "power-loss n2", "calm")
 
 

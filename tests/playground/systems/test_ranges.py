@@ -8,6 +8,7 @@ from typing import Any, get_type_hints
 
 import msgspec
 import pytest
+from helpers.tiers import cases
 
 from algorithms.machine import Microseconds
 from playground.io.errors import BadInput
@@ -51,15 +52,20 @@ def written(value: float, is_time: bool) -> Any:
     return f'"{write_duration(int(value))}"' if is_time else value
 
 
-CASES = [
+SETTINGS = [
     pytest.param(system, table, name, is_time, allowed, id=f"{system}-{table.rpartition('.')[2]}-{name}")
     for system in systems()
     for table, settings, ranges in places(system)
     for name, is_time, allowed in numbers(settings, ranges)
 ]
+FLOODS = [each for each in SETTINGS if each.id.endswith("-workload-rate") and each.id != "paxos-workload-rate"]
+"""At the highest rate, one of these costs as much as fifty other settings. Paxos stands for all in CI."""
 
 
-@pytest.mark.parametrize(("system", "table", "name", "is_time", "allowed"), CASES)
+@pytest.mark.parametrize(
+    ("system", "table", "name", "is_time", "allowed"),
+    cases(slow=[each for each in SETTINGS if each not in FLOODS], long=FLOODS),
+)
 def test_a_cluster_lives_with_a_setting_at_either_end(
     system: str, table: str, name: str, is_time: bool, allowed: Range
 ) -> None:
@@ -69,13 +75,14 @@ def test_a_cluster_lives_with_a_setting_at_either_end(
             Run(scenario(system, table, name, written(end, is_time))).session.run_until(150_000)
 
 
-@pytest.mark.parametrize(("system", "table", "name", "is_time", "allowed"), CASES)
-def test_beyond_its_ends_a_setting_is_refused(
-    system: str, table: str, name: str, is_time: bool, allowed: Range
-) -> None:
-    for beyond in (allowed.least - 1, allowed.most + 1):
-        with pytest.raises(BadInput, match=r"^end.toml, line 7: "):
-            scenario(system, table, name, written(beyond, is_time))
+@pytest.mark.parametrize("system", systems())
+def test_beyond_its_ends_a_setting_is_refused(system: str) -> None:
+    for table, settings, ranges in places(system):
+        for name, is_time, allowed in numbers(settings, ranges):
+            for beyond in (allowed.least - 1, allowed.most + 1):
+                with pytest.raises(BadInput, match=r"^end.toml, line 7: "):  # noqa: PT012
+                    scenario(system, table, name, written(beyond, is_time))
+                    pytest.fail(f"{table}.{name} takes {beyond}.")
 
 
 @pytest.mark.parametrize("system", systems())

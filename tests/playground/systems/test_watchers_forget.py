@@ -14,6 +14,8 @@ from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import read_scenario
 from playground.session.planted_bugs.catalogue import with_bug
 
+pytestmark = pytest.mark.slow
+
 LIMITS = (
     "ring.checks.ledger.KEPT",
     "keeper.checks.sequence.KEPT",
@@ -76,7 +78,6 @@ def test_a_primary_backup_watcher_keeps_few_writes() -> None:
     assert len(watcher._writes) < 3 * LIMIT
 
 
-@pytest.mark.slow
 def test_a_broker_watcher_forgets_what_retention_has_deleted_and_the_ledger_still_answers() -> None:
     watcher, run = watched("broker", f"wait 2s\n{LAGGARD}", SHORT_RETENTION)
     ledger: Any = run.session.ledgers["broker"]
@@ -91,7 +92,6 @@ def test_a_loss_is_noticed_after_much_was_forgotten(system: str, check: str) -> 
     assert check in broken(watcher)
 
 
-@pytest.mark.slow
 def test_a_planted_truncation_is_noticed_after_much_was_forgotten() -> None:
     with with_bug("truncated-to-the-high-watermark"):
         watcher, _ = watched("broker", f"wait 2s\n{LAGGARD}", SHORT_RETENTION)

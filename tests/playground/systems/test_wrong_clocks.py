@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from helpers.tiers import cases
 
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.scenarios.scenario import read_scenario
@@ -45,9 +46,9 @@ skew c3 864000s --monotonic
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
-    ("early", "late"), [(FAR, ""), ("", FAR), (FAR, "skew n1 0s\nskew n3 -864000s --monotonic\nskew c3 0s")]
+    ("early", "late"),
+    cases(slow=[(FAR, "skew n1 0s\nskew n3 -864000s --monotonic\nskew c3 0s")], long=[(FAR, ""), ("", FAR)]),
 )
 def test_no_system_minds_what_the_clocks_show(early: str, late: str) -> None:
     result = run(read_scenario(WORK.format(early=early, late=late) + WORKLOADS, "clocks", "clocks.toml"))

@@ -26,6 +26,8 @@ from playground.systems.broker.faults.sequences import (
 )
 from playground.systems.broker.workload import BrokerWorkload
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("write", dict.fromkeys(SEQUENCES))
 def test_correct_brokers_pass_every_fault_sequence(write: Callable[[FaultSequence], None]) -> None:
@@ -58,7 +60,6 @@ def draws_sequences(without: str = "", fixed: tuple[str, ...] = (), stated: tupl
     return any("drills=" in each for seed in range(4) for each in draw(chaos, scenario.spec, "", seed)[0].settings)
 
 
-@pytest.mark.slow
 def test_fault_sequences_are_drawn_only_if_the_scenario_permits_their_faults() -> None:
     assert draws_sequences()
     assert draws_sequences(without="skew")

@@ -8,6 +8,8 @@ from playground.io.errors import BadInput
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import read_scenario
 
+pytestmark = pytest.mark.slow
+
 TOPIC = '[cluster.broker]\ninitial_topics = ["orders"]\nnum_partitions = 6\n'
 MEMBER = '[cluster.broker.client.c2]\ngroup_id = "g"\nsubscribe = ["orders"]\n'
 

@@ -111,6 +111,7 @@ def test_the_usual_workload_only_produces() -> None:
     assert (SYSTEM.usual_workload.produce, SYSTEM.usual_workload.get) == (1, 0)
 
 
+@pytest.mark.slow
 def test_transactors_only_run_transactions() -> None:
     scenario = read_scenario(
         'title = "a"\nstory = "b"\nsteps = "wait 1ms"\n[cluster]\nservices = ["broker"]\nclients = 2\n'

@@ -17,6 +17,8 @@ from playground.session.planted_bugs.mutation import Mutation, planted
 from playground.systems.broker import lookup
 from playground.systems.broker.state.settling import unrest
 
+pytestmark = pytest.mark.slow
+
 
 def test_a_follower_copies_a_log_that_begins_in_the_middle_of_a_batch() -> None:
     cluster = CheckedBrokers()

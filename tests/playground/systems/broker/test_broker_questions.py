@@ -14,6 +14,8 @@ from playground.session.session import Session
 from playground.session.spec import ServiceSpec, Spec
 from playground.systems.broker.report import BrokerLedger
 
+pytestmark = pytest.mark.slow
+
 SECOND = 1_000_000
 
 

@@ -12,6 +12,8 @@ from playground.runs.scenarios.scenario import read_scenario
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.systems.broker.faults import races
 
+pytestmark = pytest.mark.slow
+
 ALL = ["deliver_a_marker_late", "elect_a_joiner", "move_the_leadership", "deliver_a_commit_late"]
 
 
@@ -70,7 +72,6 @@ def whole_series(*given):
     return races.races(*given)[0]()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("race", "checks"),
     [
@@ -112,14 +113,12 @@ def test_a_member_joins_again_even_if_the_time_for_faults_ends_first(monkeypatch
     assert asked == ["broker: consume stop on c4", "broker: consume orders --group g on c4"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("changes", [{"nodes": 1}, {"nodes": 2}, {"steps": "at 1550ms kill n1 n2"}])
 def test_races_give_up_quietly_where_brokers_are_missing(monkeypatch, changes):
     stage(monkeypatch, whole_series)
     assert failed(Run(scenario(duration=3_000, **changes), 1)) == set()
 
 
-@pytest.mark.slow
 def test_no_further_fault_frees_a_follower_that_cannot_truncate(monkeypatch):
     stuck = []
 

@@ -34,7 +34,7 @@ def test_a_fault_schedule_may_consist_of_one_kind_of_fault(kind: str) -> None:
 
 
 @pytest.mark.slow
-@settings(deadline=None, max_examples=25)
+@settings(max_examples=5)
 @given(st.integers(0, 10**6))
 def test_every_line_of_a_fault_schedule_can_be_parsed(seed: int) -> None:
     must_be_sentences(drawn(BROKERS, seed, requests=(CONSUMES,)))

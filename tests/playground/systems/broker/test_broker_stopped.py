@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import pytest
+
 from playground.session.session import Session
 from playground.systems.broker.report import BrokerLedger
+
+pytestmark = pytest.mark.slow
 
 SECOND = 1_000_000
 

@@ -16,6 +16,8 @@ from playground.session.session import Session
 from playground.session.spec import ClientSpec, ServiceSpec, Spec, service_of
 from playground.systems.broker.lookup import client_of, controllers, leading_replica
 
+pytestmark = pytest.mark.slow
+
 SECOND = 1_000_000
 
 
@@ -210,7 +212,6 @@ def test_one_client_can_have_its_own_settings() -> None:
     assert (first.session.settings.acks, second.session.settings.acks) == ("all", "1")
 
 
-@pytest.mark.slow
 def test_the_same_seed_and_commands_give_the_same_history() -> None:
     def digest() -> str:
         watching = Digest()

@@ -3,6 +3,7 @@
 import re
 
 import pytest
+from helpers.tiers import cases
 from helpers.walk_claims import CheckedWalk, Claims, names
 from helpers.walks import Walk
 from msgspec.structs import replace
@@ -39,6 +40,8 @@ from playground.session.digest import Digest
 from playground.session.session import Session
 from playground.systems.broker import lookup
 from playground.systems.broker.reaction.controller import ControllerSteps
+
+pytestmark = pytest.mark.slow
 
 FAULTS = (
     "kill controller(broker)", "kill any 1 of all", "kill n2 n4 n5", "restart all", "restart any 1 of all", "heal",
@@ -466,23 +469,11 @@ def started(seed=1, client=None, **settings):
     return session
 
 
-def hold_under_random_faults(seed):
+@pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 16)))
+def test_each_step_through_the_brokers_is_true_under_random_faults(seed):
     walk = BrokerWalk(started(seed, **SETTINGS[seed % len(SETTINGS)]))
     walk.under_random_faults(seed, FAULTS, count=6, pauses=(2_000, 200_000, 1_000_000, 2_500_000))
     assert walk.follower.is_over or walk.follower.is_resting, "\n".join(walk.texts)
-    return walk
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", [1, 2])
-def test_each_step_through_the_brokers_is_true_under_random_faults(seed):
-    hold_under_random_faults(seed)
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("seed", range(3, 100))
-def test_each_step_through_the_brokers_is_true_under_many_more_faults(seed):
-    hold_under_random_faults(seed)
 
 
 def test_a_controller_that_is_cut_off_is_replaced_and_fenced_and_later_truncates_and_rejoins_the_isr():

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.commands import Polled
 from algorithms.broker.settings import BrokerSettings
@@ -10,6 +12,8 @@ from algorithms.machine import Failed, Record
 from playground.session.session import Session
 from playground.session.spec import ServiceSpec, Spec
 from playground.systems.broker.lookup import brokers, client_of, leading_replica, record_of
+
+pytestmark = pytest.mark.slow
 
 SECOND = 1_000_000
 T = TopicPartition("t", 0)

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+import pytest
+
 from algorithms.broker.messages import JoinGroupRequest
 from algorithms.units import MS
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import read_scenario
 from playground.systems.broker import lookup
+
+pytestmark = pytest.mark.slow
 
 CLUSTER = """
 [cluster]

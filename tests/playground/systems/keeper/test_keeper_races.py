@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 from helpers.races import FIXED, after_a_rest, choose, failed, keep_on_power_loss
+from helpers.tiers import cases
 
 from playground.runs.chaos.rounds import Rounds
 from playground.runs.playing.run import Run
@@ -11,6 +12,8 @@ from playground.runs.scenarios.scenario import read_scenario
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.systems.keeper import lookup
 from playground.systems.keeper.faults.races import KeeperRaces
+
+pytestmark = pytest.mark.slow
 
 KINDS = ["kill", "power-loss", "pause", "cut", "reorder", "slow-disk"]
 WORKLOAD = '[workload]\nkind = "closed"\nthink = "300ms"\nkeys = 1\nuntil = "4s"'
@@ -40,7 +43,7 @@ def stage(monkeypatch, race, kept):
     keep_on_power_loss(monkeypatch, kept)
 
 
-@pytest.mark.parametrize("nodes", [3, 5])
+@pytest.mark.parametrize("nodes", cases(slow=[3], long=[5]))
 @pytest.mark.parametrize(
     ("race", "kept", "bug", "check"),
     [

@@ -69,6 +69,7 @@ def test_nothing_is_found_where_nothing_is_planted() -> None:
     assert all(each.verdict == "pass" for each in checks), checks
 
 
+@pytest.mark.slow
 def test_two_values_in_a_slot_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Preparation, "adopt", lambda self, proposal: None)
     assert found("one-value-a-slot")
@@ -84,6 +85,7 @@ def test_a_quorum_that_is_one_short_is_caught(monkeypatch: pytest.MonkeyPatch) -
     assert "a quorum is 2 of 3" in sentence
 
 
+@pytest.mark.slow
 def test_an_acceptor_that_forgets_its_promise_in_a_crash_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     boot = recovery.boot
 
@@ -94,6 +96,7 @@ def test_an_acceptor_that_forgets_its_promise_in_a_crash_is_caught(monkeypatch: 
     assert "had promised" in found("promises-kept")
 
 
+@pytest.mark.slow
 def test_two_values_in_one_ballot_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     offer_lost_again = leader.offer_lost_again
 
@@ -145,6 +148,7 @@ def test_forgetting_what_is_chosen_is_caught(monkeypatch: pytest.MonkeyPatch) ->
     assert any(each.startswith("commit-index-monotone: ") for each in run_of.watcher.violations)
 
 
+@pytest.mark.slow
 def test_another_value_behind_a_choice_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     """A new leader that ignores the promises of phase 1 proposes its own value in a slot where another is chosen."""
 
@@ -194,6 +198,7 @@ def test_a_promise_counted_twice_is_caught(monkeypatch: pytest.MonkeyPatch) -> N
     assert "has promised; a quorum is 3 of 5" in sentence
 
 
+@pytest.mark.slow
 def test_an_acceptance_below_a_promise_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     def polite(state: State, source: str, ballot: Ballot) -> bool:
         return True

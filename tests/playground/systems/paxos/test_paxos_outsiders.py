@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from helpers.tiers import cases
 
 from algorithms.paxos import election
 from playground.runs.playing.evidence import run_scenario as run
@@ -38,7 +39,7 @@ def failures(seed):
     return {check.name: check.detail for check in checks if check.verdict != "pass"}
 
 
-@pytest.mark.parametrize("seed", [1, *(pytest.param(each, marks=pytest.mark.long) for each in range(2, 11))])
+@pytest.mark.parametrize("seed", cases(slow=[1], long=[2, 3, 4]))
 def test_new_acceptors_elect_a_leader_only_because_outsiders_ask(seed, monkeypatch):
     assert failures(seed) == {}
     monkeypatch.setattr(election, "_ask_as_outsider", lambda state: None)

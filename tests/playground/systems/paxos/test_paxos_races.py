@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import pytest
 from helpers.races import FIXED, after_a_rest, choose, failed, if_listed, keep_on_power_loss
+from helpers.tiers import cases
 
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import read_scenario
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.systems.paxos.faults import races
 from playground.systems.replicated.lookup import log_views
+
+pytestmark = pytest.mark.slow
 
 KINDS = ["kill", "power-loss", "pause", "halves", "cut", "reorder", "slow-disk", "members"]
 BUGS = {
@@ -40,7 +43,7 @@ def play(monkeypatch, race, nodes=3, clients=2, kinds=KINDS, steps=""):
     return Run(read_scenario(text, "t", "t").with_profile("rounds"), 1).play()
 
 
-@pytest.mark.parametrize("nodes", [3, 5])
+@pytest.mark.parametrize("nodes", cases(slow=[3], long=[5]))
 @pytest.mark.parametrize(("race", "bug"), BUGS.items())
 def test_a_race_lets_clients_see_a_bug_of_paxos(monkeypatch, race, bug, nodes):
     assert failed(play(monkeypatch, race, nodes)) == set()

@@ -103,6 +103,7 @@ def trouble(rng: Random) -> tuple[Fault, ...]:
     return kinds[int(rng.random() * len(kinds))]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(6))
 def test_honest_servers_break_no_rule_whatever_befalls_them(seed: int) -> None:
     world = cluster(seed, snapshot_after=8, keep_entries=2)

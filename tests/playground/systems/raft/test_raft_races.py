@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import pytest
 from helpers.races import FIXED, failed, play_only, setting_of
+from helpers.tiers import cases
 
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import read_scenario
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.systems.raft.faults.races import races
+
+pytestmark = pytest.mark.slow
 
 KINDS = ["kill", "pause", "halves", "cut", "reorder", "members", "transfer"]
 SMALL = "max_batch = 1\nsnapshot_after = 12\nkeep_entries = 4"
@@ -51,8 +54,7 @@ def stage(monkeypatch, *names):
     return permitted
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("nodes", [3, 5])
+@pytest.mark.parametrize("nodes", cases(slow=[3], long=[5]))
 @pytest.mark.parametrize(
     ("race", "bug", "check"),
     [

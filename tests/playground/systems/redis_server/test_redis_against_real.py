@@ -16,7 +16,7 @@ from helpers.whole_redis import NOTHING, Cluster
 
 from playground.systems.redis_server import served
 
-pytestmark = pytest.mark.long
+pytestmark = [pytest.mark.long, pytest.mark.outside]
 
 UNORDERED = ("SMEMBERS", "SINTER")
 KEYS = ("s1", "s2", "l1", "l2", "e1", "e2", "h1", "z1", "z2", "log")

@@ -9,10 +9,13 @@ from pathlib import Path
 
 import pytest
 from helpers.redis_commands import COMPARED, OTHERS, any_command, patterns
+from helpers.tiers import cases
 from helpers.whole_redis import NOTHING, SERVICE, Cluster
 
 from playground.io.errors import BadInput
 from playground.systems.redis_server import process, served
+
+pytestmark = pytest.mark.slow
 
 NOT_GENERATED = {"function delete", "function flush", "function load", "function restore", "himport set"}
 """Functions have a test of their own, and HIMPORT is refused."""
@@ -78,7 +81,7 @@ def test_every_command_that_writes_is_generated():
     assert {name for name, entry in entries.items() if "write" in entry["flags"]} - names <= NOT_GENERATED
 
 
-@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in (1, 2, 3))])
+@pytest.mark.parametrize("seed", cases(slow=[0], long=[1, 2, 3]))
 def test_all_data_survives_restarts_and_copies_of_the_world(cluster, seed):
     """At each restart the check compares every value with the one that the log brings back."""
     rng = random.Random(seed)

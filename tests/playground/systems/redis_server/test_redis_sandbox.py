@@ -92,12 +92,14 @@ def test_a_library_that_never_ends_is_stopped(redis):
     assert redis("FUNCTION", "LOAD", "#!lua name=spin\nwhile true do end").startswith(STEPS)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("script", ["local s = 'x' while true do s = s .. s end", "return ('x' .. 1):rep(2 ^ 27)"])
 def test_a_script_that_eats_memory_is_stopped(redis, script):
     assert redis("EVAL", script, 0).startswith(MEMORY)
     assert redis("EVAL", "return #('x'):rep(2 ^ 20)", 0) == 1 << 20
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "script",
     [

@@ -1,6 +1,7 @@
 """redis_server blocks, expires, persists and fails over as Redis does."""
 
 import pytest
+from helpers.tiers import cases
 from helpers.whole_redis import NOTHING, Cluster
 
 from playground.runs.playing.evidence import run_scenario as run
@@ -118,6 +119,7 @@ def test_appendfsync_decides_what_a_power_loss_can_take(appendfsync, fault, age,
     assert any(lost) == can_lose
 
 
+@pytest.mark.slow
 def test_replicas_follow_a_primary_that_has_lost_writes():
     cluster = Cluster(3, appendfsync="no")
     redis = cluster.connect()
@@ -137,6 +139,7 @@ def test_without_failover_no_replica_takes_over():
     assert replica("SET k w").startswith("-READONLY")
 
 
+@pytest.mark.slow
 def test_the_replica_with_the_most_writes_is_promoted():
     for seed in range(4):
         cluster = Cluster(3, seed, failover=True)
@@ -172,9 +175,9 @@ def test_min_replicas_to_write_stops_a_primary_that_is_cut_off():
     assert redis("SET k w").startswith("-NOREPLICAS")
 
 
-@pytest.mark.slow
+@pytest.mark.parametrize("seed", cases(slow=[0], long=[1, 2, 3]))
 @pytest.mark.parametrize("settings", ["", "failover = true\nappendfsync = 'everysec'"])
-def test_under_random_faults_the_servers_agree_in_the_end_and_the_default_loses_nothing(settings):
+def test_under_random_faults_the_servers_agree_in_the_end_and_the_default_loses_nothing(settings, seed):
     text = f"""title = "T"
     [cluster]
     services = ["redis_server"]
@@ -186,12 +189,7 @@ def test_under_random_faults_the_servers_agree_in_the_end_and_the_default_loses_
     [chaos]
     duration = "8s"
     """
-    failed = {
-        each.name
-        for seed in range(4)
-        for each in run(read_scenario(text, "t", "t"), seed).checks
-        if each.verdict != "pass"
-    }
+    failed = {each.name for each in run(read_scenario(text, "t", "t"), seed).checks if each.verdict != "pass"}
     assert failed <= ({"lost-write", "linearizable"} if settings else set())
 
 

@@ -18,6 +18,8 @@ from playground.session.session import Session, replay
 from playground.systems.ring.language.files import SIZE, made_file, verify
 from playground.systems.ring.language.spool import Spool
 
+pytestmark = pytest.mark.slow
+
 SECOND = 1_000_000
 
 

@@ -10,6 +10,8 @@ from algorithms.ring import eviction
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import read_scenario
 
+pytestmark = pytest.mark.slow
+
 ALL = "n1 n2 n3 n4 n5"
 SETTINGS = {"preloaded_keys": 40, "remove_dead_after": 1_000 * MS, "transfer_rate": 400}
 SCENARIO = '''
@@ -43,7 +45,6 @@ def outcome_of(steps):
     return run.session.state("ring").ring, [each for each in result.checks if each.verdict != "pass"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("steps", "members", "epoch"),
     [
@@ -77,14 +78,12 @@ def test_a_node_returns_with_its_weight():
     assert ([each.weight for each in ring.members], failed) == ([1, 1, 2, 1, 1], [])
 
 
-@pytest.mark.slow
 def test_an_operator_that_leaves_too_few_nodes_is_caught(monkeypatch):
     monkeypatch.setattr(eviction, "obstacle", lambda *_: None)
     _, failed = outcome_of("kill n3; wait 5s; kill n4; wait 5s; kill n5; wait 4s")
     assert any("leaves fewer nodes than replicas" in each.detail for each in failed)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("commands", "settings", "sentence"),
     [

@@ -2,6 +2,7 @@
 
 import pytest
 from helpers.scripted import broken, script_run, state_at
+from helpers.tiers import cases
 from msgspec.structs import replace
 
 from algorithms.ring import expulsion
@@ -9,7 +10,10 @@ from algorithms.ring.table import placement
 from playground.io.errors import BadInput
 from playground.session.language import parse, write
 
-SMALL = "set ring.preloaded_keys=40; set ring.transfer_rate=400"
+pytestmark = pytest.mark.slow
+
+ALONE = 'set cluster.services=["ring"]'
+SMALL = f"{ALONE}; set ring.preloaded_keys=40; set ring.transfer_rate=400"
 SECOND_DEATH = f"{SMALL}; kill n2; ring: remove node n2; wait 100ms; kill n3; wait 3s"
 TWO_REMOVED = f"{SMALL}; kill n2 n3; wait 2s; ring: remove node n2; ring: remove node n3; wait 1s"
 TWO_REPLACED = f"{TWO_REMOVED}; ring: add node n6; ring: add node n7; wait 1s"
@@ -38,10 +42,12 @@ def test_force_is_not_offered_without_a_majority():
     assert state.blocked_moves() == (f"the removal of n2 waits for n1, n3 and n4, which are missing; {ways_out}",)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("steps", "seconds", "members"),
-    [(SECOND_DEATH, 4.1, "n1 n4 n5"), (TWO_REMOVED, 4, "n1 n4 n5"), (TWO_REPLACED, 5, "n1 n4 n5 n6 n7")],
+    cases(
+        slow=[(SECOND_DEATH, 4.1, "n1 n4 n5"), (TWO_REMOVED, 4, "n1 n4 n5")],
+        long=[(TWO_REPLACED, 5, "n1 n4 n5 n6 n7")],
+    ),
 )
 def test_the_command_that_is_offered_ends_the_move(steps, seconds, members):
     (clause,) = state_at(steps, "ring", seconds).blocked_moves()
@@ -53,12 +59,12 @@ def test_the_command_that_is_offered_ends_the_move(steps, seconds, members):
 
 
 ALL_REPLICAS_DIE = (
+    f"{ALONE}; "
     "set ring.n=2; set ring.r=2; set ring.w=2; set ring.preloaded_keys=40; set workload.ring.keys=40; wait 10ms; "
     "kill n1 n2; ring: remove node n1{flag}; wait 100ms; ring: remove node n2{flag}; wait 3s"
 )
 
 
-@pytest.mark.slow
 def test_exactly_the_keys_whose_replicas_are_all_removed_are_lost_although_the_healing_restarts_them():
     run = script_run(ALL_REPLICAS_DIE.format(flag=" --force"))
     state = run.session.state("ring")
@@ -70,14 +76,12 @@ def test_exactly_the_keys_whose_replicas_are_all_removed_are_lost_although_the_h
     assert not run.session.state("ring").stores["n1"].keys
 
 
-@pytest.mark.slow
 def test_the_same_removals_without_force_lose_nothing():
     result = script_run(ALL_REPLICAS_DIE.format(flag="")).play().result()
     assert result.figures["ring"].lost_writes == 0
     assert {*broken(result)} <= {"fresh-reads"}
 
 
-@pytest.mark.slow
 def test_a_node_that_was_removed_by_force_can_be_added_again():
     run = script_run(f"{SMALL}; ring: remove node n2 --force; wait 1s; ring: add node n2; wait 3s")
     assert broken(run.play().result()) == []

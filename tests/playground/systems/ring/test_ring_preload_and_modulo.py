@@ -69,6 +69,7 @@ def test_a_member_of_weight_two_has_two_numbers():
     assert buckets.preference_list_at(0, 2) == ("a", "b")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("placement", ["ring", "modulo"])
 @pytest.mark.parametrize(("change", "after"), [("add node", 6), ("remove node n5", 4)])
 def test_a_change_of_members_moves_the_copies_that_were_counted(placement, change, after):

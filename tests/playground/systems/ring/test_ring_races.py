@@ -10,6 +10,8 @@ from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import read_scenario
 from playground.session.planted_bugs.catalogue import with_bug
 
+pytestmark = pytest.mark.slow
+
 COMMON = ["kill", "power-loss", "halves", "cut", "reorder", "slow-disk"]
 KINDS = [*COMMON, "add-node", "remove-node", "weight"]
 STRICT, SHORT_GRACE = "sloppy_quorum = false", 'tombstone_grace = "200ms"'

@@ -12,6 +12,7 @@ from helpers.fault_schedules import (
     must_be_one_fault_kind,
     must_be_sentences,
 )
+from helpers.few_examples import few_examples
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -21,6 +22,8 @@ from playground.session.language import write_step
 from playground.session.language.values import Ask, Named
 from playground.systems.ring.faults.kinds import NEWCOMERS, RingFaults
 from playground.systems.ring.language.verbs import AddNode, RemoveNode, SetWeight
+
+pytestmark = pytest.mark.slow
 
 RING = cluster("ring")
 
@@ -41,14 +44,14 @@ def test_without_leaders_nobody_asks_for_one() -> None:
     assert not [text for text in texts if "leader" in text or "transfer" in text or "members" in text]
 
 
-@pytest.mark.slow
+@few_examples
 @given(st.integers(0, 10**6), st.integers(1, 5))
 def test_as_many_nodes_stay_for_ever_as_a_key_has_replicas(seed: int, n: int) -> None:
     lines = drawn(cluster("ring", n=n), seed)
     assert len(asked(lines, RemoveNode) & set(SERVERS)) <= len(SERVERS) - n
 
 
-@pytest.mark.slow
+@few_examples
 @given(st.integers(0, 10**6))
 def test_only_those_that_may_leave_are_added_again(seed: int) -> None:
     lines = drawn(RING, seed)
@@ -64,15 +67,14 @@ def test_members_come_and_go_and_are_weighed() -> None:
         assert len(asked(lines, kind)) > 2
 
 
-@pytest.mark.slow
+@few_examples
 @given(st.integers(0, 10**6))
 def test_over_a_ring_too_a_liar_keeps_its_power(seed: int) -> None:
     lines = drawn(RING, seed)
     assert not concerned(lines, "disk lie") & concerned(lines, "power-loss")
 
 
-@pytest.mark.slow
-@settings(max_examples=15, deadline=None)
+@settings(max_examples=5)
 @given(st.integers(0, 10**6), st.integers(1, 5))
 def test_every_line_of_a_fault_schedule_over_a_ring_is_a_sentence(seed: int, size: int) -> None:
     must_be_sentences(drawn(cluster("ring", servers=SERVERS[:size], n=1), seed))

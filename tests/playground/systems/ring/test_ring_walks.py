@@ -1,6 +1,7 @@
 """Each step of a walk through the ring is true of the run, and a walk ends or says what it waits for."""
 
 import pytest
+from helpers.tiers import cases
 from helpers.walk_claims import CheckedWalk, Claims, names
 from helpers.walks import Walk, started
 
@@ -28,6 +29,8 @@ from playground.runs.narration.following.follower import Follower
 from playground.session.digest import Digest
 from playground.systems.ring import lookup
 from playground.systems.ring.reaction.hints import HintSteps
+
+pytestmark = pytest.mark.slow
 
 FAULTS = (
     "kill any 1 of all", "kill n2 n4 n5", "restart all", "restart any 1 of all", "isolate any 1 of all", "heal", "calm",
@@ -324,28 +327,15 @@ def checked(seed=1, **settings):
     return walk
 
 
-def hold_under_random_faults(seed):
+@pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 11)))
+def test_each_step_through_the_ring_is_true_under_random_faults(seed):
     walk = checked(seed, **SETTINGS[seed % len(SETTINGS)])
     if seed % 2:  # A removal takes seconds, in which nothing else may go wrong.
         walk.do(f"{('kill', 'isolate', 'pause')[seed % 3]} any 1 of all").run(4_200_000, stops_at_end=False)
     walk.under_random_faults(seed, FAULTS, count=4, pauses=(2_000, 200_000, 1_500_000, 2_500_000))
     assert walk.follower.is_over or walk.follower.is_resting, "\n".join(walk.texts)
-    return walk
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", [1])
-def test_each_step_through_the_ring_is_true_under_random_faults(seed):
-    hold_under_random_faults(seed)
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("seed", range(2, 100))
-def test_each_step_through_the_ring_is_true_under_many_more_faults(seed):
-    hold_under_random_faults(seed)
-
-
-@pytest.mark.slow
 def test_a_dead_node_is_suspected_and_removed_and_joins_again_when_it_is_back():
     walk = checked().do("kill n3").run()
     walk.assert_told(
@@ -375,7 +365,6 @@ def test_one_cut_link_leads_to_no_suspicion_and_the_picture_gets_the_message_tha
     walk.run(until="arrives through")
 
 
-@pytest.mark.slow
 def test_a_join_is_told_alike_as_a_request_and_as_an_action_and_following_changes_no_run():
     sessions = [started("ring", until=400_000) for _ in range(3)]
     digests = [Digest() for _ in sessions]

@@ -15,7 +15,7 @@ from helpers.dialing import Dial, cluster_of, settled, warmed_up
 
 from playground.session.language.sockets import SocketClock
 
-pytestmark = pytest.mark.long
+pytestmark = [pytest.mark.long, pytest.mark.outside]
 
 KEYS = ["a", "b"] * 6 + ["", "a!b", "axb", "k[", "a-", "\\", "]", "^"]
 VALUES = ["1", "-1", "hello", "", str(2**63 - 1), str(-(2**63))]

@@ -14,6 +14,8 @@ from helpers.dialing import cluster_of, complaints, replayed_digest
 
 from playground.serving.background import serving
 
+pytestmark = pytest.mark.slow
+
 PATIENT = {"socket_timeout": 120, "socket_connect_timeout": 120, "retry": None}
 
 
@@ -81,7 +83,6 @@ def test_a_lease_of_redis_py_outlives_the_leader_and_ends_with_its_deadline() ->
     assert replayed_digest(served.run) == result.digest
 
 
-@pytest.mark.slow
 def test_redis_cli_and_redis_benchmark_work() -> None:
     with serving(cluster_of("raft")) as served:
         _, port = served.addresses("raft")["n1"]

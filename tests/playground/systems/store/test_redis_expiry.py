@@ -42,6 +42,7 @@ def test_deadlines_are_set_kept_and_removed_as_in_redis(lines: str) -> None:
     assert settled(run) == {}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["raft", "paxos", "ring", "primary_backup"])
 def test_no_command_sees_an_expired_key_and_no_check_minds(kind: str) -> None:
     run = warmed_up(cluster_of(kind))

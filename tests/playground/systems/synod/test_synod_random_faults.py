@@ -9,6 +9,8 @@ from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.playing.run import RunResult
 from playground.runs.scenarios.scenario import read_scenario
 
+pytestmark = pytest.mark.slow
+
 CHAOS = '''
 title = "Everybody proposes, and everything happens"
 steps = """

@@ -25,6 +25,8 @@ from playground.session.spec import ServiceSpec, Spec
 from playground.systems.broker.checks import NAMES, BrokerChecker
 from playground.systems.broker.lookup import brokers, client_of, group_and_coordinator
 
+pytestmark = pytest.mark.slow
+
 SECOND = 1_000_000
 ORDERS = TopicPartition("orders", 0)
 

@@ -15,6 +15,8 @@ from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.planted_bugs.mutation import planted
 from playground.systems.broker.workload import BrokerOperations, BrokerWorkload
 
+pytestmark = pytest.mark.slow
+
 CLUSTER = """
 [cluster]
 services = ["broker"]
@@ -103,7 +105,6 @@ BUGS = {
 }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("sentence", BUGS)
 def test_an_invariant_names_the_rule_that_a_planted_bug_breaks(sentence: str) -> None:
     assert sentence in found("lemmas", *BUGS[sentence], scenario())
@@ -115,7 +116,6 @@ def test_a_decided_transaction_must_have_a_timer_for_its_markers() -> None:
     assert "no timer to request the markers" in found("lemmas", *bug, scenario(steps))
 
 
-@pytest.mark.slow
 def test_a_retried_batch_must_keep_its_records() -> None:
     bug = "client.accumulator:Accumulator.add", " or last.tries or last.has_sequence", ""
     steps = "wait 1500ms\ncut all -> c2 of ProduceResponse\nproduce orders k a on c2\nwait 1015ms\n"
@@ -123,7 +123,6 @@ def test_a_retried_batch_must_keep_its_records() -> None:
     assert "with different records" in found("lemmas", *bug, scenario(steps))
 
 
-@pytest.mark.slow
 def test_a_batch_that_may_be_written_must_keep_its_sequence() -> None:
     bug = "client.sender:Sender._assign_sequence", "if not batch.has_sequence:", "if True:"
     steps = "wait 1500ms\ncut all -> c1 of ProduceResponse\nwait 1500ms\nheal"
@@ -166,7 +165,6 @@ def test_two_transactions_must_not_commit_with_the_same_input() -> None:
     assert "twice: two transactions of c3" in found("processed-once", *bug, scenario())
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("workload", ["", "stepwise = 50"])
 def test_correct_code_passes_when_the_coordinator_and_the_processor_restart(workload: str) -> None:
     running = Run(scenario("wait 2s\nrestart coordinator(g)\nrestart c3\nwait 3s", workload), None)

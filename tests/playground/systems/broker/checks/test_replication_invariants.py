@@ -8,6 +8,8 @@ from helpers.broker.checked_brokers import CheckedBrokers
 from algorithms.broker import rules
 from playground.session.planted_bugs.mutation import Mutation, planted
 
+pytestmark = pytest.mark.slow
+
 Steps = tuple[str | int, ...]
 
 

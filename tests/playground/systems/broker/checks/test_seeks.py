@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import pytest
 from helpers.broker.checked_brokers import USUAL, CheckedBrokers
 from msgspec.structs import replace
 
 from algorithms.broker.topics import TopicPartition
 from playground.systems.broker import lookup
+
+pytestmark = pytest.mark.slow
 
 HOLD, RELEASE = (f"{verb} c2 -> n1 n2 n3 of OffsetCommitRequest" for verb in ("hold", "release"))
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from helpers.tiers import cases
 
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.scenarios.scenario import read_scenario
@@ -50,8 +51,7 @@ because = "the new leader lacks what the old one had committed alone"
 '''
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", [2, 4])
+@pytest.mark.parametrize("seed", cases(slow=[2], long=[4]))
 def test_an_unclean_election_loses_records_and_nothing_else(seed: int) -> None:
     result = run(read_scenario(STORY, "unclean", "unclean.toml"), seed)
     assert result.verdict == "pass", [each for each in result.checks if each.verdict == "fail"]

@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import pytest
+
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.scenarios.scenario import read_scenario
+
+pytestmark = pytest.mark.slow
 
 SCENARIO = '''
 title = "The request to commit one transaction arrives during the next"

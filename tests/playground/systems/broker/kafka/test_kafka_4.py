@@ -25,6 +25,8 @@ from playground.session.recording import load
 from playground.session.session import replay
 from playground.systems.broker import lookup
 
+pytestmark = pytest.mark.slow
+
 RECORDING = Path(__file__).with_name("served-by-0be8155.json")
 """confluent-kafka and aiokafka create topics, use transactions, read in a group and outlast a dead leader."""
 

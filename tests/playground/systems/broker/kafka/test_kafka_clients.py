@@ -15,11 +15,11 @@ from pathlib import Path
 from threading import Event
 
 import confluent_kafka
-import kafka
 import pytest
 from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, NewPartitions, NewTopic
 from helpers.broker.kafka_libraries import DOTTED, INSTALLED, LIBRARIES, PATIENCE, Aiokafka
 from helpers.dialing import cluster_of, complaints, replayed_digest
+from helpers.tiers import cases
 
 from algorithms.broker.topics import INTERNAL
 from playground.serving.background import Served, serving
@@ -117,8 +117,7 @@ RETRIABLE = {
 }  # fmt: skip
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("library", LIBRARIES)
+@pytest.mark.parametrize("library", cases(slow=LIBRARIES[:1], long=LIBRARIES[1:]))
 def test_a_library_understands_each_injected_error_and_tries_again(library, served: Served) -> None:
     values, seen = numbered("v"), []
     for request, error in RETRIABLE.items():
@@ -141,6 +140,8 @@ def acknowledged_by_n1(session: Session) -> int:
 
 @pytest.mark.slow
 def test_members_of_all_libraries_share_a_group_and_take_over_when_one_leaves(served: Served) -> None:
+    import kafka  # It is large, and every process would import it while collecting.
+
     shares, seen, sent = {4: [1, 1, 1, 1], 3: [1, 1, 2], 2: [2, 2], 1: [4]}, [], []
     with ExitStack() as stack:
         members = [stack.enter_context(ExitStack()) for _ in INSTALLED]
@@ -223,6 +224,7 @@ def needs(name: str, *command: str) -> None:
 
 
 @pytest.mark.long
+@pytest.mark.outside
 def test_kafkajs_reads_all_that_it_produces_through_a_fail_over(served: Served) -> None:
     needs("kafkajs (NODE_PATH)", "node", "-e", "require('kafkajs')")
     command = ["node", PROGRAMS / "kafkajs_program.js", served.hosts("broker"), "100"]
@@ -239,6 +241,7 @@ def test_kafkajs_reads_all_that_it_produces_through_a_fail_over(served: Served) 
 
 
 @pytest.mark.long
+@pytest.mark.outside
 def test_quix_streams_counts_each_record_once_through_a_fail_over(served: Served, tmp_path: Path) -> None:
     needs("Quix Streams (QUIX_PYTHON)", QUIX_PYTHON, "-c", "import quixstreams")
     hosts, values, counts = served.hosts("broker"), numbered("v", 10), []
@@ -257,6 +260,7 @@ def test_quix_streams_counts_each_record_once_through_a_fail_over(served: Served
     assert sorted(counts) == sorted(each + count for each in values for count in (b" 1", b" 2"))
 
 
+@pytest.mark.slow
 def test_the_port_of_a_broker_that_was_shut_down_refuses(served: Served) -> None:
     served.do("shut down n1")
     served.until(lambda session: lookup.brokers(session.world, "broker")["n1"].is_shut_down)

@@ -82,7 +82,7 @@ def test_the_first_edition_still_refuses_the_protocol_and_cannot_describe_it() -
     assert ("set group.protocol=classic" in calls[68].refusal, 69 in calls) == (True, False)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_confluent_kafka_reads_every_record_through_a_join_a_lost_member_and_a_fail_over() -> None:
     sent, seen = [], set()
     spec = cluster_of("broker", offsets_topic_num_partitions=1)

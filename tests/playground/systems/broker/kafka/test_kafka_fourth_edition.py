@@ -8,6 +8,7 @@ import random
 import pytest
 from helpers.broker.kafka_talk import ALL_OF_T, Brokers, Talk, batch, joining, request
 from helpers.dialing import replayed_digest, settled
+from helpers.tiers import cases
 
 from algorithms.broker.quorum import MetadataMachine
 from algorithms.machine import Append
@@ -17,6 +18,8 @@ from playground.session import editions
 from playground.systems.broker.kafka.broker_settings import DYNAMIC, FOLLOWER_RATE
 from playground.systems.broker.kafka.topic_settings import AS_TEXT, SETTINGS
 from playground.systems.broker.kafka.without_effect import WITHOUT_EFFECT
+
+pytestmark = pytest.mark.slow
 
 TOPIC, BROKER = 2, 4
 OFTEN = {"log_retention_check_interval": 200 * MS}
@@ -180,7 +183,7 @@ def any_settings(chance: random.Random) -> dict[str, str]:
     return {name: chance.choice(VALUES.get(name, (AS_TEXT.get(name, "5000"),))) for name in names}
 
 
-@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, 4))])
+@pytest.mark.parametrize("seed", cases(slow=[0], long=[1, 2, 3]))
 def test_what_clients_have_set_survives_a_snapshot_a_restart_a_keyframe_and_a_replay(seed: int) -> None:
     brokers, chance = Brokers(metadata_snapshot_after=3), random.Random(seed)
     talk, topics = brokers.dial(), ["t"]

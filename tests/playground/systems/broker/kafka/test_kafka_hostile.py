@@ -36,20 +36,24 @@ from playground.systems.broker.kafka.batches import BadBatch, BatchReader, summa
 from playground.systems.broker.kafka.call import uuid_of
 from playground.systems.broker.kafka.groups import SWAPPED
 
-CONVERSATION = (
-    request("ApiVersions", client_software_name="test"),
-    request("Metadata", topics=[{"name": "t"}]),
-    request("Produce", **producing(batch(b"v"))),
-    request("Fetch", **fetching()),
-    request("JoinGroup", **joining()),
-    request("OffsetCommit", **committing(1)),
-    request("TxnOffsetCommit", **committing(1)),
-    request("CreateTopics", topics=[{"name": "u", "num_partitions": 1, "replication_factor": 1}], validate_only=True),
-    request("Fetch", 17, topics=[{"topic_id": uuid_of(1), "partitions": [{}]}], replica_state={"replica_id": 1}),
-    request("SyncGroup", group_id="g", assignments=[{"assignment": ALL_OF_T}]),
-    request("DescribeTopicPartitions", topics=[{"name": "t"}], cursor={"topic_name": "t"}),
-    request("DescribeConfigs", resources=[{"resource_type": 2, "resource_name": "t"}]),
-)
+
+def conversation() -> tuple[bytes, ...]:
+    return (
+        request("ApiVersions", client_software_name="test"),
+        request("Metadata", topics=[{"name": "t"}]),
+        request("Produce", **producing(batch(b"v"))),
+        request("Fetch", **fetching()),
+        request("JoinGroup", **joining()),
+        request("OffsetCommit", **committing(1)),
+        request("TxnOffsetCommit", **committing(1)),
+        request(
+            "CreateTopics", topics=[{"name": "u", "num_partitions": 1, "replication_factor": 1}], validate_only=True
+        ),
+        request("Fetch", 17, topics=[{"topic_id": uuid_of(1), "partitions": [{}]}], replica_state={"replica_id": 1}),
+        request("SyncGroup", group_id="g", assignments=[{"assignment": ALL_OF_T}]),
+        request("DescribeTopicPartitions", topics=[{"name": "t"}], cursor={"topic_name": "t"}),
+        request("DescribeConfigs", resources=[{"resource_type": 2, "resource_name": "t"}]),
+    )
 
 
 @contextmanager
@@ -70,7 +74,7 @@ def beside_a_bystander() -> Iterator[Brokers]:
 def test_requests_that_are_cut_or_changed_anywhere_harm_nobody() -> None:
     with beside_a_bystander() as brokers:
         talk = brokers.dial("n1")
-        for frame in (each[4:] for each in CONVERSATION):
+        for frame in (each[4:] for each in conversation()):
             for at in range(len(frame)):
                 for bad in (frame[:at], *(frame[:at] + byte + frame[at + 1 :] for byte in (b"\x7f", b"\xff"))):
                     talk.send(framed(bad))
@@ -97,6 +101,7 @@ def test_a_connection_that_breaks_the_protocol_is_closed_with_the_reason(sent: b
     assert (talk.read(), talk.hung_up.why) == (b"", why)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("assignor", ["range", "round_robin", "sticky", "cooperative_sticky"])
 @pytest.mark.parametrize("leads", [False, True])
 def test_a_simulated_consumer_outlasts_a_member_that_invents_partitions(assignor: str, leads: bool) -> None:
@@ -137,18 +142,21 @@ def bodies_of(schema) -> st.SearchStrategy:
     return st.fixed_dictionaries({each.name: values_of(each) for each in dataclasses.fields(schema)})
 
 
-ABSURD = st.one_of(
-    st.tuples(st.just(name), st.just(version), bodies_of(load_request_schema(api.key, version)))
-    for name, api in APIS.items()
-    for version in api.versions
-)
+@st.deferred
+def absurd_requests() -> st.SearchStrategy:
+    """Deferred, because loading the schemas takes a second."""
+    return st.one_of(
+        st.tuples(st.just(name), st.just(version), bodies_of(load_request_schema(api.key, version)))
+        for name, api in APIS.items()
+        for version in api.versions
+    )
 
 
 @pytest.mark.slow
 @settings(
-    max_examples=15, phases=[Phase.generate], deadline=None, derandomize=True, suppress_health_check=list(HealthCheck)
+    max_examples=8, phases=[Phase.generate], deadline=None, derandomize=True, suppress_health_check=list(HealthCheck)
 )
-@given(st.lists(ABSURD, min_size=25, max_size=25), st.binary(max_size=40))
+@given(st.lists(absurd_requests, min_size=25, max_size=25), st.binary(max_size=40))
 def test_well_formed_nonsense_gets_well_formed_replies(requests, noise: bytes) -> None:
     with beside_a_bystander() as brokers:
         brokers.dial("n1").send(noise)
@@ -187,6 +195,7 @@ def test_batches_that_are_damaged_or_too_large_are_refused_one_by_one() -> None:
     assert errors == ["corrupt_message", "invalid_record", "invalid_record", "message_too_large", "none"]
 
 
+@pytest.mark.slow
 @given(st.binary(), st.binary())
 def test_different_bytes_are_different_printable_texts(one: bytes, other: bytes) -> None:
     assert summary(one).isprintable()

@@ -35,6 +35,8 @@ from playground.systems.broker import lookup
 from playground.systems.broker.checks import groups, stalled_readers
 from playground.systems.broker.checks.planted_bugs import COLLECTION
 
+pytestmark = pytest.mark.slow
+
 ONCE = {"producer": (900, 0), "sequence": 0}
 
 
@@ -42,7 +44,6 @@ def test_every_error_has_a_code_in_kafka() -> None:
     assert [each for each in Error if each.name.lower() not in ErrorCode.__members__] == []
 
 
-@pytest.mark.slow
 def test_every_version_that_is_offered_is_answered() -> None:
     brokers = Brokers()
     talk = brokers.dial()
@@ -161,7 +162,6 @@ def test_a_leader_that_ignores_sequences_is_caught() -> None:
         assert list(settled(brokers.run)) == ["duplicate", "lemmas"]
 
 
-@pytest.mark.slow
 def test_without_idempotence_a_lost_response_ends_the_connection_and_the_retry_is_a_duplicate() -> None:
     brokers = Brokers()
     talk = lose_a_response(brokers, batch(b"v"))

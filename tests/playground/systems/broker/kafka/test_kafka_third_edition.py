@@ -12,6 +12,8 @@ from algorithms.units import MS, SECOND
 from playground.session import editions
 from playground.systems.broker.settings import REAL_TIMINGS
 
+pytestmark = pytest.mark.slow
+
 JOINS = {"rebalance_timeout": 60_000, "subscribed_topic_names": ("t",), "topic_partitions": []}
 
 

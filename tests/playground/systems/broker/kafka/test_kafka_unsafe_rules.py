@@ -9,6 +9,8 @@ from helpers.dialing import replayed_digest, settled
 from playground.io.errors import BadInput
 from playground.session.language.sockets import SocketClock
 
+pytestmark = pytest.mark.slow
+
 HOUR = 3_600_000
 OUT_OF_ORDER = "out_of_order_sequence_number"
 

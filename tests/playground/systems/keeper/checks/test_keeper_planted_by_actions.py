@@ -10,6 +10,8 @@ from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.scenarios.scenario import load
 from playground.session.planted_bugs.mutation import Mutation, planted
 
+pytestmark = pytest.mark.slow
+
 CLUSTER = """
 [cluster]
 services = ["keeper"]

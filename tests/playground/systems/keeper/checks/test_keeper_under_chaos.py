@@ -7,6 +7,7 @@ from collections.abc import Callable
 import msgspec
 import pytest
 from helpers.catching import first_finding
+from helpers.tiers import cases
 
 from algorithms.keeper.client.watches import ClientWatches
 from algorithms.keeper.messages import SetWatch
@@ -44,8 +45,7 @@ def broken(scenario: Scenario, seed: int) -> list[str]:
     return [each.name for each in run.result().checks if each.verdict != "pass"]
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", [1, 2])
+@pytest.mark.parametrize("seed", cases(slow=[1], long=[2]))
 def test_a_fault_schedule_without_planted_bugs_passes(seed: int) -> None:
     assert broken(schedule(), seed) == []
 

@@ -12,6 +12,8 @@ from kazoo.client import KazooClient
 
 from playground.serving.background import serving
 
+pytestmark = pytest.mark.slow
+
 PATIENCE = 300
 """Seconds."""
 RETRY = {"max_tries": -1, "max_delay": 0.2, "deadline": PATIENCE}

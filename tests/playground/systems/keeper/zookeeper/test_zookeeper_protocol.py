@@ -17,6 +17,8 @@ from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.planted_bugs.mutation import planted
 from playground.systems.keeper.zookeeper.words import ALWAYS, WHILE_SERVING
 
+pytestmark = pytest.mark.slow
+
 EPHEMERAL, SEQUENTIAL = 1, 2
 NO_NODE, BAD_ARGUMENTS, UNIMPLEMENTED = -101, -8, -6
 

@@ -8,6 +8,7 @@ from functools import partial
 from random import Random
 
 import pytest
+from helpers.tiers import cases
 
 from algorithms.machine import Effect, Event, Received, Send
 from algorithms.ring import range_transfer, state, writes
@@ -25,6 +26,8 @@ from nodes.faults import Calm, Fault, Heal, Kill, Lose, Partition, Pause, PowerL
 from nodes.world import World
 from playground.systems.ring.checks import NAMES, RingChecker, checkers
 from playground.systems.ring.checks.holdings import Holdings
+
+pytestmark = pytest.mark.slow
 
 SECOND = 1_000_000
 NODES = ("n1", "n2", "n3", "n4", "n5")
@@ -116,8 +119,7 @@ def change(play: Play) -> None:
         play.ask((AddNode(node), RemoveNode(node), SetWeight(node, 2.0))[kind])
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.parametrize("seed", cases(slow=[0, 1], long=range(2, 6)))
 def test_an_honest_ring_passes_every_check_whatever_befalls_it(seed: int) -> None:
     play = Play(seed, transfer_chunk=1_000)
     for number in range(8):
@@ -178,7 +180,6 @@ def test_the_checks_have_the_names_of_their_results() -> None:
     assert tuple(each.name for each in play.checker.results(play.world)) == play.checker.names == NAMES
 
 
-@pytest.mark.slow
 def test_without_agreement_two_sides_make_two_rings_of_one_epoch() -> None:
     play = Play(2, membership="gossip")
     play.run(1)

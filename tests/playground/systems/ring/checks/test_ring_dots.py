@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from helpers.few_examples import few_examples
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -30,6 +31,7 @@ def replicas(draw: st.DrawFn) -> list[Versions]:
 
 
 @pytest.mark.slow
+@few_examples
 @given(st.lists(dots), dots)
 def test_a_clock_knows_the_dots_that_are_in_it(known: list[Dot], dot: Dot) -> None:
     assert knows(clock(*known), dot) == (dot in known)
@@ -45,6 +47,7 @@ def test_an_interval_knows_all_between_its_ends() -> None:
 
 
 @pytest.mark.slow
+@few_examples
 @given(replicas())
 def test_what_copies_hold_together_does_not_depend_on_their_order(held: list[Versions]) -> None:
     assert together(held, False) == together(reversed(held), False)
@@ -53,6 +56,7 @@ def test_what_copies_hold_together_does_not_depend_on_their_order(held: list[Ver
 
 
 @pytest.mark.slow
+@few_examples
 @given(replicas())
 def test_a_version_is_there_unless_a_copy_knows_that_it_was_replaced(held: list[Versions]) -> None:
     there = {each.dot for each in together(held, False)}
@@ -63,6 +67,7 @@ def test_a_version_is_there_unless_a_copy_knows_that_it_was_replaced(held: list[
 
 
 @pytest.mark.slow
+@few_examples
 @given(replicas())
 def test_the_last_write_is_the_one_with_the_latest_clock(held: list[Versions]) -> None:
     [last] = together(held, True)

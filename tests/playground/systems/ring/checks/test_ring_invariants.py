@@ -9,6 +9,8 @@ from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import read_scenario
 from playground.session.planted_bugs.mutation import Mutation, planted
 
+pytestmark = pytest.mark.slow
+
 STRICT = "sloppy_quorum = false"
 HINTED = 'let home = replica(x, 3)\nkill home\nwait 700ms\nput x "a" on c1\nwait 300ms'
 KEYS = "\n".join(f'put k{number} "a" on c1' for number in range(12))
