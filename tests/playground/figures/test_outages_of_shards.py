@@ -229,6 +229,11 @@ def test_servers_that_are_down_make_a_full_outage_before_all_clients_have_asked(
     assert spans(played([Ask(0, 1, client="c2"), Ask(10)], looks, is_sharded=False), 200) == found
 
 
+def test_brief_failures_of_different_shards_make_one_outage_if_the_whole_service_is_down():
+    outages = played([*failing(0), *failing(150, shards="b")], {50: look((WHOLE,))})
+    assert spans(outages, 200) == [(0, 151)]
+
+
 def test_each_full_outage_has_the_causes_of_its_own_time():
     looks = {
         at: diagnosis(*faults, writes={WHOLE: cause}, reads={WHOLE: cause}, is_sharded=False)

@@ -93,6 +93,21 @@ def test_only_a_plain_request_that_was_served_can_be_slow():
     assert (meter.longest_plain_wait(SECOND), meter.figures(SECOND).longest_wait) == (200 * MS, 500 * MS)
 
 
+def test_the_longest_wait_is_that_of_the_oldest_open_request_if_none_has_taken_longer():
+    meter = fed(("c1", 0, 20, OK), ("c1", 30, None, OK), ("c2", 75, None, OK))
+    found = meter.figures(80 * MS)
+    assert (meter.longest_plain_wait(80 * MS), found.longest_wait, found.at_least) == (
+        50 * MS,
+        50 * MS,
+        ("longest_wait",),
+    )
+
+
+def test_a_proper_no_is_served_and_has_a_latency():
+    meter = fed(("c1", 0, 5, Failed("no such key")))
+    assert (meter.rate(5 * MS), meter.figures(5 * MS).latency_p50) == (1, 5 * MS)
+
+
 def test_a_failure_is_troubled_at_once_but_is_a_latency_only_if_it_was_slow():
     assert Request("c1", 0, 1, End.FAILED).is_troubled(100)
     assert [Request("c1", 0, took, End.FAILED).has_latency(100) for took in (99, 100)] == [False, True]
@@ -246,6 +261,14 @@ def with_backlog(*waits):
     meter = fed()
     meter.backlog = SimpleNamespace(waits=lambda now: list(waits), peak_lags={"g": 7, "h": 9, "idle": 0})
     return meter.figures(9 * SECOND)
+
+
+def test_the_backlog_sees_the_clients_turns():
+    meter = fed()
+    seen = []
+    meter.backlog = SimpleNamespace(observe=seen.append)
+    meter.observe(turn(1, "c1"))
+    assert seen == [turn(1, "c1")]
 
 
 def test_each_group_has_its_longest_wait_and_the_service_has_the_worst_of_all():
