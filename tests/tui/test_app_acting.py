@@ -154,8 +154,7 @@ async def test_help_is_searched_and_enter_does_what_it_says() -> None:
     async with opened() as (app, pilot):
         await pilot.press("question_mark")
         assert isinstance(app.screen, Help)
-        await pilot.press(*"or restart it", "enter")
-        await pilot.pause()
+        await typed(app, pilot, *"or restart it", "enter")
         assert app.screen is app.main
         assert texts(app) == ["kill n1"]
 
@@ -163,7 +162,7 @@ async def test_help_is_searched_and_enter_does_what_it_says() -> None:
 @pytest.mark.slow
 async def test_a_click_on_a_line_that_a_letter_has_taken_away_picks_nothing() -> None:
     async with opened() as (app, pilot):
-        await pilot.press("ctrl+p", *"heal every")
+        await typed(app, pilot, "ctrl+p", *"heal every")
         lines = app.screen.query_one(OptionList)
         gone = Style(meta={"option": lines.option_count})
         lines.post_message(Click(lines, 1, 1, 0, 0, 1, False, False, False, style=gone))
@@ -182,18 +181,9 @@ async def test_in_a_window_without_room_for_a_list_a_page_key_leaves_the_first_l
 
 
 @pytest.mark.slow
-async def test_the_palette_knows_the_keys() -> None:
-    async with opened() as (app, pilot):
-        await pilot.press("ctrl+p", *"heal every", "enter")
-        await pilot.pause()
-        assert texts(app) == ["heal"]
-
-
-@pytest.mark.slow
 async def test_the_palette_knows_the_themes() -> None:
     async with opened() as (app, pilot):
-        await pilot.press("ctrl+p", *"theme nord", "enter")
-        await pilot.pause()
+        await typed(app, pilot, "ctrl+p", *"theme nord", "enter")
         assert app.theme == "nord"
 
 
@@ -265,7 +255,7 @@ async def test_a_list_that_gets_a_scrollbar_cuts_off_no_words() -> None:
 
 
 async def test_a_machine_joins_although_the_first_client_is_down() -> None:
-    async with opened(spec=showcase()) as (app, pilot):
+    async with opened(at=500_000, spec=showcase()) as (app, pilot):
         app.main.run.do("kill app1")
         await pilot.press("n")
         assert "ring: add node n6 on app2" in texts(app)

@@ -40,9 +40,9 @@ async def test_a_result_is_shown_when_it_arrives() -> None:
         await pilot.press("colon", *"get x", "enter")
         assert 'Raft answers "get x": null' not in app.main.console.plain
         app.main.run.run_to(SECOND + 200_000)
-        await pilot.press(*"put x 41", "enter")
+        app.main.console.enter("put x 41")
         app.main.run.run_to(SECOND + 500_000)
-        await pilot.press(*"get x", "enter")
+        app.main.console.enter("get x")
         app.main.run.run_to(2 * SECOND)
         app.main.paint()
         assert 'Raft answers "get x": null' in app.main.console.plain

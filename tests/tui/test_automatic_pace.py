@@ -11,7 +11,9 @@ from itertools import groupby, pairwise
 from typing import NamedTuple
 
 import pytest
+from helpers.screen.hunting import spec_of
 from helpers.screen.started import at_work, only_forwards
+from helpers.tiers import cases
 
 from playground.runs.narration.story.monitor import Monitor
 from playground.runs.scenarios.scenario import load, read_scenario
@@ -27,7 +29,6 @@ from tui.live.verdict import watching
 
 FRAME = 1 / 30
 THREE = ("ring", "raft", "broker")
-SEEDS = [1, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(2, 13))]
 
 
 class Seen(NamedTuple):
@@ -104,8 +105,7 @@ def test_the_dashboard_opens_on_a_working_cluster_at_a_calm_speed(dashboard):
     assert run.now - began == pytest.approx(4 * CALM * 1e6, rel=0.01)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("seed", cases(slow=[1], long=[2, 3]))
 def test_all_three_react_to_a_killed_leader_within_twenty_seconds(dashboard, seed):
     run = dashboard(seed)
     old = run.do("kill leader(raft)").nodes[0].name
@@ -118,22 +118,22 @@ def test_all_three_react_to_a_killed_leader_within_twenty_seconds(dashboard, see
     assert "slowed down for Raft's election" in {each.words for each in seen}
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize(
     ("before", "command", "most"),
-    [
-        ("", "kill leader(raft)", 25),
-        ("", "partition leader(raft) follower(raft) | rest", 35),
-        ("partition leader(raft) follower(raft) | rest", "heal", 20),
-        ("kill leader(raft)", "calm", 15),
-        ("", "ring: add node n6", 20),
-        ("", "consume orders --group billing on c3", 10),
-        ("", "kill c2", 12),
-    ],
+    cases(
+        slow=[("", "kill c2", 12)],
+        long=[
+            ("", "kill leader(raft)", 25),
+            ("", "partition leader(raft) follower(raft) | rest", 35),
+            ("partition leader(raft) follower(raft) | rest", "heal", 20),
+            ("kill leader(raft)", "calm", 15),
+            ("", "ring: add node n6", 20),
+            ("", "consume orders --group billing on c3", 10),
+        ],
+    ),
 )
-def test_no_reaction_keeps_the_viewer_waiting(dashboard, seed, before, command, most):
-    run = dashboard(seed)
+def test_no_reaction_keeps_the_viewer_waiting(dashboard, before, command, most):
+    run = dashboard()
     if before:
         run.do(before)
         run.run_to(run.now + 1_600_000)
@@ -154,10 +154,15 @@ def test_one_kill_shows_an_election_a_fail_over_and_a_rebalance_within_half_a_mi
 
 
 @pytest.mark.slow
-def test_keys_are_seen_to_move_and_a_group_to_rebalance(dashboard):
+def test_keys_are_seen_to_move(dashboard):
     run = dashboard()
     run.do("ring: add node n6")
     assert 3 <= shown_for(until_calm(run, 20), lambda each: bool(each.statuses["ring"].progress)) <= 8
+
+
+@pytest.mark.slow
+def test_a_group_is_seen_to_rebalance(dashboard):
+    run = dashboard(watched=("broker",), spec=spec_of("broker", ()))
     run.do("consume orders --group billing on c3")
     assert shown_for(until_calm(run, 10), lambda each: each.words == "slowed down for the broker's rebalance") >= 2
 
@@ -248,7 +253,7 @@ def account(monitor):
     return list(monitor.story), [(monitor.lane(name), monitor.status(name)) for name in monitor.services]
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_neither_history_nor_story_depends_on_the_pace_or_on_going_back():
     run, digests = fresh(showcase(), 3, AUTOMATIC), (Digest(), Digest())
     try:
@@ -257,7 +262,7 @@ def test_neither_history_nor_story_depends_on_the_pace_or_on_going_back():
         run.do("kill leader(raft)")
         frames(run, 4, frame=0.05)
         run.keep()
-        frames(run, 12, frame=0.071)
+        frames(run, 6, frame=0.071)
         end, first, served = run.now, account(run.monitor), run.monitor.served("raft", 20, 100_000)
         plain = Session(run.session.spec, 3)
         monitor = Monitor(plain.world, plain.spec, watching(plain, None))

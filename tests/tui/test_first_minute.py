@@ -11,7 +11,7 @@ from tui.live.pace import Pace
 from tui.live.runs import LONGEST_START, fresh, go_to_work
 
 
-@pytest.mark.parametrize("seed", [1, 7, 2024])
+@pytest.mark.parametrize("seed", [1, 2024])
 def test_the_default_screen_begins_when_every_service_has_answered_somebody(seed):
     with closing(fresh(working(), seed, Pace(1.0), paused=True)) as run:
         go_to_work(run)

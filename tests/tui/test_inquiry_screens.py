@@ -7,6 +7,7 @@ from threading import Event
 
 import pytest
 from helpers.screen.piloting import main_screen
+from helpers.tiers import cases
 
 from playground.debug.violations import fatal_moment
 from playground.io.job import Cancelled
@@ -71,8 +72,7 @@ async def test_going_to_a_message_that_a_node_has_sent_to_itself_selects_no_link
         assert (pilot.app.screen, main.selection.node, main.selection.link) == (main, own.node, None)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("size", [(80, 24), (41, 14), (20, 5)])
+@pytest.mark.parametrize("size", cases(slow=map(pytest.param, [(80, 24), (20, 5)]), long=[pytest.param((41, 14))]))
 async def test_the_diagram_zooms_scrolls_filters_and_selects(size: tuple[int, int]) -> None:
     main = screen()
     async with PlaygroundApp(main).run_test(size=size) as pilot:

@@ -8,6 +8,7 @@ from collections import Counter
 
 import pytest
 from helpers.screen.piloting import click_on, newcomer, opened, press, shown, texts
+from helpers.tiers import cases
 from textual import events
 
 from tui.input.keys import KEYS, TWELVE, rebound
@@ -36,8 +37,7 @@ def test_all_but_the_palette_and_the_way_to_the_shell_can_be_had_without_functio
     assert {key.action for key in KEYS} - plain == {"palette", "app.suspend_process"}
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("size", [(48, 44), (80, 24), (120, 36)])
+@pytest.mark.parametrize("size", cases(slow=map(pytest.param, [(48, 44), (80, 24)]), long=[pytest.param((120, 36))]))
 async def test_the_footer_and_help_teach_the_twelve_keys_and_a_click_presses_one(size):
     app = newcomer()
     async with app.run_test(size=size) as pilot:

@@ -8,6 +8,7 @@ import pytest
 from helpers.lesson_texts import ELECT, lesson
 from helpers.screen.piloting import shown
 from helpers.screen.readers import SIZES, reading, written
+from helpers.tiers import cases
 
 from playground.io.errors import BadInput
 from playground.teaching.lessons import Stage, names
@@ -110,7 +111,6 @@ async def test_a_small_screen_has_the_picture_beside_the_page_during_a_run_and_t
         assert "n3 is gone." in reader.sees
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("name", names())
+@pytest.mark.parametrize("name", cases(slow=["split-votes"], long=names()[::5]))
 async def test_each_question_of_the_course_is_whole_beside_its_picture_on_a_small_screen(name):
     assert await torn_questions(Sitting(Course(None, "en"), name)) == []

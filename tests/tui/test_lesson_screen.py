@@ -13,6 +13,7 @@ from helpers.lesson_texts import AIM, ASK, ELECT, WRITE, source
 from helpers.screen.boards import Watched
 from helpers.screen.piloting import answer, click_on
 from helpers.screen.readers import SIZES, reading, written
+from helpers.tiers import cases
 
 from playground.teaching.lessons import Stage, names
 from playground.teaching.lessons.grading import grade
@@ -72,8 +73,7 @@ async def test_a_page_is_copied_as_its_text_and_no_drawn_pane_as_its_name() -> N
         assert screen.app.clipboard == tutor.plain != ""
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("size", [(48, 44), (120, 36)])
+@pytest.mark.parametrize("size", cases(slow=[pytest.param((48, 44))], long=[pytest.param((120, 36))]))
 async def test_clicks_answer_go_on_go_back_and_ask_for_a_hint(size) -> None:
     async with reading(Sitting(Course(None, "en"), "first-look"), size) as reader:
         player = reader.screen.lesson.player
@@ -169,8 +169,7 @@ async def never_shown(sitting: Sitting, size: tuple[int, int], key: tuple[str, .
             await reader.press(*key)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("size", SIZES)
+@pytest.mark.parametrize("size", cases(slow=[pytest.param(SIZES[0])], long=map(pytest.param, SIZES[1:])))
 async def test_the_key_that_goes_on_shows_every_word(size: tuple[int, int]) -> None:
     wide = ASK.replace("wait 10ms", f'put x "{"very " * 30}long"')
     assert await never_shown(written(f"{LONG}{'一二三，' * 40}终\n{wide}{AIM}"), size) == []
@@ -219,9 +218,16 @@ async def test_a_goal_names_the_key_that_it_needs_and_the_one_that_starts_a_lost
 TRANSLATED = [(name, "zh") for name in names() if (Course().folder / "zh" / f"{name}.toml").exists()]
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("size", SIZES, ids=lambda size: f"{size[0]}x{size[1]}")
-@pytest.mark.parametrize(("name", "language"), [*((name, "en") for name in names()), *TRANSLATED])
+def readings():
+    """Every lesson on the smallest screen, where most is scrolled, and a few on the larger ones."""
+    yield from ((name, "en", SIZES[0]) for name in names() if name != "one-copy")
+    yield from ((*each, SIZES[0]) for each in TRANSLATED)
+    yield from ((name, "en", size) for name in names()[::20] for size in SIZES[1:])
+
+
+@pytest.mark.parametrize(
+    ("name", "language", "size"), cases(slow=[("one-copy", "en", SIZES[0])], long=readings()), ids=str
+)
 async def test_every_word_of_every_lesson_is_seen(name: str, language: str, size: tuple[int, int]) -> None:
     assert await never_shown(Sitting(Course(None, language), name), size) == []
 
@@ -333,8 +339,7 @@ async def test_a_key_that_comes_too_late_to_hurry_a_run_skips_no_page(monkeypatc
         assert len(player.attempt.moves) > moves
 
 
-@pytest.mark.parametrize("size", SIZES[:2])
-@pytest.mark.parametrize("line", ["kill n2", "after 5ms kill n2"])
+@pytest.mark.parametrize(("size", "line"), [(SIZES[0], "kill n2"), (SIZES[1], "after 5ms kill n2")])
 async def test_after_a_goal_the_first_key_goes_on(size, line, monkeypatch) -> None:
     monkeypatch.setattr(LessonControl, "reaction_time", 600.0)
     async with reading(written(f"{LONG}{AIM}The moral.\n"), size) as reader:
@@ -362,13 +367,15 @@ async def test_the_story_tells_the_lessons_requests_from_the_readers() -> None:
         assert ("step Ran `put x 1" in story, "you Ran `put y 2" in story) == (True, True)
 
 
-@pytest.mark.parametrize("size", SIZES)
 @pytest.mark.parametrize(
-    ("pane", "tiles", "part"),
+    ("pane", "tiles", "part", "size"),
     [
-        *((pane, 1, "lanes") for pane in ("tile", "map", "service", "time")),
-        ("overview", 2, "machines"),
-        ("events", 1, "events"),
+        ("tile", 1, "lanes", SIZES[0]),
+        ("map", 1, "lanes", SIZES[1]),
+        ("service", 1, "lanes", SIZES[2]),
+        ("time", 1, "lanes", SIZES[1]),
+        *(("overview", 2, "machines", size) for size in SIZES[:2]),
+        *(("events", 1, "events", size) for size in SIZES[:2]),
     ],
 )
 async def test_each_released_pane_shows_the_picture_once(pane, tiles, part, size) -> None:

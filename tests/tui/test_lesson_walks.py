@@ -11,6 +11,7 @@ import pytest
 from helpers.lesson_texts import AIM, ELECT, lesson
 from helpers.screen.piloting import shown
 from helpers.screen.readers import SIZES, reading, written
+from helpers.tiers import cases
 from msgspec.structs import replace
 
 from playground.teaching.lessons import Stage, load, names
@@ -81,8 +82,7 @@ def test_the_handout_leaves_out_the_steps_that_would_answer_a_question():
     assert ("RequestVote" in text_of(taught), "RequestVote" in web_page(taught)) == (False, True)
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("name", names())
+@pytest.mark.parametrize("name", cases(slow=["split-votes"], long=(each for each in names() if each != "split-votes")))
 def test_each_walk_of_the_course_has_the_same_steps_without_a_screen(name):
     taught = load(name)
     for page in (each for each in range(len(taught.pages)) if walked_service(taught, each) is not None):

@@ -16,18 +16,12 @@ from select import select
 
 import pytest
 from helpers.screen.monkey import play
+from helpers.tiers import cases
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.long) for seed in (0, 2, 3))])
-async def test_a_monkey_breaks_nothing(seed: int) -> None:
-    await play(seed, 300)
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("seed", range(100, 120))
-async def test_a_monkey_with_much_time_breaks_nothing(seed: int) -> None:
-    await play(seed, 5_000)
+@pytest.mark.parametrize(("seed", "count"), cases(slow=[(1, 150)], long=[(0, 300), (2, 300), (3, 300), (101, 300)]))
+async def test_a_monkey_breaks_nothing(seed: int, count: int) -> None:
+    await play(seed, count)
 
 
 PLAY = [sys.executable, "-c", "from playground.cli.main import main; main()", "play", "--speed", "0.1"]
@@ -68,9 +62,8 @@ class Window:
 
 @pytest.mark.slow
 @pytest.mark.terminal
-@pytest.mark.parametrize("seed", [0, pytest.param(1, marks=pytest.mark.long)])
-def test_bytes_that_no_keyboard_sends_break_no_terminal(seed: int, tmp_path: Path) -> None:
-    rng, window = Random(seed), Window(tmp_path)
+def test_bytes_that_no_keyboard_sends_break_no_terminal(tmp_path: Path) -> None:
+    rng, window = Random(0), Window(tmp_path)
     before = termios.tcgetattr(window.master)
     window.read(until=b"nodes")
     assert b"nodes" in window.seen

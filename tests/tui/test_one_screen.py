@@ -4,6 +4,7 @@ import re
 
 import pytest
 from helpers.screen.piloting import answer, click_on, let_pass, newcomer, opened, press, shown, texts
+from helpers.tiers import cases
 from textual import events
 from textual.actions import parse
 
@@ -17,6 +18,7 @@ from tui.input.actions import add_consumer
 from tui.input.keys import KEYS
 
 SIZES = [(80, 24), (120, 36), (200, 60)]
+SMALL_IN_CI = cases(slow=[pytest.param(SIZES[0])], long=map(pytest.param, SIZES[1:]))
 
 
 def place_of(part, kind, value=None):
@@ -47,8 +49,7 @@ def test_the_parts_around_an_enlarged_one_cover_the_screen_without_overlap(zoom,
             assert len(cells) == len(set(cells)) == width * height
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("size", SIZES)
+@pytest.mark.parametrize("size", SMALL_IN_CI)
 async def test_each_zoom_keeps_the_header_the_story_and_the_timeline_and_escape_returns(size):
     app = newcomer()
     async with app.run_test(size=size) as pilot:
@@ -100,7 +101,7 @@ async def test_up_and_down_choose_the_items_of_an_enlarged_picture_and_tab_the_n
         assert selection.node != node
 
 
-@pytest.mark.parametrize("size", SIZES)
+@pytest.mark.parametrize("size", SMALL_IN_CI)
 async def test_enter_on_a_selected_node_tells_its_role_its_peers_and_its_troubles(size):
     async with opened(size) as (app, pilot):
         leader = app.main.run.session.leader("raft")
@@ -216,7 +217,7 @@ async def test_a_selected_event_stays_is_shown_whole_and_can_be_copied():
 
 @pytest.mark.slow
 async def test_home_scrolls_to_the_first_event_and_a_click_selects_one():
-    async with opened((80, 24), at=3_000_000, spec=working()) as (app, pilot):
+    async with opened((80, 24), spec=working()) as (app, pilot):
         await press(pilot, "E", "a", "home")
         part, first = app.main.view.parts[layout.EVENTS], app.main.view.viewpoint.events.shown.lines[0]
         await pilot.click(part, offset=place_of(part, "event", str(first.number)))

@@ -132,14 +132,21 @@ SCREENS: dict[str, tuple[Callable[[], PlaygroundApp], tuple[str, ...]]] = {
 """How to get to each: an app, and keys."""
 
 
+QUICK = ("dashboard", "zoom", "lesson", "why", "help")
+
+
+def marks_of(screen: str, width: int) -> list[pytest.MarkDecorator]:
+    """Only the first three screens change their layout with the size. The larger pictures of the others are long."""
+    if width == 80:
+        return [] if screen in QUICK else [pytest.mark.slow]
+    return [pytest.mark.slow if screen in list(SCREENS)[:3] else pytest.mark.long]
+
+
 CASES = [
-    pytest.param(
-        screen, size, id=f"{screen}-{size[0]}x{size[1]}", marks=[pytest.mark.long] if place > 2 and size[0] > 80 else []
-    )
-    for place, screen in enumerate(SCREENS)
+    pytest.param(screen, size, id=f"{screen}-{size[0]}x{size[1]}", marks=marks_of(screen, size[0]))
+    for screen in SCREENS
     for size in ((80, 24), (120, 36), (200, 60))
 ]
-"""Only the first three screens change their layout with the size. The larger pictures of the others are long tests."""
 
 
 @pytest.fixture(autouse=True)

@@ -2,6 +2,7 @@
 
 import pytest
 from helpers.screen.piloting import opened, press
+from helpers.tiers import cases
 from textual.css.stylesheet import Stylesheet
 
 from tui.drawing.stylesheet import FLAGS
@@ -14,8 +15,7 @@ def styles(app):
     ]
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("size", [(80, 24), (200, 60)])
+@pytest.mark.parametrize("size", cases(slow=[pytest.param((80, 24))], long=[pytest.param((200, 60))]))
 async def test_textuals_stylesheet_would_change_nothing(size):
     async with opened(size) as (app, pilot):
         for key in ("]", "E", "E", ":", "escape", "T", "B", "escape", "]"):

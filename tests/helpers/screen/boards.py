@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+from contextlib import closing
+
+import pytest
 from textual.geometry import Size
 
+from helpers.screen.hunting import spec_of
 from helpers.screen.started import at_work, only_forwards
 from playground.session.default_cluster import showcase
 from playground.session.spec import Spec
@@ -56,3 +60,18 @@ class Watched:
 
     def close(self) -> None:
         self.run.close()
+
+
+def alone(kind: str, **settings: object) -> closing[Watched]:
+    """One service of the first screen, for a `with` statement. A second of all five costs five to ten times as much."""
+    return closing(Watched(spec_of(kind, tuple(settings.items()))))
+
+
+def only(kind: str) -> pytest.MarkDecorator:
+    """Gives a test's fixture `board` this service alone. The fixture must ask `cluster_for`."""
+    return pytest.mark.parametrize("board", [kind], indirect=True)
+
+
+def cluster_for(request: pytest.FixtureRequest) -> Spec:
+    """The first screen's cluster, or the part of it that `only` names."""
+    return spec_of(request.param, ()) if hasattr(request, "param") else showcase()

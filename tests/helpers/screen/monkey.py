@@ -1,6 +1,6 @@
 """Generates random input from keyboard and mouse, and resizes the window.
 
-`python tests/tui/monkey.py SEED EVENTS` runs it with readable output.
+`python tests/helpers/screen/monkey.py SEED EVENTS` runs it with readable output.
 """
 
 from __future__ import annotations

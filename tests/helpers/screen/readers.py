@@ -44,6 +44,7 @@ class Reader:
 
     async def settle(self) -> None:
         await self.pilot.pause()
+        assert self.pilot.app.return_code in (None, 0), "The screen has crashed."
         screen = self.screen
         while screen.lesson.player.stage is Stage.RUNNING or screen.lesson.player.scene.script is not None:
             screen.run.run_to(screen.run.now + 1_000_000)

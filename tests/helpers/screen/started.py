@@ -13,12 +13,13 @@ from tui.live.runs import fresh, go_to_work
 _KEYFRAMES = {}
 
 
-def at_work(spec: Spec, seed: int = 1, pace: Pace = AUTOMATIC, paused: bool = True) -> LiveRun:
-    """What `fresh` and `go_to_work` give."""
-    key = repr(spec), seed
+def at_work(spec: Spec, seed: int = 1, pace: Pace = AUTOMATIC, paused: bool = True, then: int = 0) -> LiveRun:
+    """What `fresh` and `go_to_work` give, `then` microseconds later."""
+    key = repr(spec), seed, then
     if key not in _KEYFRAMES:
         with closing(fresh(spec, seed, pace, defers_host=True)) as first:
             go_to_work(first)
+            first.run_to(first.now + then)
             assert first.keep()
             _KEYFRAMES[key] = first.branches.keyframes.kept[-1]
     session, (log, watchers, monitor) = _KEYFRAMES[key].restore()

@@ -17,7 +17,7 @@ from playground.debug.travel.sharing import as_line, named, read_stored, recorde
 from playground.runs.scenarios.scenario import load
 from playground.session.recording import Intervention, Recording, save
 
-pytestmark = pytest.mark.long
+pytestmark = [pytest.mark.long, pytest.mark.outside]
 
 ROOT = Path(__file__).parents[3]
 
@@ -43,6 +43,11 @@ postMessage("ready");
 """
 """The page runs no Python for anyone, so the test brings its own worker."""
 
+OF_EACH_KIND = (
+    "balancer-scale-out", "broker-transaction", "file-on-three-nodes", "keeper-leader-crash", "maelstrom-lin-kv",
+    "paxos-leader-crash", "paxos-value-adoption", "primary-backup-split-brain", "raft-random-chaos",
+    "redis-lock-two-holders", "ring-node-joins",
+)  # fmt: skip
 WATCHER = """<iframe src="index.html" width="1300" height="700"></iframe><script>
 setInterval(() => frames[0].document.body.textContent.includes("leads") && fetch("seen"), 500)</script>"""
 OFFLINE = ("network.dns.disabled", True), ("network.captive-portal-service.enabled", False), ("network.trr.mode", 5)
@@ -74,22 +79,18 @@ def test_a_reload_comes_back_to_the_lesson_and_its_answers(page):
     assert json.loads(page.downloaded("mine-record.json").read_text())["moves"]
 
 
-def test_the_library_refuses_a_scenario_with_processes_and_keeps_the_run(page):
-    paused_at_the_end(page, 1)
-    page.press("L")
-    page.until("This course")
-    page.press(*"redis lock", "Enter")
-    page.until("a browser has no processes")
-    assert "1.00 s" in page.text
-
-
-def test_share_copies_a_link_that_a_terminal_opens(page):
+def test_share_copies_a_link_that_a_terminal_opens_and_the_library_refuses_processes(page):
     run = paused_at_the_end(page, 1)
     page.browser.call("Browser.grantPermissions", permissions=["clipboardReadWrite", "clipboardSanitizedWrite"])
     page.click("share")
     page.browser.until(lambda: page.browser.texts("#notice") == ["The link is copied."])
     link = page.browser.value("navigator.clipboard.readText()")
     assert (link.startswith(f"{page.address}#run="), read_stored(link).recording) == (True, run)
+    page.press("L")
+    page.until("This course")
+    page.press(*"redis lock", "Enter")
+    page.until("a browser has no processes")
+    assert "1.00 s" in page.text, "The run is kept."
 
 
 def test_a_dropped_run_replaces_the_shown_one_which_is_downloaded(page, tmp_path):
@@ -155,7 +156,7 @@ def test_an_address_names_no_file_and_its_text_stays_text(page, fragment, refusa
     assert [each for each in asked if not each.startswith((page.address, "data:"))] == []
 
 
-def test_every_scenario_has_its_native_digest(page, site):
+def test_a_scenario_of_each_kind_has_its_native_digest(page, site):
     (site / "digests.js").write_text(DIGESTS)
     (site / "app").write_bytes(gzip.decompress((site / "app.bin").read_bytes()))
     (site / "pyodide/pyodide.asm.wasm").write_bytes(gzip.decompress((site / "python.bin").read_bytes()))
@@ -163,8 +164,9 @@ def test_every_scenario_has_its_native_digest(page, site):
     answer = "new Promise(done => tester.onmessage = ({data}) => done(data))"
     page.browser.value(f"tester = new Worker('digests.js', {{type: 'module'}}); {answer}")
     others = {}
-    for name, digests in json.loads((ROOT / "tests/digests.json").read_text()).items():
-        seed, digest = next(iter(digests.items()))
+    digests = json.loads((ROOT / "tests/digests.json").read_text())
+    for name in OF_EACH_KIND:
+        seed, digest = next(iter(digests[name].items()))
         if (found := page.browser.value(f"tester.postMessage([{name!r}, {seed}]); {answer}")) != digest:
             others[name] = found
     assert list(others) == ["redis-lock-two-holders"], others

@@ -2,6 +2,7 @@
 
 import pytest
 from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts, without_frames
+from helpers.tiers import cases
 
 from tui.screens.causes import Causes
 from tui.widgets.part import Part
@@ -16,8 +17,7 @@ async def click(pilot, part, kind, value=None):
     return target
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(("size", "tiles"), [((80, 24), 3), ((120, 36), 3), ((200, 60), 3)])
+@pytest.mark.parametrize(("size", "tiles"), cases(quick=[((80, 24), 3)], slow=[((120, 36), 3)], long=[((200, 60), 3)]))
 async def test_the_first_picture_has_live_tiles_and_the_keys_that_matter(size, tiles):
     app = newcomer()
     async with app.run_test(size=size) as pilot:

@@ -4,7 +4,7 @@ import re
 from contextlib import closing
 
 import pytest
-from helpers.screen.boards import Watched
+from helpers.screen.boards import Watched, alone
 from helpers.screen.hunting import spec_of
 from helpers.screen.pictures import TILE, grid_of, text_of
 from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts
@@ -18,10 +18,6 @@ from tui.input.actions import add_machine
 from tui.live.following import FIRST_VALUE, Following
 
 MS = 1_000
-
-
-def alone(kind):
-    return closing(Watched(spec_of(kind, ())))
 
 
 def names_by_side(text):
@@ -148,7 +144,7 @@ async def test_a_tour_that_was_left_can_be_resumed_and_does_not_come_back_by_its
 
 @pytest.mark.slow
 async def test_back_goes_to_just_before_each_action_and_says_which():
-    app = newcomer()
+    app = newcomer(spec_of("raft", ()))
     async with app.run_test(size=(120, 36)) as pilot:
         for command in ("kill n1", "kill n2"):
             answer(app, command)
@@ -176,7 +172,7 @@ def test_a_tile_that_is_not_spoken_of_has_no_sentence():
 
 
 def test_consumers_are_said_to_give_up_their_partitions_while_the_group_still_waits_for_them():
-    with closing(Watched()) as board:
+    with alone("broker") as board:
         board.do("add consumer", then=250 * MS)
         assert "given up all partitions (an eager rebalance), and need 750 ms" in board.run.monitor.story[-1].text
         assert "waits for c1 and c2 to join again" in board.run.monitor.status("broker").sentence
@@ -190,7 +186,7 @@ def test_the_names_on_the_ring_stay_in_place_when_a_node_joins():
             (name[0], name.start(), y) for y, row in enumerate(rows) for name in re.finditer("n[1-5](?! +\\d+%)", row)
         }
 
-    with closing(Watched()) as board:
+    with alone("ring") as board:
         before = names(board)
         board.do(*add_machine(board.run.session).commands)
         for _ in range(4):

@@ -3,6 +3,7 @@
 import re
 
 import pytest
+from helpers.screen.hunting import spec_of
 from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts, without_frames
 
 from playground.session.default_cluster import working
@@ -44,6 +45,7 @@ async def test_f_follows_a_write_step_by_step_and_g_reads_it_back():
             f"step {number}" for number in range(1, len(headers) + 1)
         ]
         assert texts(app) == ["raft: put x 5 on app1"]
+        assert re.findall(r"esc: (\w+ \w+)", shown(app)) == ["stop following"], "Escape has one meaning."
         assert (app.main.view.viewpoint.zoom, "Now the write is safe" in shown(app)) == (TILE, True)
         await press(pilot, "G")
         await walk(app, pilot, "gets its answer")
@@ -53,17 +55,8 @@ async def test_f_follows_a_write_step_by_step_and_g_reads_it_back():
 
 
 @pytest.mark.slow
-async def test_during_a_walk_the_screen_gives_escape_one_meaning():
-    app = newcomer()
-    async with app.run_test(size=(120, 36)) as pilot:
-        await press(pilot, "f")
-        await walk(app, pilot, "sends the write")
-        assert re.findall(r"esc: (\w+ \w+)", shown(app)) == ["stop following"]
-
-
-@pytest.mark.slow
 async def test_escape_stops_following_even_before_the_first_step():
-    app = newcomer()
+    app = newcomer(spec_of("raft", ()))
     async with app.run_test(size=(120, 36)) as pilot:
         answer(app, "pause app1")
         answer(app, "follow put x 1 on app1")
@@ -74,7 +67,7 @@ async def test_escape_stops_following_even_before_the_first_step():
 
 @pytest.mark.slow
 async def test_the_story_goes_on_after_the_leader_is_killed_and_after_a_step_back():
-    app = newcomer()
+    app = newcomer(spec_of("raft", ()))
     async with app.run_test(size=(120, 36)) as pilot:
         leader = app.main.run.session.leader("raft")
         await press(pilot, "1" if leader != "n1" else "2", "f")
@@ -191,9 +184,9 @@ async def test_a_replay_that_waits_for_a_dead_majority_ends_at_the_present():
 
 @pytest.mark.slow
 async def test_a_replay_that_has_stopped_beyond_the_present_goes_on_as_a_walk():
-    app = newcomer()
+    app = newcomer(spec_of("ring", ()))
     async with app.run_test(size=(120, 36)) as pilot:
-        await press(pilot, "shift+left", "x")
+        await press(pilot, "3", "x")
         await let_pass(app, pilot, 300_000)
         await press(pilot, "R")
         await walk(app, pilot, "stays a member until")

@@ -2,13 +2,13 @@
 
 from contextlib import closing
 
-from helpers.screen.boards import Watched
+from helpers.screen.boards import Watched, alone
 
 from playground.status.values import Health
 
 
 def statuses(service, command, milliseconds):
-    with closing(Watched()) as board:
+    with alone(service) as board:
         board.do(command)
         seen = []
         for _ in range(milliseconds // 20):

@@ -1,11 +1,14 @@
 """A scenario opens paused on its description, and stops on its result, with nothing clipped at 120x36."""
 
 from contextlib import closing
+from itertools import cycle
 
 import pytest
 from helpers.screen.boards import LOOK, Watched
-from helpers.screen.pictures import health_of
+from helpers.screen.pictures import SIZES, drawn, health_of
 from helpers.screen.piloting import answer, press, shown
+from helpers.tiers import cases
+from rich.cells import cell_len
 from textual.geometry import Size
 
 from playground.debug.travel.sharing import recorded
@@ -20,6 +23,8 @@ from tui.dashboard.about import _background, _entries, description_of
 from tui.dashboard.board import Board, paint_part, service_in
 from tui.dashboard.regions import regions
 from tui.dashboard.telling import choose_telling
+from tui.drawing.glyphs import ASCII, in_ascii
+from tui.drawing.style import Look
 from tui.input.keys import KEYS
 from tui.live.pace import UNLIMITED, Pace
 from tui.live.runs import presented, staged
@@ -28,7 +33,10 @@ from tui.screens.main import MainScreen
 SIZE = Size(120, 35)
 """Without the footer."""
 
-QUICK = ("two-designs-raft-and-primary-backup", "file-on-three-nodes", "raft-leader-crash")
+SCREENS = (80, 22), (120, 34), (200, 58), (45, 30)
+HEAVY = ("ring-hot-key", "ring-cascade")
+"""They are left out, since each takes as long as many others together."""
+IN_CI = ("two-designs-raft-and-primary-backup", "file-on-three-nodes", "raft-leader-crash")
 
 
 def play(run):
@@ -55,18 +63,31 @@ def has_whole(part, text):
     return "".join(text.split()) in words(part)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    "name", [each if each in QUICK else pytest.param(each, marks=pytest.mark.long) for each in built_in()]
-)
+def watch_at_every_size(board):
+    """Play the first seconds. No row is too long for its screen, and ASCII has a sign for all that a picture shows."""
+    run = board.run
+    run.paused = False
+    for screen, picture in zip(cycle(SCREENS), SIZES):
+        run.advance(0.7)
+        run.work(600.0)
+        assert max(map(cell_len, board.frame(screen).splitlines())) <= screen[0]
+        for service in board.view.tiles:
+            text = drawn(board, service, picture, look=Look(glyphs=ASCII)).page.plain()
+            assert [each for each in set(text) if in_ascii(each) == "?" != each] == []
+
+
+@pytest.mark.parametrize("name", cases(slow=IN_CI, long=(each for each in built_in() if each not in IN_CI + HEAVY)))
 def test_a_built_in_scenario_plays_from_its_description_to_its_result_with_nothing_clipped(name):
     scenario = load(name)
-    with closing(Watched(run=presented(scenario, scenario.seed, Pace(UNLIMITED)))) as board:
+    with closing(Watched(run=presented(scenario, scenario.seed, Pace(1.0)))) as board:
         run, view = board.run, board.view
         view.title, view.description = scenario.title, description_of(scenario)
         view.keys = {key.action: key.shown for key in KEYS}
         assert has_whole(parts(board)[layout.STORY], scenario.story)
-        play(run)
+        watch_at_every_size(board)
+        run.pace = Pace(UNLIMITED)
+        if not run.is_at_the_end:
+            play(run)
         assert run.is_at_the_end
         conclusion = run.finale.conclusion = conclude(run.finale.ending)
         view.pace = run.pace_words()
@@ -84,7 +105,7 @@ def test_a_built_in_scenario_plays_from_its_description_to_its_result_with_nothi
         assert tuple(tiles) == view.tiles
         for service, text in tiles.items():
             harm = conclusion.harm.get(service)
-            assert has_whole(text, run.monitor.status(service).sentence) or (harm and has_whole(text, harm))
+            assert has_whole(text, run.monitor.services[service].told().sentence) or (harm and has_whole(text, harm))
             assert not (harm and health_of(text) == "✓")
 
 

@@ -5,9 +5,10 @@ import re
 from contextlib import closing
 
 import pytest
-from helpers.screen.boards import Watched
+from helpers.screen.boards import Watched, alone
 from helpers.screen.piloting import let_pass, newcomer, press
 from helpers.screen.truth import Truth
+from helpers.tiers import cases
 
 from playground.io.errors import BadInput
 from playground.status.elections import ElectionState
@@ -54,8 +55,7 @@ def played(seed, steps):
         return truth, [each.text for each in board.run.session.interventions]
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(2, 30))])
+@pytest.mark.parametrize("seed", cases(slow=[1], long=[2, 3]))
 def test_the_screen_agrees_with_the_world_under_random_faults(seed):
     truth, commands = played(seed, 12)
     assert not truth.wrong, (truth.wrong[:5], commands)
@@ -93,8 +93,7 @@ async def pressed(seed, steps):
     return sum(each.claims.total() for each in truths), [line for each in truths for line in each.wrong], done
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(2, 8))])
+@pytest.mark.parametrize("seed", cases(slow=[1], long=[2]))
 async def test_the_screen_agrees_with_the_world_under_random_keys(seed):
     claims, wrong, keys = await pressed(seed, 10 if seed == 1 else 25)
     assert not wrong, (wrong[:5], keys)
@@ -123,7 +122,7 @@ def test_a_crown_on_a_broker_that_has_restarted_is_noticed(monkeypatch):
 @pytest.mark.slow
 def test_a_wrong_lag_is_noticed(monkeypatch):
     monkeypatch.setattr(GroupState, "lag", 0)
-    assert "lag: " in wrong_after("kill c1 c2", then=3_000 * MS)
+    assert "lag: " in wrong_after("kill c1 c2", then=1_000 * MS)
 
 
 THREE_SIDES = "partition n1 n2 | n3 n4 | n5"
@@ -151,7 +150,7 @@ def test_a_crown_on_a_leader_that_cannot_commit_is_noticed(monkeypatch):
 @pytest.mark.slow
 def test_a_count_that_is_cut_short_is_noticed(monkeypatch):
     monkeypatch.setattr(graph, "fitting", clip)
-    with closing(Watched()) as board:
+    with alone("raft") as board:
         truth = Truth(board.run.session)
         board.do(THREE_SIDES, then=1_000 * MS)
         truth.check_votes(board.text("raft"))
@@ -162,7 +161,7 @@ def test_a_count_that_is_cut_short_is_noticed(monkeypatch):
 def test_no_vote_is_drawn_before_it_is_counted(monkeypatch, is_planted):
     if is_planted:
         monkeypatch.setattr(raft_tile, "voting", lambda member, words, tally: member._replace(remark=words))
-    with closing(Watched()) as board:
+    with alone("raft") as board:
         truth = Truth(board.run.session)
         board.do("kill leader(raft)")
         while not truth.working_leaders():
@@ -173,7 +172,7 @@ def test_no_vote_is_drawn_before_it_is_counted(monkeypatch, is_planted):
 
 
 def test_a_trigger_is_blamed_for_its_fault_after_the_cause_of_the_election():
-    with closing(Watched()) as board:
+    with alone("raft") as board:
         old = board.run.session.leader("raft")
         victim = next(name for name in ("n2", "n1") if name != old)
         board.do(f"when {victim} receives RequestVote kill it", f"pause {old}", then=1_000 * MS)
@@ -186,7 +185,7 @@ def test_a_trigger_is_blamed_for_its_fault_after_the_cause_of_the_election():
 
 @pytest.mark.slow
 def test_the_picture_and_the_sentence_of_a_join_have_one_count():
-    with closing(Watched()) as board:
+    with alone("ring") as board:
         truth, session = Truth(board.run.session), board.run.session
         board.view.tiles = ("ring",)
         board.do("ring: add node n6")

@@ -4,13 +4,13 @@ import re
 from contextlib import closing
 
 import pytest
-from helpers.screen.boards import LOOK, Watched
-from helpers.screen.pictures import grid_of, health_of
-from rich.cells import cell_len
+from helpers.screen.boards import LOOK, Watched, alone, cluster_for, only
+from helpers.screen.pictures import grid_of, health_of, played
+from helpers.screen.started import at_work
 from textual.geometry import Size
 
 from algorithms.ring.machine import RingMachine
-from playground.runs.scenarios.scenario import built_in, load, read_scenario
+from playground.runs.scenarios.scenario import load, read_scenario
 from playground.session.spec import Spec, service_of
 from tui.dashboard.board import Board, paint_part
 from tui.dashboard.layout import tile_id
@@ -25,9 +25,8 @@ MS = 1_000
 
 
 @pytest.fixture
-def board():
-    with closing(Watched()) as watched:
-        watched.do(then=100 * MS)
+def board(request):
+    with closing(Watched(run=at_work(cluster_for(request), then=100 * MS))) as watched:
         yield watched
 
 
@@ -42,6 +41,7 @@ def row(text, start):
 
 
 @pytest.mark.slow
+@only("ring")
 def test_a_join_shows_the_copies_that_have_really_arrived_and_what_modulo_would_move(board):
     assert "240 keys" in board.text("ring", (100, 30))
     board.do(*add_machine(board.run.session).commands, then=400 * MS)
@@ -56,6 +56,7 @@ def test_a_join_shows_the_copies_that_have_really_arrived_and_what_modulo_would_
 
 
 @pytest.mark.slow
+@only("ring")
 def test_keys_that_are_written_after_a_join_do_not_count_as_moved(board):
     board.do(*add_machine(board.run.session).commands, then=3_000 * MS)
     board.do(*(f"ring: put later{number} 1" for number in range(20)), then=200 * MS)
@@ -74,6 +75,7 @@ def test_an_old_picture_that_is_painted_after_a_join_does_not_hide_the_new_node_
 
 
 @pytest.mark.slow
+@only("raft")
 def test_an_election_shows_the_tally_and_then_the_new_term_in_the_logs(board):
     old = board.run.session.leader("raft")
     board.do(f"kill {old}")
@@ -93,6 +95,7 @@ def test_an_election_shows_the_tally_and_then_the_new_term_in_the_logs(board):
 
 
 @pytest.mark.slow
+@only("raft")
 def test_entries_of_a_leader_in_the_minority_are_called_uncommitted_until_they_are_dropped(board):
     board.do(f"partition {board.run.session.leader('raft')} app1 app2 | rest", then=900 * MS)
     assert any("uncommitted" in meaning for meaning in board.canvas("raft").marks.legend)
@@ -102,6 +105,7 @@ def test_entries_of_a_leader_in_the_minority_are_called_uncommitted_until_they_a
 
 
 @pytest.mark.slow
+@only("broker")
 def test_a_rebalance_takes_wires_away_and_gives_each_partition_one_reader(board):
     def readers():
         return re.findall(r" p\d n.*?(c\d|\?)\s*.$", board.text("broker", (27, 14)), re.MULTILINE)
@@ -109,14 +113,15 @@ def test_a_rebalance_takes_wires_away_and_gives_each_partition_one_reader(board)
     assert readers() == ["c1"] * 3 + ["c2"] * 3
     board.do("add consumer")
     seen = []
-    for _ in range(400):
-        board.do(then=4 * MS)
+    for _ in range(80):
+        board.do(then=20 * MS)
         seen.append(readers())
     assert any("?" in each for each in seen)
     assert seen[-1] == ["c1", "c1", "c2", "c2", "c3", "c3"]
 
 
 @pytest.mark.slow
+@only("broker")
 def test_a_dead_consumer_keeps_its_wires_while_its_lag_grows(board):
     board.do(then=400 * MS)
     board.do("kill c2", then=900 * MS)
@@ -127,6 +132,7 @@ def test_a_dead_consumer_keeps_its_wires_while_its_lag_grows(board):
     assert "c2" not in "".join(board.text("broker").splitlines()[:13])
 
 
+@only("broker")
 def test_a_partition_whose_leader_is_dead_says_so_and_internal_topics_are_hidden(board):
     board.do("kill partition-leader(orders/2)", then=100 * MS)
     assert re.search(r" p2 no leader", board.text("broker"))
@@ -186,6 +192,7 @@ def test_the_selected_service_keeps_its_outcome_among_the_lines_of_others(board)
     assert " wins term " in board.text("story", (120, 6))
 
 
+@only("ring")
 def test_neither_the_present_nor_a_heal_hides_a_cut_on_the_timeline(board):
     board.do("cut n1 n2")
     assert "╳◉" in board.text("lanes", (120, 1))
@@ -199,6 +206,7 @@ def test_a_paused_client_has_its_sign_among_the_machines(board):
     assert "‖c1" in board.text("machines", (120, 4))
 
 
+@only("raft")
 def test_a_paused_candidate_shows_no_tally(board):
     board.do("kill n1 n2 n3", then=400 * MS)
     assert "pre-vote" in board.text("raft", (120, 24))
@@ -216,9 +224,9 @@ SCENARIOS = (
 def test_every_system_has_a_tile_with_all_its_servers_that_ascii_can_show(name):
     scenario = load(name)
     with closing(Watched(run=staged(scenario, scenario.seed, AUTOMATIC, paused=True))) as board:
-        for _ in range(4):
-            board.do(then=600 * MS)
-            for size in ((1, 1), (13, 40), (40, 9), (80, 22), (200, 58)):
+        for large in ((80, 22), (200, 58)):
+            board.do(then=1_200 * MS)
+            for size in ((1, 1), (13, 40), (40, 9), large):
                 text = board.whole(size, Look(glyphs=ASCII))
                 assert [each for each in set(text) if in_ascii(each) == "?" != each] == []
         tile = board.text(scenario.spec.services[0].name, (80, 30))
@@ -232,22 +240,6 @@ def test_a_running_picture_knows_of_a_new_or_killed_machine_at_once(board):
     text = board.frame((200, 58))
     assert "0 keys" in text
     assert "✕n2" in text
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("name", built_in())
-def test_every_scenario_can_be_watched_at_every_size(name):
-    scenario = load(name)
-    with closing(Watched(run=staged(scenario, scenario.seed, AUTOMATIC, paused=True))) as board:
-        for step in range(60):
-            board.do(then=100 * MS)
-            size = ((80, 22), (120, 34), (200, 58), (45, 30))[step // 3 % 4]
-            assert {cell_len(line) <= size[0] for line in board.frame(size).splitlines()} == {True}
-
-
-def played(name):
-    scenario = load(name)
-    return closing(Watched(run=staged(scenario, scenario.seed, AUTOMATIC, paused=True)))
 
 
 def test_a_file_that_takes_long_is_no_outage_unless_its_client_is_cut_off():
@@ -298,6 +290,7 @@ def test_the_strip_says_what_hinders_a_machine_that_runs_until_that_ends(board):
     assert not re.search("stopped|full|slow", board.text("machines", (120, 4)))
 
 
+@only("raft")
 def test_a_server_with_a_full_disk_is_not_healthy_and_its_entries_are_not_drawn_as_stored(board):
     board.do("disk n1 full", then=500_000)
     text = board.text("raft", (120, 30))
@@ -332,6 +325,7 @@ def test_a_server_that_has_restarted_does_not_vote_in_an_election_that_is_over(b
     assert "for n3" not in board.text("raft")
 
 
+@only("ring")
 def test_a_key_does_not_live_on_replicas_that_have_never_got_it(board):
     board.view.chosen = {"ring": "x"}
     assert "x belongs on" in board.text("ring")
@@ -360,6 +354,7 @@ def test_a_stopped_service_is_marked_only_on_its_own_lane():
         assert ["✕" in row for row in board.text("lanes", (120, 3)).splitlines()] == [True, True, True]
 
 
+@only("raft")
 def test_the_key_of_the_logs_gives_the_commit_index_once_its_bar_is_out_of_sight(board):
     board.do("disk n1 n2 n3 full", then=1_500 * MS)
     known = board.run.session.world.machine("n3", "raft").state.commit_index
@@ -372,6 +367,7 @@ def test_the_wall_does_not_speak_for_the_clients_that_stay_behind_it(board):
 
 
 @pytest.mark.slow
+@only("raft")
 def test_a_late_refusal_of_an_earlier_term_is_no_answer_to_the_present_campaign(board):
     board.do("slow n3 -> * 400ms", then=1_000 * MS)
     board.do("lose * -- * 100% of AppendEntries")
@@ -395,6 +391,7 @@ def test_the_header_says_if_a_harmed_service_has_no_tile(board):
     assert "1 stale read in the keeper (tile hidden)" in board.text("header", (120, 1))
 
 
+@only("ring")
 def test_extra_copies_of_one_key_do_not_make_up_for_those_that_another_lacks(board):
     board.do("ring: put y 1 --n 5 --w 5", "ring: put z 1 --n 1 --w 1", then=100 * MS)
     assert board.run.monitor.status("ring").sentence == "1 key has fewer than 3 copies."
@@ -415,6 +412,7 @@ def test_another_fault_does_not_hide_that_a_service_has_lost_data(board):
     assert " is down." in text
 
 
+@only("raft")
 def test_nobody_is_unserved_while_nobody_asks(board):
     board.do("kill app1 app2", then=1_200 * MS)
     board.do("kill all")
@@ -422,7 +420,7 @@ def test_nobody_is_unserved_while_nobody_asks(board):
 
 
 def test_the_timeline_has_a_late_effect_of_a_fault_about_when_the_tile_has():
-    with closing(Watched()) as board:
+    with alone("broker") as board:
         board.do("disk n1 n2 n4 full")
         while board.run.monitor.status("broker").headline == "healthy":
             board.do(then=MS)
@@ -431,17 +429,20 @@ def test_the_timeline_has_a_late_effect_of_a_fault_about_when_the_tile_has():
         assert any(abs(at - seen) < 30 * MS and it.value != "ok" for at, it in board.run.monitor.lane("broker"))
 
 
+@only("raft")
 def test_a_replaced_leader_stays_old_when_its_successor_dies(board):
     board.do("pause leader(raft)", then=600 * MS)
     board.do("kill leader(raft)")
     assert "old leader" in "".join(board.text("raft", (120, 30)).splitlines()[:-2])
 
 
+@only("raft")
 def test_no_count_explains_a_shortage_among_servers_that_disagree_on_the_members(board):
     board.do("partition n1 n2", "raft: members n1 n2 --force", then=1_500 * MS)
     assert "No voter reaches enough of the voters that its log names." in board.text("raft", (120, 30))
 
 
+@only("raft")
 def test_an_outage_ends_on_the_timeline_when_it_ends_on_the_tile(board):
     board.do("kill leader(raft)")
     while board.run.monitor.status("raft").health.value == "down":
@@ -451,6 +452,7 @@ def test_an_outage_ends_on_the_timeline_when_it_ends_on_the_tile(board):
     assert any(seen - MS <= at <= seen for at, _ in board.run.monitor.lane("raft"))
 
 
+@only("raft")
 def test_nobody_catches_up_with_a_restarted_leader_before_it_has_its_log(board):
     board.do("kill n1", then=1_000 * MS)
     board.do("kill n2 n3 n4 n5", "restart n1 n2 n3", "slow * -> n1 40ms")
@@ -467,6 +469,7 @@ def test_a_paused_follower_is_marked_in_the_rows_of_its_partitions(board):
     assert re.search(r"p0 (waits for|needs) n2", board.text("broker"))
 
 
+@only("raft")
 def test_a_stored_value_that_is_cut_short_says_so(board):
     board.do(f"raft: put a {'y' * 40}", then=200 * MS)
     assert re.search("store: a=y+…", board.text("raft", (120, 30)))

@@ -4,7 +4,8 @@ import re
 from contextlib import closing
 
 import pytest
-from helpers.screen.boards import Watched
+from helpers.screen.boards import Watched, cluster_for, only
+from helpers.screen.started import at_work
 
 from tui.dashboard.sides import leader_minority, partition_command
 from tui.dashboard.tour import STEPS, Phase, Tour
@@ -15,8 +16,8 @@ MS, SECOND = 1_000, 1_000_000
 
 
 class Toured(Watched):
-    def __init__(self):
-        super().__init__()
+    def __init__(self, run):
+        super().__init__(run=run)
         self.session, self.tour = self.run.session, Tour("raft", {key.action: key.shown for key in KEYS})
         self.leader = self.session.leader("raft")
         self.followers = self.session.state("raft").in_role("follower")
@@ -44,8 +45,8 @@ class Toured(Watched):
 
 
 @pytest.fixture
-def board():
-    with closing(Toured()) as toured:
+def board(request):
+    with closing(Toured(at_work(cluster_for(request)))) as toured:
         yield toured
 
 
@@ -148,6 +149,7 @@ def test_what_is_said_while_watching_leaves_a_row_of_80_columns_for_the_outcome(
 
 
 @pytest.mark.slow
+@only("raft")
 def test_the_proposed_partition_leaves_a_majority_that_runs(board):
     board.do(f"kill {board.leader}", then=3 * SECOND)
     leader = board.session.leader("raft")
@@ -158,6 +160,7 @@ def test_the_proposed_partition_leaves_a_majority_that_runs(board):
 
 
 @pytest.mark.slow
+@only("raft")
 def test_a_side_with_a_dead_voter_is_no_majority(board):
     dead, one, other, _ = board.followers
     board.do(f"kill {dead}", then=3 * SECOND)
@@ -173,7 +176,7 @@ def test_a_side_with_a_dead_voter_is_no_majority(board):
 @pytest.mark.slow
 def test_machines_without_a_vote_do_not_count(board):
     for _ in range(2):
-        board.do(*add_machine(board.session).commands, then=1_500 * MS)
+        board.do(*add_machine(board.session).commands, then=300 * MS)
     board.do(partition_command(board.session, {"n1", "n2", "n3"}))
     strip = board.text("machines", (160, 4))
     assert "majority: 3 of 5 Raft voters" in strip

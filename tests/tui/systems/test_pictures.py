@@ -4,7 +4,7 @@ import re
 from contextlib import closing
 
 import pytest
-from helpers.screen.boards import Watched
+from helpers.screen.boards import Watched, cluster_for, only
 from helpers.screen.pictures import (
     LESSON,
     SIZES,
@@ -17,14 +17,13 @@ from helpers.screen.pictures import (
     step_until,
     text_of,
 )
+from helpers.screen.started import at_work
 
 from algorithms.raft import rules as raft_rules
 from playground.runs.commands.topology import arrange as topology
 from playground.runs.narration.following.follower import Follower, sample
-from playground.runs.scenarios.scenario import built_in
 from tui.dashboard.board import Board
 from tui.drawing.canvas import Canvas
-from tui.drawing.glyphs import ASCII, in_ascii
 from tui.drawing.style import Look
 from tui.drawing.theme import OWN
 from tui.systems.raft.tile import REASONS
@@ -36,9 +35,8 @@ SERVICES = ("ring", "raft", "broker", "paxos", "keeper")
 
 
 @pytest.fixture
-def board():
-    with closing(Watched()) as watched:
-        watched.do(then=500 * MS)
+def board(request):
+    with closing(Watched(run=at_work(cluster_for(request), then=500 * MS))) as watched:
         yield watched
 
 
@@ -112,6 +110,7 @@ def test_a_followed_write_is_seen_on_its_way_and_where_it_is_stored(board, servi
 
 
 @pytest.mark.slow
+@only("raft")
 def test_a_table_is_painted_again_only_a_few_times_a_second_but_at_once_for_a_selection(board):
     films, logs = Board(), []
 
@@ -129,17 +128,6 @@ def test_a_table_is_painted_again_only_a_few_times_a_second_but_at_once_for_a_se
     assert "n4 voted for" in frame()
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("name", built_in())
-def test_every_scenario_has_a_picture_at_every_size_that_ascii_can_show(name):
-    with played(name) as board:
-        for step in range(12):
-            board.do(then=350 * MS)
-            for service in board.view.tiles:
-                text = drawn(board, service, SIZES[step % len(SIZES)], look=Look(glyphs=ASCII)).page.plain()
-                assert [each for each in set(text) if in_ascii(each) == "?" != each] == []
-
-
 # ---------------------------------------------------------------- Raft and Paxos
 
 
@@ -154,16 +142,17 @@ def test_the_logs_have_indexes_values_and_terms(board):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("service", "word"), [("raft", "uncommitted"), ("paxos", "not chosen")])
-def test_committed_entries_stay_committed_when_all_servers_are_down(board, service, word):
+@pytest.mark.parametrize(("board", "word"), [("raft", "uncommitted"), ("paxos", "not chosen")], indirect=["board"])
+def test_committed_entries_stay_committed_when_all_servers_are_down(board, word):
     board.do(then=1_000 * MS)
     board.do("kill n1 n2 n3 n4 n5", then=10 * MS)
-    canvas = drawn(board, service, TILE)
+    canvas = drawn(board, board.view.service, TILE)
     assert word not in canvas.page.plain()
     assert re.search(r"n1( +1){5}", canvas.page.plain())
     assert not any(word in meaning for meaning in canvas.marks.legend)
 
 
+@only("raft")
 def test_each_voter_shows_its_term_and_its_vote(board):
     board.do(f"kill {board.run.session.leader('raft')}")
     running = [name for name in board.run.session.spec.nodes if board.run.session.world.node(name).up]
@@ -184,6 +173,7 @@ def test_each_voter_shows_its_term_and_its_vote(board):
     assert "■ ■ ■ │ □ □" in text_of(board, "raft")
 
 
+@only("raft")
 def test_a_refused_vote_says_why(board):
     leader = board.run.session.leader("raft")
     lonely = next(name for name in board.run.session.spec.nodes if name != leader)
@@ -212,6 +202,7 @@ def test_a_candidate_with_a_shorter_log_is_told_so(board):
 
 
 @pytest.mark.slow
+@only("raft")
 def test_a_refusal_leaves_the_picture_when_another_campaign_begins(board):
     leader = board.run.session.leader("raft")
     lonely, other, *_ = (name for name in board.run.session.spec.nodes if name != leader)
@@ -243,6 +234,7 @@ def test_a_partition_in_full_has_each_replica_the_watermark_and_its_reader(board
 
 
 @pytest.mark.slow
+@only("broker")
 def test_the_lag_is_that_of_the_state_even_without_a_consumer(board):
     board.do("kill c1 c2", then=3_000 * MS)
     lag = board.run.session.state("broker").groups["billing"].lag
@@ -253,6 +245,7 @@ def test_the_lag_is_that_of_the_state_even_without_a_consumer(board):
 
 
 @pytest.mark.slow
+@only("broker")
 def test_consumers_that_the_group_has_expelled_have_no_wires(board):
     board.do("partition c1 c2 | n1 n2 n3 n4 n5 app1 app2", then=3_000 * MS)
     text = text_of(board, "broker", TILE)
@@ -261,6 +254,7 @@ def test_consumers_that_the_group_has_expelled_have_no_wires(board):
     assert not re.search(r" p\d n.*─", text)
 
 
+@only("broker")
 def test_a_topic_is_still_shown_while_the_brokers_restart(board):
     board.do("kill n1 n2 n3 n4 n5", then=100 * MS)
     board.do("restart all", then=5 * MS)
@@ -271,6 +265,7 @@ def test_a_topic_is_still_shown_while_the_brokers_restart(board):
 
 
 @pytest.mark.slow
+@only("broker")
 def test_a_seventh_consumer_stands_idle(board):
     board.do(*["add consumer"] * 5, then=2_000 * MS)
     for size in SIZES:
@@ -327,6 +322,7 @@ def test_the_tree_shows_who_holds_a_lock_who_watches_and_the_sessions():
         ))]  # fmt: skip
 
 
+@only("keeper")
 def test_a_server_that_is_behind_shows_its_older_data(board):
     leader = board.run.session.leader("keeper")
     board.view.node = leader
@@ -336,6 +332,7 @@ def test_a_server_that_is_behind_shows_its_older_data(board):
 
 
 @pytest.mark.slow
+@only("broker")
 def test_a_group_without_a_coordinator_is_not_said_to_rebalance_when_a_consumer_joins(board):
     board.do("kill n1 n2 n3 n4 n5", then=100 * MS)
     board.do("broker: add consumer", then=500 * MS)

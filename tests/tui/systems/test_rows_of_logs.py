@@ -4,7 +4,7 @@ import re
 from contextlib import closing
 
 import pytest
-from helpers.screen.boards import Watched
+from helpers.screen.boards import Watched, alone
 from helpers.screen.hunting import MS, spec_of
 from helpers.screen.pictures import LESSON, SMALL_TILE, TILE, ZOOM, drawn, grid_of, played, step_until, text_of
 
@@ -152,7 +152,7 @@ def test_a_committed_entry_is_quiet_unless_a_node_that_is_up_lacks_it():
     def kinds():
         return {meaning.partition("that is ")[2] for meaning in board.canvas("raft").marks.legend}
 
-    with closing(Watched()) as board:
+    with alone("raft") as board:
         board.do("kill n1", then=300_000)
         assert ("committed, and on every node that is up" in kinds(), "committed" in kinds()) == (True, False)
         board.do("isolate n2", then=300_000)

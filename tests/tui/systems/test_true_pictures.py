@@ -4,7 +4,7 @@ import re
 from contextlib import closing
 
 import pytest
-from helpers.screen.boards import Watched
+from helpers.screen.boards import Watched, alone
 from helpers.screen.pictures import LESSON, SIZES, SMALL_ZOOM, TILE, ZOOM, drawn, grid_of, played, step_until, text_of
 
 from playground.runs.scenarios.scenario import load
@@ -88,7 +88,7 @@ def test_an_entry_that_differs_from_a_committed_one_is_not_committed(cluster):
 
 
 def test_values_are_whole_at_every_size_that_shows_them():
-    with closing(Watched()) as board:
+    with alone("raft") as board:
         board.do(then=1_500 * MS)
         for size in SIZES[2:]:
             text = text_of(board, "raft", size)
@@ -237,7 +237,7 @@ def test_a_replica_that_is_behind_shows_its_value_beside_a_lesson(cluster):
 
 
 def test_a_small_zoom_of_the_broker_has_a_partitions_logs():
-    with closing(Watched()) as board:
+    with alone("broker") as board:
         board.do(then=500 * MS)
         assert "high watermark" in text_of(board, "broker", (76, 12))
 
@@ -266,7 +266,7 @@ def test_a_client_whose_session_has_ended_behind_its_back_stays_in_the_picture(c
 
 
 def test_a_partition_without_a_leader_shows_no_outdated_watermark():
-    with closing(Watched()) as board:
+    with alone("broker") as board:
         board.do(then=500 * MS)
         board.do(f"kill {board.run.session.state('broker').partitions[1].leader}")
         assert "watermark" not in text_of(board, "broker")
@@ -301,7 +301,7 @@ def test_a_request_of_a_scenario_names_its_machine():
 
 
 def test_a_torn_entry_does_not_count_and_a_wiped_disk_shows_at_once():
-    with closing(Watched()) as board:
+    with alone("raft") as board:
         board.do("disk n2 lie", then=2_000 * MS)
         board.do("power-loss n2", then=1_000 * MS)
         last, behind = max(grid_of(board.text("raft"))["n2"]), re.search(r"n2.* (\d+) behind", board.text("raft"))[1]
@@ -319,7 +319,7 @@ def test_a_keeper_that_is_down_is_shown_with_the_log_on_its_disk(cluster):
 
 
 def test_a_log_that_is_only_shorter_is_behind_even_if_its_end_is_uncommitted():
-    with closing(Watched()) as board:
+    with alone("raft") as board:
         board.do(then=1_000 * MS)
         board.do("disk n1 n2 n3 full", then=3_000 * MS)
         text = board.text("raft")

@@ -8,7 +8,7 @@ from contextlib import closing
 
 import pytest
 from helpers.screen import hunting
-from helpers.screen.boards import Watched
+from helpers.screen.boards import Watched, alone
 from helpers.screen.hunting import MS, Hunt, spec_of
 from helpers.screen.pictures import played, step_until, text_of
 from msgspec.structs import replace
@@ -155,7 +155,7 @@ def test_a_leader_that_is_to_leave_has_its_mark_beside_the_crown():
 
 @pytest.mark.slow
 def test_metadata_that_the_controller_has_lost_are_not_drawn_as_the_newest():
-    with closing(Watched()) as board:
+    with alone("broker") as board:
         board.do("kill n1 n2 n5", "disk n1 n2 n5 wipe", "restart n1 n2 n5", then=1_000 * MS)
         text = board.text("broker", (80, 16))
         assert "n3 and n4 have metadata that the controller n2 has lost." in text
@@ -214,7 +214,7 @@ def test_every_new_broker_gets_its_share_even_if_all_partitions_are_moving_alrea
 
 @pytest.mark.slow
 def test_a_consumer_is_said_to_give_up_its_partitions_while_the_group_still_waits_for_a_dead_one():
-    with closing(Watched()) as watched:
+    with alone("broker") as watched:
         watched.do("kill c1", then=100 * MS)
         watched.do("consume orders --group billing on c3", then=1_000 * MS)
         assert watched.run.monitor.story[-1].text.startswith("c2 has given up all partitions")
@@ -224,21 +224,29 @@ def test_a_consumer_is_said_to_give_up_its_partitions_while_the_group_still_wait
 
 @pytest.mark.slow
 def test_a_topic_has_no_single_number_of_replicas_while_a_partition_moves():
-    with closing(Watched()) as watched:
+    with alone("broker") as watched:
         watched.do("isolate n5", "broker: reassign orders/0 n1 n2 n5", then=200 * MS)
         assert "orders has 3 to 4 replicas" in watched.text("broker", (118, 40))
 
 
+def tiles_after(actions, *further):
+    """The tile after these actions, and again after each further list of them."""
+    tiles = []
+    with alone("broker", client=QUICK) as board:
+        for some in (actions, *further):
+            for each in some:
+                board.do(then=each * MS) if isinstance(each, int) else board.do(each)
+            tiles.append(text_of(board, "broker", (36, 16)))
+    return tiles
+
+
 def tile_after(*actions):
-    with closing(Watched(spec_of("broker", (("client", QUICK),)))) as board:
-        for each in actions:
-            board.do(then=each * MS) if isinstance(each, int) else board.do(each)
-        return text_of(board, "broker", (36, 16))
+    return tiles_after(actions)[0]
 
 
 def test_the_rows_add_up_to_the_lag_which_does_not_shrink_when_brokers_go_down():
     unread = "kill c1 c2", 1_500, "kill app1 app2", 300
-    before, text = tile_after(*unread), tile_after(*unread, "kill n3 n4 n5", 300)
+    before, text = tiles_after(unread, ("kill n3 n4 n5", 300))
     rows = [int(each) for each in re.findall(r" (\d+) ╌", text)]
     assert len(rows) == 6
     assert all(f"lag {sum(rows)}" in each for each in (before, text))
@@ -247,7 +255,7 @@ def test_the_rows_add_up_to_the_lag_which_does_not_shrink_when_brokers_go_down()
 @pytest.mark.parametrize("victims", ["n1", "n2", "n1 n2 n3"])
 def test_deleted_records_are_no_lag_whoever_is_down(victims):
     deleted = 1_000, "kill c1 c2", 1_500, "kill app1 app2", 300, "delete records orders/0 7", 600
-    before, then = (tile_after(*deleted, *more) for more in ((), (f"kill {victims}",)))
+    before, then = tiles_after(deleted, [f"kill {victims}"])
     assert re.findall(r" (\d+) ╌", then) == re.findall(r" (\d+) ╌", before) != []
 
 

@@ -4,24 +4,19 @@ import re
 from contextlib import closing
 
 import pytest
-from helpers.screen.boards import Watched
+from helpers.screen.boards import Watched, alone
+from helpers.screen.hunting import spec_of
+from helpers.screen.pictures import played
 from helpers.screen.piloting import answer, let_pass, newcomer
 
-from playground.runs.scenarios.scenario import load, read_scenario
-from tui.live.pace import AUTOMATIC
-from tui.live.runs import staged
+from playground.runs.scenarios.scenario import read_scenario
 
 MS = 1_000
 pytestmark = pytest.mark.slow
 
 
-def played(name):
-    scenario = load(name)
-    return closing(Watched(run=staged(scenario, scenario.seed, AUTOMATIC, paused=True)))
-
-
 def test_a_new_leader_is_never_none():
-    with closing(Watched()) as board:
+    with alone("broker") as board:
         board.do("kill n3", then=500 * MS)
         while board.run.session.state("broker").leaderless():
             board.do(then=200)
@@ -62,7 +57,7 @@ def test_a_consumer_of_hidden_partitions_stands_beside_none_of_the_others():
 
 
 def test_a_record_that_a_consumer_has_read_is_not_drawn_as_unreadable_when_its_leader_dies():
-    with closing(Watched()) as board:
+    with alone("broker") as board:
         board.do(then=1_000 * MS)
         board.do("kill n1", then=400 * MS)
         text = board.text("broker", (120, 24))
@@ -83,7 +78,7 @@ def test_a_leader_that_is_cut_off_is_down_only_for_producers_that_wait_for_all()
 
 
 async def test_the_answer_to_a_new_consumer_is_no_bare_number():
-    app = newcomer()
+    app = newcomer(spec_of("broker", ()))
     async with app.run_test(size=(120, 36)) as pilot:
         answer(app, "add consumer")
         await let_pass(app, pilot, 1_250 * MS)
@@ -91,18 +86,18 @@ async def test_the_answer_to_a_new_consumer_is_no_bare_number():
 
 
 def test_brokers_are_down_if_no_partition_can_commit_whatever_the_causes():
-    with closing(Watched()) as board:
+    with alone("broker") as board:
         board.do("kill n1 n2", then=2_000 * MS)
         board.do("kill n4", then=500 * MS)
         assert "✕ unavailable" in board.text("broker")
 
 
 def test_a_consumer_outside_its_group_is_said_to_be_paused():
-    with closing(Watched()) as board:
+    with alone("broker") as board:
         board.do("pause c1", then=2_000 * MS)
         assert "c1 (paused) outside the group" in board.text("broker")
 
 
 def test_the_legend_names_no_node():
-    with closing(Watched()) as board:
+    with alone("broker") as board:
         assert re.findall(r"(\w+) partition leader", board.text("broker")) == ["name"]

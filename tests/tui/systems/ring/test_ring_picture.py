@@ -7,7 +7,7 @@ from contextlib import closing
 from itertools import pairwise
 
 import pytest
-from helpers.screen.boards import Watched
+from helpers.screen.boards import Watched, alone
 from helpers.screen.pictures import LESSON, SIZES, SMALL_TILE, TILE, drawn, played, step_until, text_of
 from msgspec.structs import replace
 
@@ -111,7 +111,7 @@ def test_hundreds_of_tokens_are_all_drawn_with_each_nodes_share_and_keys():
 
 @pytest.fixture
 def board():
-    with closing(Watched()) as watched:
+    with alone("ring") as watched:
         yield watched
 
 
@@ -288,6 +288,6 @@ def test_a_partition_marks_the_tokens_that_are_cut_off_and_the_ring_stays_in_pla
 
 
 def test_the_countdown_to_a_removal_is_one_phrase_about_the_future():
-    with closing(Watched()) as board:
+    with alone("ring") as board:
         board.do("kill n3", then=2_000 * MS)
         assert f"removing n3 in {board.run.session.state('ring').eviction.seconds} s" in text_of(board, "ring", TILE)
