@@ -96,8 +96,8 @@ def test_a_fragment_of_a_line_is_no_transcript() -> None:
 
 TRANSCRIPTS = pages()
 QUICK = ("docs/guide/reports-and-verdicts.md",)
-LONG = ("docs/guide/python-services.md", "docs/guide/your-own-cluster.md")
-"""Their commands search for failures and shrink them, which takes a minute."""
+LONG = ("docs/guide/python-services.md", "docs/guide/your-own-cluster.md", "docs/guide/what-if.md")
+"""Their commands search for failures or compare many runs, which takes half a minute or more."""
 
 
 @pytest.mark.parametrize(
