@@ -304,10 +304,10 @@ def test_an_outage_after_which_many_writes_are_open_at_once_is_checked_quickly()
     assert stale.run(10_000) is False
 
 
-@pytest.mark.slow
-def test_chains_of_cas_that_nobody_has_seen_do_not_hide_an_order() -> None:
+@pytest.mark.parametrize("count", cases(slow=[12], long=[29]))
+def test_chains_of_cas_that_nobody_has_seen_do_not_hide_an_order(count: int) -> None:
     """The search explains the refusal by a chain, and would try every use of the others before it thinks again."""
-    chains = [put(10 * each, 10 * each, None, "info") for each in range(1, 30)]
+    chains = [put(10 * each, 10 * each, None, "info") for each in range(1, count + 1)]
     chains += [cas(at, at + 1, at + 1, None, "info") for each in chains for at in range(each.began, each.began + 4)]
     rest = [
         put("a", 500, 501),

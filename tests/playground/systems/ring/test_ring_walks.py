@@ -327,7 +327,7 @@ def checked(seed=1, **settings):
     return walk
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 11)))
+@pytest.mark.parametrize("seed", cases(slow=[2], long=[1, *range(3, 11)]))
 def test_each_step_through_the_ring_is_true_under_random_faults(seed):
     walk = checked(seed, **SETTINGS[seed % len(SETTINGS)])
     if seed % 2:  # A removal takes seconds, in which nothing else may go wrong.

@@ -88,8 +88,7 @@ def test_a_library_reads_what_it_has_produced_and_committed_but_not_what_was_abo
     assert served.look(acknowledged) == 150
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("library", LIBRARIES)
+@pytest.mark.parametrize("library", cases(slow=LIBRARIES[:1], long=LIBRARIES[1:]))
 def test_nothing_is_lost_or_doubled_when_a_leader_dies_with_records_under_way(library, served: Served) -> None:
     values, seen = numbered("v", 150), []
 

@@ -27,6 +27,7 @@ from helpers.broker.kafka_talk import (
     response,
     structure_of,
 )
+from helpers.tiers import cases
 from hypothesis import HealthCheck, Phase, given, settings
 from hypothesis import strategies as st
 from kio.index import load_request_schema
@@ -70,12 +71,12 @@ def beside_a_bystander() -> Iterator[Brokers]:
     assert [each.name for each in brokers.run.result().checks if each.verdict == "fail"] == []
 
 
-@pytest.mark.slow
-def test_requests_that_are_cut_or_changed_anywhere_harm_nobody() -> None:
+@pytest.mark.parametrize("first", cases(slow=[0], long=[1]))
+def test_requests_that_are_cut_or_changed_anywhere_harm_nobody(first: int) -> None:
     with beside_a_bystander() as brokers:
         talk = brokers.dial("n1")
         for frame in (each[4:] for each in conversation()):
-            for at in range(len(frame)):
+            for at in range(first, len(frame), 2):
                 for bad in (frame[:at], *(frame[:at] + byte + frame[at + 1 :] for byte in (b"\x7f", b"\xff"))):
                     talk.send(framed(bad))
                     if not talk.read(10_000):
