@@ -235,7 +235,8 @@ def test_a_round_that_found_a_difference_is_noted() -> None:
 def test_a_range_transfer_does_not_hold_up_the_rounds() -> None:
     post = two({}, {})
     post.begin("n1", "n2", EVERYWHERE, LoggedPurpose())
-    assert peers(post.machines["n1"], 1) == ["n2"]
+    assert sent(fired(post.machines["n1"], "anti_entropy"), Compare)
+    assert not sent(fired(post.machines["n1"], "anti_entropy"), Compare)
 
 
 def test_the_peers_are_those_of_the_present_table() -> None:
@@ -252,7 +253,7 @@ def test_the_index_follows_a_jump_from_one_move_into_another_and_an_erasure(is_i
     if is_indexed:
         check_ownership(machine)
     six = (*FIVE, Member("n6"))
-    told(machine, "n2", RingIs(Ring(2, FIVE, FIVE[:4])))
+    told(machine, "n2", RingIs(Ring(2, FIVE, FIVE[1:])))
     told(machine, "n2", RingIs(Ring(5, six, six[1:])))
     for number in range(50):
         machine.state.drop(f"k{number}")

@@ -182,6 +182,7 @@ def test_only_with_gossip_a_range_without_a_live_owner_is_given_up(settings, is_
 
 def test_with_gossip_a_range_whose_owners_are_busy_is_not_given_up():
     machine = server(Ring(1, THREE), name="n4", settings=replace(GOSSIP, virtual_nodes=8))
+    dead(machine, "n3")
     assert explained(told(machine, "n1", RingIs(Ring(2, THREE, FOUR))), rules.LOST_RANGE) == []
 
 

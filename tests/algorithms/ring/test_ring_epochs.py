@@ -66,7 +66,8 @@ def test_an_impossible_change_is_refused_at_once(ring, change, reason):
 @pytest.mark.parametrize(("r", "w"), [(3, 1), (1, 3)])
 def test_a_removal_must_leave_enough_nodes_for_reads_and_for_writes(r, w):
     settings = replace(SMALL, r=r, w=w)
-    assert statuses(asked(server(Ring(2, THREE), settings=settings), RemoveNode("n3"))) == {1: "refused"}
+    [(_, answer)] = sent(asked(server(Ring(2, THREE), settings=settings), RemoveNode("n3")), RingResponse)
+    assert (answer.status, answer.reason) == ("refused", "removing n3 would leave 2 nodes, and a request needs 3")
     assert sent(asked(server(Ring(2, FOUR), settings=settings), RemoveNode("n3")), Prepare)
 
 

@@ -530,3 +530,12 @@ def test_once_the_client_has_its_answer_a_replica_that_was_repaired_twice_is_not
     for home, versions in zip(HOMES, (NOTHING, OLD, NEW), strict=True):
         holds(machine, home, operation, versions)
     assert has_it(machine, FIRST, operation) == has_it(machine, FIRST, operation) == []
+
+
+def test_the_second_acknowledgement_of_a_repair_changes_nothing() -> None:
+    machine = coordinator(BLOCKING)
+    operation = number(read(machine, Quorum(r=3)))
+    for home, versions in zip(HOMES, (NEW, NOTHING, NOTHING), strict=True):
+        holds(machine, home, operation, versions)
+    assert has_it(machine, SECOND, operation) == has_it(machine, SECOND, operation) == []
+    assert is_told(has_it(machine, THIRD, operation))

@@ -26,6 +26,7 @@ from helpers.ring.quorum_talk import (
 from helpers.ring.server_talk import fired, sent, told
 
 from algorithms.machine import CancelTimer, Effect
+from algorithms.ring.commands import Quorum
 from algorithms.ring.messages import RingIs, RingResponse, Store
 
 
@@ -137,3 +138,9 @@ def test_a_write_without_a_quorum_is_answered_even_if_all_who_were_asked_have_ac
     has_it(machine, COORDINATOR, operation)
     silence(machine, operation)
     assert response(silence(machine, operation, 500_000)).status == "uncertain"
+
+
+def test_the_n_of_one_request_holds_for_the_next_owners_too() -> None:
+    machine = coordinator()
+    told(machine, "n1", RingIs(leaving(FIRST)))
+    assert [node for node, _ in sent(write(machine, Quorum(n=1, w=1)), Store)] == [FIRST, SECOND]
