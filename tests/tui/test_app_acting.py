@@ -138,6 +138,7 @@ async def test_the_mouse_selects_a_node_and_presses_a_key_of_the_footer() -> Non
         assert texts(app) == ["kill n3"]
 
 
+@pytest.mark.slow
 async def test_going_back_in_time_and_doing_something_else() -> None:
     async with opened(at=2 * SECOND) as (app, pilot):
         await pilot.press("x")
@@ -198,6 +199,7 @@ async def typed(app: PlaygroundApp, pilot: Pilot[int], *keys: str) -> None:
     await pilot.pause()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("keys", "done"),
     [
@@ -226,6 +228,7 @@ async def test_keys_typed_fast_keep_their_meaning(keys: tuple[str, ...], done: l
         assert app.screen is app.main or app.return_code == 0
 
 
+@pytest.mark.slow
 async def test_a_saved_run_is_the_three_things(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
     async with opened() as (app, pilot):
@@ -244,6 +247,7 @@ async def test_a_disk_that_refuses_is_a_sentence(tmp_path: Path, monkeypatch: py
         assert "cannot be written" in app.main.status.plain
 
 
+@pytest.mark.slow
 async def test_a_list_that_gets_a_scrollbar_cuts_off_no_words() -> None:
     async with opened((200, 60)) as (app, pilot):
         await pilot.press("ctrl+p")
@@ -254,6 +258,7 @@ async def test_a_list_that_gets_a_scrollbar_cuts_off_no_words() -> None:
         assert lines._heights == heights
 
 
+@pytest.mark.slow
 async def test_a_machine_joins_although_the_first_client_is_down() -> None:
     async with opened(at=500_000, spec=showcase()) as (app, pilot):
         app.main.run.do("kill app1")

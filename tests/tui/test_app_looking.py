@@ -59,6 +59,7 @@ async def test_fast_typing_is_understood() -> None:
         assert app.main.console.widget.prompt.value == "ca"
 
 
+@pytest.mark.slow
 async def test_letters_typed_into_the_console_are_no_keys() -> None:
     async with opened() as (app, pilot):
         await pilot.press("colon", *"xzHCqc:/")
@@ -69,6 +70,7 @@ async def test_letters_typed_into_the_console_are_no_keys() -> None:
         assert not app.main.has_class("typing")
 
 
+@pytest.mark.slow
 async def test_tab_completes_and_goes_round() -> None:
     async with opened() as (app, pilot):
         await pilot.press("colon", *"kil", "tab", "space", "tab")
@@ -92,6 +94,7 @@ async def test_up_brings_back_what_was_typed_in_an_earlier_run() -> None:
 # ---------------------------------------------------------------- the filter, and plain terminals
 
 
+@pytest.mark.slow
 async def test_the_filter_narrows_the_events_with_every_letter() -> None:
     async with opened() as (app, pilot):
         await pilot.press("slash", *"wins", "enter")

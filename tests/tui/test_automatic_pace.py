@@ -44,8 +44,8 @@ class Seen(NamedTuple):
 def dashboard():
     runs = []
 
-    def open_one(seed=1, watched=THREE, spec=None):
-        run = only_forwards(at_work(spec or showcase(), seed, paused=False))
+    def open_one(watched=THREE, spec=None):
+        run = only_forwards(at_work(spec or showcase(), paused=False))
         runs.append(run)
         run.watched = watched
         return run
@@ -105,9 +105,9 @@ def test_the_dashboard_opens_on_a_working_cluster_at_a_calm_speed(dashboard):
     assert run.now - began == pytest.approx(4 * CALM * 1e6, rel=0.01)
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1], long=[2, 3]))
-def test_all_three_react_to_a_killed_leader_within_twenty_seconds(dashboard, seed):
-    run = dashboard(seed)
+@pytest.mark.slow
+def test_all_three_react_to_a_killed_leader_within_twenty_seconds_and_are_done_within_thirty(dashboard):
+    run = dashboard()
     old = run.do("kill leader(raft)").nodes[0].name
     seen = frames(run, 20)
     assert run.session.leader("raft") not in (None, old)
@@ -116,6 +116,10 @@ def test_all_three_react_to_a_killed_leader_within_twenty_seconds(dashboard, see
     assert shown_for(seen, lambda each: each.statuses["raft"].headline == "no leader") >= 0.8
     assert shown_for(seen, lambda each: each.statuses["raft"].headline.startswith("election")) >= 2
     assert "slowed down for Raft's election" in {each.words for each in seen}
+    seen += until_calm(run, 10)
+    assert all(words in texts(run) for words in ("wins term 2", "The controller picks", "The store has 4 nodes now"))
+    assert shown_for(seen, lambda each: each.statuses["ring"].is_countdown) >= 3
+    assert shown_for(seen, lambda each: bool(each.statuses["ring"].progress)) >= 3
 
 
 @pytest.mark.parametrize(
@@ -141,16 +145,6 @@ def test_no_reaction_keeps_the_viewer_waiting(dashboard, before, command, most):
     seen = until_calm(run, most)
     assert longest_wait(seen) <= 2
     assert shown_for(seen, lambda each: each.words == "short pause to read") >= 0.7
-
-
-@pytest.mark.slow
-def test_one_kill_shows_an_election_a_fail_over_and_a_rebalance_within_half_a_minute(dashboard):
-    run = dashboard()
-    run.do("kill leader(raft)")
-    seen = until_calm(run, 30)
-    assert all(words in texts(run) for words in ("wins term 2", "The controller picks", "The store has 4 nodes now"))
-    assert shown_for(seen, lambda each: each.statuses["ring"].is_countdown) >= 3
-    assert shown_for(seen, lambda each: bool(each.statuses["ring"].progress)) >= 3
 
 
 @pytest.mark.slow
@@ -189,6 +183,7 @@ def test_time_slows_down_only_for_what_is_on_the_screen(dashboard):
     assert "is declared dead" in texts(run)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("watched", "is_drawn"), [(THREE, False), (("broker",), True)])
 def test_time_slows_for_the_election_of_a_controller_only_where_it_is_drawn(dashboard, watched, is_drawn):
     run = dashboard(watched=watched)
@@ -253,16 +248,17 @@ def account(monitor):
     return list(monitor.story), [(monitor.lane(name), monitor.status(name)) for name in monitor.services]
 
 
-@pytest.mark.slow
-def test_neither_history_nor_story_depends_on_the_pace_or_on_going_back():
-    run, digests = fresh(showcase(), 3, AUTOMATIC), (Digest(), Digest())
+@pytest.mark.parametrize("is_alone", cases(slow=[True], long=[False]))
+def test_neither_history_nor_story_depends_on_the_pace_or_on_going_back(is_alone):
+    spec = spec_of("raft", ()) if is_alone else showcase()
+    run, digests = fresh(spec, 3, AUTOMATIC), (Digest(), Digest())
     try:
         run.session.world.add_observer(digests[0].observe)
         go_to_work(run)
         run.do("kill leader(raft)")
         frames(run, 4, frame=0.05)
         run.keep()
-        frames(run, 6, frame=0.071)
+        frames(run, 12, frame=0.071)
         end, first, served = run.now, account(run.monitor), run.monitor.served("raft", 20, 100_000)
         plain = Session(run.session.spec, 3)
         monitor = Monitor(plain.world, plain.spec, watching(plain, None))

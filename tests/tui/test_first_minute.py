@@ -10,6 +10,8 @@ from playground.status.values import Health
 from tui.live.pace import Pace
 from tui.live.runs import LONGEST_START, fresh, go_to_work
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("seed", [1, 2024])
 def test_the_default_screen_begins_when_every_service_has_answered_somebody(seed):

@@ -24,6 +24,8 @@ from tui.screens.causes import Causes
 from tui.screens.main import MainScreen
 from tui.widgets.console import Console
 
+pytestmark = pytest.mark.slow
+
 SECOND = 1_000_000
 CRASH = ("go 1s", "kill leader(raft)", "go 2s")
 
@@ -44,7 +46,6 @@ def typed(main: MainScreen, *lines: str) -> None:
         main.console.enter(line)
 
 
-@pytest.mark.slow
 async def test_why_leads_from_a_new_leader_back_to_the_moment_of_the_crash() -> None:
     main = screen()
     async with PlaygroundApp(main).run_test(size=(120, 36)) as pilot:
@@ -58,7 +59,6 @@ async def test_why_leads_from_a_new_leader_back_to_the_moment_of_the_crash() -> 
         assert (pilot.app.screen, main.run.now, main.selection.node) == (main, SECOND, "n3")
 
 
-@pytest.mark.slow
 async def test_going_to_a_message_that_a_node_has_sent_to_itself_selects_no_link() -> None:
     main = screen("paxos-leader-crash")
     async with PlaygroundApp(main).run_test(size=(200, 60)) as pilot:
@@ -115,7 +115,6 @@ async def test_a_failure_opens_at_its_fatal_moment_with_the_reasons() -> None:
         assert main.run.now == check.violations[0].at
 
 
-@pytest.mark.slow
 async def test_a_setting_mends_a_stale_read_and_the_comparison_shows_it() -> None:
     main = screen("raft-deposed-leader-read")
     async with PlaygroundApp(main).run_test(size=(120, 36)) as pilot:
@@ -153,7 +152,6 @@ async def test_selectors_are_decided_anew_under_another_setting_unless_they_are_
         assert [each.interventions[0].text for each in main.run.branches.all] == ["kill n3", "kill n1", "kill n3"]
 
 
-@pytest.mark.slow
 async def test_jumps_go_by_faults_events_and_marks() -> None:
     main = screen()
     async with PlaygroundApp(main).run_test() as pilot:
@@ -219,7 +217,6 @@ async def test_a_late_answer_is_shown_when_it_comes(monkeypatch: pytest.MonkeyPa
         assert main.status.plain == "True"
 
 
-@pytest.mark.slow
 async def test_harm_that_no_check_forbids_is_not_denied() -> None:
     main = screen()
     async with PlaygroundApp(main).run_test(size=(120, 36)) as pilot:

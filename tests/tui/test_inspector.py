@@ -73,6 +73,7 @@ def point_at(app, *path):
     place.select(next(at for at, own in rows if all(each in (name, "") for each, name in zip(path, own, strict=True))))
 
 
+@pytest.mark.slow
 async def test_keys_act_on_timers_and_messages_and_the_run_replays() -> None:
     async with opened(at=1_000) as (app, pilot):
         await press(pilot, "I")
@@ -90,6 +91,7 @@ async def test_keys_act_on_timers_and_messages_and_the_run_replays() -> None:
         assert app.main.console.widget.prompt.value.startswith("delay #")
 
 
+@pytest.mark.slow
 async def test_the_inspector_goes_from_turn_to_turn_and_from_node_to_node() -> None:
     async with opened() as (app, pilot):
         await press(pilot, "I", "tab", "tab", "shift+tab", "full_stop")

@@ -14,6 +14,8 @@ from tui.config import Config
 from tui.input.completion import instrument_completions
 from tui.input.keys import KEYS
 
+pytestmark = pytest.mark.slow
+
 
 async def test_a_breakpoint_is_set_outlasts_a_travel_is_run_to_and_deleted() -> None:
     async with opened() as (app, pilot), asyncio.timeout(300):
@@ -84,7 +86,6 @@ async def test_a_configured_key_beats_the_default_of_another_action() -> None:
         assert app.main.console.widget.prompt.value == "z"
 
 
-@pytest.mark.slow
 async def test_every_key_changes_what_is_on_the_screen() -> None:
     app = zoomed_in()
     async with app.run_test(size=(80, 24)) as pilot:

@@ -42,6 +42,7 @@ async def test_a_sign_is_in_the_legend_while_it_is_on_the_screen(glyphs):
         assert "a node that is down" not in meanings(app)
 
 
+@pytest.mark.slow
 async def test_help_has_the_legend_and_its_pages_leave_out_no_line():
     async with opened((80, 24)) as (app, pilot):
         await press(pilot, "question_mark")

@@ -25,6 +25,8 @@ from tui.live.pace import Pace
 from tui.screens.lesson_keys import LessonControl
 from tui.screens.palette import Palette
 
+pytestmark = pytest.mark.slow
+
 LONG = "".join(f"Sentence {number} is here.\n\n" for number in range(35))
 
 
@@ -94,7 +96,6 @@ async def test_clicks_answer_go_on_go_back_and_ask_for_a_hint(size) -> None:
         assert player.number == page - 1
 
 
-@pytest.mark.slow
 async def test_clicks_type_an_answer_and_close_the_console() -> None:
     body = "```predict\nHow many follow?\nanswer {count(follower(raft))}\n```\n\n```run\nwait 1s\n```\n"
     async with reading(written(body), (48, 44)) as reader:
@@ -124,7 +125,6 @@ async def test_a_run_is_told_in_sentences_and_its_commands_are_a_key_away() -> N
         assert ("Kill n1." in reader.sees, "> kill n1" in reader.sees) == (False, True)
 
 
-@pytest.mark.slow
 async def test_the_first_lesson_follows_its_write_until_the_page_turns() -> None:
     async with reading(Sitting(Course(None, "en"), "first-look")) as reader:
         await reader.press("n")
@@ -220,13 +220,13 @@ TRANSLATED = [(name, "zh") for name in names() if (Course().folder / "zh" / f"{n
 
 def readings():
     """Every lesson on the smallest screen, where most is scrolled, and a few on the larger ones."""
-    yield from ((name, "en", SIZES[0]) for name in names() if name != "one-copy")
+    yield from ((name, "en", SIZES[0]) for name in names() if name != "hunt-silent-watch")
     yield from ((*each, SIZES[0]) for each in TRANSLATED)
     yield from ((name, "en", size) for name in names()[::20] for size in SIZES[1:])
 
 
 @pytest.mark.parametrize(
-    ("name", "language", "size"), cases(slow=[("one-copy", "en", SIZES[0])], long=readings()), ids=str
+    ("name", "language", "size"), cases(slow=[("hunt-silent-watch", "en", SIZES[0])], long=readings()), ids=str
 )
 async def test_every_word_of_every_lesson_is_seen(name: str, language: str, size: tuple[int, int]) -> None:
     assert await never_shown(Sitting(Course(None, language), name), size) == []
@@ -246,7 +246,6 @@ async def test_keys_scroll_to_the_question_and_alternate_with_the_cluster() -> N
 # ---------------------------------------------------------------- what is shown
 
 
-@pytest.mark.slow
 async def test_the_panes_follow_the_commands_and_show_what_the_page_names() -> None:
     show = "```show\nservice raft\nnode n4\npane inspect\nmoment 10ms\n```\nA majority.\n"
     body = f"```run\nring: put x 1\nwait 100ms\n```\n```show\noperations x\n```\n{ELECT}{show}"
@@ -261,7 +260,6 @@ async def test_the_panes_follow_the_commands_and_show_what_the_page_names() -> N
         assert "more than half" in reader.pilot.app.screen.entries("")[0].line.plain
 
 
-@pytest.mark.slow
 async def test_another_cluster_and_the_next_lesson_get_their_own_panes() -> None:
     written("The next.\n", name="next")
     async with reading(written(f'{ELECT}```cluster\n[cluster]\nservices = ["ring"]\n```\nA ring.\n')) as reader:
@@ -286,7 +284,6 @@ def test_a_long_run_quickens_and_ends_within_ten_seconds_of_frames() -> None:
 # ---------------------------------------------------------------- what the reader does
 
 
-@pytest.mark.slow
 async def test_what_is_done_on_the_screen_is_saved_at_once_and_replays() -> None:
     typed = "```predict\nWhich term?\nanswer {term(raft)}\n```\n"
     sitting = written(typed + ELECT + WRITE + AIM.replace("hint Second.", "faults 1"))
@@ -311,7 +308,6 @@ async def test_what_is_done_on_the_screen_is_saved_at_once_and_replays() -> None
     assert (graded.verified, graded.points) == (True, 4)
 
 
-@pytest.mark.slow
 async def test_a_watched_lesson_is_reloaded_on_its_page_and_survives_a_mistake() -> None:
     async with reading(written(ELECT + "Old.\n")) as reader:
         await reader.press("n")
@@ -323,7 +319,6 @@ async def test_a_watched_lesson_is_reloaded_on_its_page_and_survives_a_mistake()
             assert (reader.sees.split()[0], said in reader.screen.status.plain) == (shown, True)
 
 
-@pytest.mark.slow
 async def test_a_key_that_comes_too_late_to_hurry_a_run_skips_no_page(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(LessonControl, "reaction_time", 600.0)
     async with reading(Sitting(Course(), "one-copy"), (120, 60)) as reader:

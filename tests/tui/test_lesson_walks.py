@@ -27,6 +27,8 @@ from playground.teaching.lessons.web import web_page
 from tui.live.lesson import LessonRun, Taught
 from tui.live.pace import Pace
 
+pytestmark = pytest.mark.slow
+
 THREE = '[cluster]\nnodes = 3\nnetwork.latency = "10ms"\n'
 KILL = "let old = leader(raft)\nkill old\nwait until leader(raft) within 3s"
 
@@ -135,7 +137,6 @@ class Walker:
         return any(step.text in " ".join(each.split()) for each in parts)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("size", "key", "after"), [(SIZES[0], "space", ""), (SIZES[1], "n", AIM)], ids=("small", "goal")
 )
@@ -153,7 +154,6 @@ async def test_the_page_turns_only_after_its_last_step_has_been_seen(size, key, 
         assert (walker.title[:2], reader.sees[:8]) == ("3/", "The end.")
 
 
-@pytest.mark.slow
 async def test_a_step_back_shows_the_cluster_of_that_step_and_escape_leaves_the_walk():
     async with reading(written(walked(), THREE), SIZES[0]) as reader:
         await reader.press("n")
@@ -168,7 +168,6 @@ async def test_a_step_back_shows_the_cluster_of_that_step_and_escape_leaves_the_
         assert (walker.title[:2], reader.screen.view.past) == ("3/", None)
 
 
-@pytest.mark.slow
 async def test_a_small_screen_has_the_bet_below_the_first_step():
     ask = "```\n```predict\nUp?\n- Yes. {up(old)}\n- No. {otherwise}\n```\n```run\nlet"
     async with reading(written(walked().replace("```\n```run\nlet", ask), THREE), SIZES[0]) as reader:
@@ -178,7 +177,6 @@ async def test_a_small_screen_has_the_bet_below_the_first_step():
         assert "Up? Your bet: No." in reader.sees
 
 
-@pytest.mark.slow
 async def test_keys_on_the_last_step_do_not_reach_the_next_page_and_the_record_replays():
     quiz = "```quiz\nWell?\n- Yes. {right}\n- No.\n```\n"
     async with reading(sitting := written(walked(after=quiz), THREE)) as reader:

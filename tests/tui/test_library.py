@@ -53,6 +53,7 @@ def test_the_short_list_has_about_twenty_entries_whose_lines_fit_and_whose_lesso
     assert [item.name for item in items if not 0 < len(item.line) <= 50] == []
 
 
+@pytest.mark.slow
 async def test_the_mouse_alone_reaches_the_long_list_and_opens_an_entry():
     async with opened((80, 24)) as (app, pilot):
         await press(pilot, "L")
@@ -69,6 +70,7 @@ async def test_the_mouse_alone_reaches_the_long_list_and_opens_an_entry():
         assert "Nodes and components" in shown(app)
 
 
+@pytest.mark.slow
 def test_each_entry_of_the_short_list_is_found_by_the_line_that_it_shows():
     for item in (each for shelf in short_list().values() for each in shelf):
         assert item.name in [each.name for shelf in search(item.line).values() for each in shelf]

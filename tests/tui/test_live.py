@@ -120,6 +120,7 @@ def test_going_back_is_the_same_run_again_up_to_then(run: LiveRun) -> None:
     past.close()
 
 
+@pytest.mark.slow
 def test_a_long_way_back_goes_on_from_frame_to_frame_and_ends_there(
     run: LiveRun, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -170,6 +171,7 @@ def both() -> Iterator[LiveRun]:
     made.close()
 
 
+@pytest.mark.slow
 def test_a_file_that_was_read_back_is_compared_and_reported(both: LiveRun, tmp_path: Path) -> None:
     (tmp_path / "note").write_bytes(b"wind tunnel" * 1_000)
     both.run_to(SECOND)
@@ -183,6 +185,7 @@ def test_a_file_that_was_read_back_is_compared_and_reported(both: LiveRun, tmp_p
     assert both.answers() == []
 
 
+@pytest.mark.slow
 def test_every_service_is_watched(both: LiveRun) -> None:
     both.run_to(SECOND)
     assert len(both.watchers) == len(side_by_side().services)

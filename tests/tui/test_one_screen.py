@@ -17,6 +17,8 @@ from tui.dashboard.regions import regions, with_events
 from tui.input.actions import add_consumer
 from tui.input.keys import KEYS
 
+pytestmark = pytest.mark.slow
+
 SIZES = [(80, 24), (120, 36), (200, 60)]
 SMALL_IN_CI = cases(slow=[pytest.param(SIZES[0])], long=map(pytest.param, SIZES[1:]))
 
@@ -26,7 +28,6 @@ def place_of(part, kind, value=None):
     return target.x, target.y
 
 
-@pytest.mark.slow
 async def test_every_key_has_a_controller():
     async with opened() as (app, _):
         own = [key.action for key in KEYS if not key.action.startswith("app.")]
@@ -69,7 +70,6 @@ async def test_each_zoom_keeps_the_header_the_story_and_the_timeline_and_escape_
             assert shown(app) == before
 
 
-@pytest.mark.slow
 async def test_the_enlarged_tile_follows_the_service_and_a_second_enter_gives_it_the_screen():
     app = newcomer()
     async with app.run_test(size=(120, 36)) as pilot:
@@ -119,7 +119,6 @@ async def test_enter_on_a_selected_node_tells_its_role_its_peers_and_its_trouble
         assert f"{leader} in Raft" not in shown(app)
 
 
-@pytest.mark.slow
 async def test_an_upright_phone_shows_one_tile_at_a_time_and_taps_reach_every_service():
     app = newcomer()
     async with app.run_test(size=(48, 44)) as pilot:
@@ -180,7 +179,6 @@ async def test_a_tile_that_is_painted_between_frames_knows_a_consumer_that_has_j
         assert "c3 outside the group" in tile.plain
 
 
-@pytest.mark.slow
 async def test_the_charts_agree_with_the_tiles_about_health_and_scroll_on_a_small_screen():
     async with opened((80, 24), spec=working()) as (app, pilot):
         app.main.playback.act("kill n1 n2 n3")
@@ -215,7 +213,6 @@ async def test_a_selected_event_stays_is_shown_whole_and_can_be_copied():
         assert [each in part.plain for each in (picked.rule, "End: back", "killed")] == [False, False, True]
 
 
-@pytest.mark.slow
 async def test_home_scrolls_to_the_first_event_and_a_click_selects_one():
     async with opened((80, 24), spec=working()) as (app, pilot):
         await press(pilot, "E", "a", "home")
@@ -225,7 +222,6 @@ async def test_home_scrolls_to_the_first_event_and_a_click_selects_one():
         assert app.main.view.picked_event() == first
 
 
-@pytest.mark.slow
 async def test_every_part_is_plain_in_ascii():
     async with opened(spec=working(), config=Config(glyphs="ascii")) as (app, pilot):
         for key in ("[", *"vvvv", "o", "E", "escape", "escape", "escape", "d", "escape", "L"):
@@ -233,7 +229,6 @@ async def test_every_part_is_plain_in_ascii():
             assert shown(app).isascii()
 
 
-@pytest.mark.slow
 async def test_keys_that_come_at_once_reach_lines_that_are_not_built_yet():
     async with opened() as (app, pilot):
         keys = ("colon", *"calm", "enter", "escape", "slash", *"wins", "enter")
@@ -257,7 +252,6 @@ async def test_the_header_speaks_of_the_services_that_are_shown():
         assert "! keeper: n1 stopped" in shown(app).splitlines()[0]
 
 
-@pytest.mark.slow
 async def test_a_start_is_no_trouble_until_somebody_dies():
     async with opened(at=1_000) as (app, pilot):
         assert ("… Raft starting" in shown(app), "✕" in shown(app)) == (True, False)
@@ -265,7 +259,6 @@ async def test_a_start_is_no_trouble_until_somebody_dies():
         assert "✕ Raft: no " in shown(app)
 
 
-@pytest.mark.slow
 async def test_no_headline_is_cut_off_on_a_small_screen():
     app = newcomer()
     async with app.run_test(size=(80, 24)) as pilot:

@@ -14,6 +14,8 @@ from playground.debug.travel.sharing import read_line
 from playground.session.recording import read
 from tui.screens.saved_run import SavedRun
 
+pytestmark = pytest.mark.slow
+
 patches_the_simulator = pytest.mark.skipif(is_compiled(), reason="compiled code cannot be patched")
 
 
@@ -39,7 +41,6 @@ async def test_the_key_s_and_share_keep_digests_and_what_was_typed(tmp_path):
     assert last == f"digest {origin.digest}"
 
 
-@pytest.mark.slow
 @patches_the_simulator
 async def test_a_loaded_run_that_diverges_shows_the_saved_one_first():
     playground("run", "raft-deposed-leader-read", "--save", "run.json")

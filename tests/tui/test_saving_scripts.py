@@ -15,6 +15,8 @@ from playground.session.session import Session
 from playground.session.variation import varied
 from tui.dialogs.waiting import Waiting
 
+pytestmark = pytest.mark.slow
+
 
 def digest_of(path, until):
     running = Run.of(load(path))
@@ -22,7 +24,6 @@ def digest_of(path, until):
     return running.digest
 
 
-@pytest.mark.slow
 async def test_each_key_becomes_a_line_and_the_script_has_the_same_digest():
     Path("session.chaos").write_text("mine")
     async with opened(spec=showcase()) as (app, pilot):

@@ -165,10 +165,10 @@ def test_a_signal_ends_the_screen_and_the_run_is_kept(terminal: Terminal, number
 def test_a_signal_ends_even_what_never_returns(terminal: Terminal) -> None:
     now, hung = terminal.home / "now", terminal.home / "hung"
     hanging = (
-        "import pathlib, tui.dashboard.widgets as widgets\n"
+        "import pathlib, time, tui.dashboard.widgets as widgets\n"
         "usual = widgets.Part.repaint\n"
         "def paint(*given):\n"
-        f"    while pathlib.Path('{now}').exists(): pathlib.Path('{hung}').touch()\n"
+        f"    while pathlib.Path('{now}').exists(): pathlib.Path('{hung}').touch(); time.sleep(0.05)\n"
         "    return usual(*given)\n"
         "widgets.Part.repaint = paint\n"
         "from playground.cli.main import main; main()"
@@ -217,6 +217,7 @@ def test_the_screen_ends_with_its_terminal_even_if_no_signal_reaches_it(tmp_path
     assert is_ignored or len(list(tmp_path.glob("cluster-playground/saved/*.json"))) == 1
 
 
+@pytest.mark.slow
 def test_ctrl_z_goes_to_the_shell_and_fg_comes_back(terminal: Terminal) -> None:
     terminal.type(f"{shlex.join(PLAY)} --speed 0.5", "Enter")
     terminal.wait(leading)

@@ -75,6 +75,7 @@ def test_the_terminal_tells_its_background(colours, is_light):
     assert has_light_background({"COLORFGBG": colours}) is is_light
 
 
+@pytest.mark.slow
 async def test_a_setting_beats_the_last_choice_which_beats_the_terminals_background(monkeypatch):
     monkeypatch.setenv("COLORFGBG", "0;15")
     async with opened(at=0) as (app, pilot):

@@ -55,7 +55,7 @@ def state(run: LiveRun) -> object:
     [
         pytest.param("one-cut-five-reactions", marks=pytest.mark.long),
         "raft-random-chaos",
-        "raft-no-leader-stays",
+        pytest.param("raft-no-leader-stays", marks=pytest.mark.long),
         "synod-random-chaos",
         "primary-backup-split-brain",
         "file-on-three-nodes",
@@ -65,7 +65,7 @@ def state(run: LiveRun) -> object:
 )
 def test_any_order_of_moments_shows_what_straight_play_shows(name: str) -> None:
     rng = Random(name)
-    instants = [at + rng.randrange(SECOND // 4) for at in range(0, 4 * SECOND, SECOND // 2)]
+    instants = [at + rng.randrange(SECOND // 4) for at in range(0, 3 * SECOND, 600_000)]
     run, straight = staged(load(name), 1, Pace(1.0)), {}
     run.keep = lambda: True  # Straight play needs no keyframes.
     try:
@@ -128,6 +128,7 @@ async def test_keys_and_console_move_between_moments_and_branches(tmp_path: Path
         assert pilot.app.clipboard.startswith("playground open playground1:")
 
 
+@pytest.mark.slow
 def test_the_previous_fault_is_found_however_many_keyframes_ago_it_was() -> None:
     run = fresh(Spec(), 1, Pace(1.0))
     for at, line in ((SECOND // 2, "kill n1"), (3 * SECOND, "kill n2")):

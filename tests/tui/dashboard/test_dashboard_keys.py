@@ -128,6 +128,7 @@ async def test_a_sentence_leads_to_its_moment_and_to_its_cause():
         assert (app.main.run.now, app.main.run.is_past) == (line.at, True)
 
 
+@pytest.mark.slow
 async def test_the_console_takes_what_people_type_first():
     app = newcomer()
     async with app.run_test(size=(120, 36)) as pilot:

@@ -56,6 +56,7 @@ def test_a_column_of_the_logs_is_one_index_and_a_term_stands_at_its_node():
         assert re.search("n2 +t1", graph)
 
 
+@pytest.mark.slow
 def test_a_planned_step_names_no_machine():
     with closing(Watched()) as board:
         for service in board.run.log.services:
@@ -71,6 +72,7 @@ def test_a_planned_step_names_no_machine():
             assert not re.search(r"\b(n|c|app)\d", " ".join(planned))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("fault", "badge"), [("lose * -- * 99%", "lossy links"), ("slow * -- * 20s", "slow links")])
 def test_beside_a_weak_link_the_status_is_the_fault_and_a_count(fault, badge):
     with alone("ring") as board:
@@ -82,6 +84,7 @@ def test_beside_a_weak_link_the_status_is_the_fault_and_a_count(fault, badge):
             assert re.search(r" 0 of \d+ requests were served in the last \d+ ms\.", text)
 
 
+@pytest.mark.slow
 def test_records_flow_and_pile_up_in_a_rebalance_and_then_drain():
     with alone("broker") as board:
         board.do(then=500 * MS)

@@ -2,6 +2,7 @@
 
 from contextlib import closing
 
+import pytest
 from helpers.screen.boards import Watched, alone
 
 from playground.status.values import Health
@@ -21,12 +22,14 @@ def test_the_ring_is_not_down_while_requests_wait_for_one_dead_node():
     assert {each.health for each in statuses("ring", "kill n3", 1_000)} == {Health.DEGRADED}
 
 
+@pytest.mark.slow
 def test_a_ring_that_stays_split_from_its_clients_is_down_and_not_recovering():
     seen = statuses("ring", "partition n1 app1 | n2 app2 | n3 n4 n5", 2_600)
     assert seen[-1].health is Health.DOWN
     assert "recovering" not in {each.headline for each in seen}
 
 
+@pytest.mark.slow
 def test_a_server_that_votes_for_another_is_no_candidate():
     seen = statuses("keeper", "partition n1 n2 | n2 n3 n4 | n4 n5", 1_200)
     assert not any("needs 3 more votes" in each.sentence for each in seen)

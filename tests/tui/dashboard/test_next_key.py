@@ -10,13 +10,14 @@ from playground.runs.commands.topology import topology_of
 from tui.config import Config
 from tui.input.actions import add_machine
 
+pytestmark = pytest.mark.slow
+
 
 def topology(app):
     session = app.main.run.session
     return topology_of(session.world, session.spec.nodes, session.spec.clients)
 
 
-@pytest.mark.slow
 async def test_the_menu_of_a_node_lists_what_is_possible_now_and_takes_those_keys():
     app = newcomer()
     async with app.run_test(size=(120, 36)) as pilot:
@@ -59,7 +60,6 @@ async def test_healing_names_the_users_key_for_what_it_leaves():
         assert app.main.status.plain.endswith("n1 is down: select it and press X to restart it. C ends all faults.")
 
 
-@pytest.mark.slow
 def test_a_node_without_a_vote_is_offered_the_key_and_without_keys_the_command():
     with closing(Watched()) as board:
         board.do(*add_machine(board.run.session).commands, then=1_000_000)
@@ -70,7 +70,6 @@ def test_a_node_without_a_vote_is_offered_the_key_and_without_keys_the_command()
         assert "n6 has no vote. To give it one, select it and press J." in board.text("story", (120, 40))
 
 
-@pytest.mark.slow
 async def test_the_selected_tile_follows_the_tour():
     app = newcomer()
     async with app.run_test(size=(120, 36)) as pilot:

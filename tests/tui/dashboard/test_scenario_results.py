@@ -109,6 +109,7 @@ def test_a_built_in_scenario_plays_from_its_description_to_its_result_with_nothi
             assert not (harm and health_of(text) == "✓")
 
 
+@pytest.mark.slow
 async def test_lost_writes_stay_red_when_the_cluster_runs_on_and_not_before_they_are_known():
     scenario = load("primary-backup-lost-write")
     app = PlaygroundApp(MainScreen(presented(scenario, 1, Pace(UNLIMITED)), Config(), scenario.title))
@@ -128,6 +129,7 @@ async def test_lost_writes_stay_red_when_the_cluster_runs_on_and_not_before_they
         assert "acknowledged write lost" not in shown(app)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "service", "harm"),
     [

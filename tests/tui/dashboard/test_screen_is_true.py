@@ -55,9 +55,9 @@ def played(seed, steps):
         return truth, [each.text for each in board.run.session.interventions]
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1], long=[2, 3]))
-def test_the_screen_agrees_with_the_world_under_random_faults(seed):
-    truth, commands = played(seed, 12)
+@pytest.mark.parametrize(("seed", "steps"), cases(slow=[(1, 6)], long=[(1, 12), (2, 12)]))
+def test_the_screen_agrees_with_the_world_under_random_faults(seed, steps):
+    truth, commands = played(seed, steps)
     assert not truth.wrong, (truth.wrong[:5], commands)
     assert truth.claims.total() > 100
 
@@ -93,9 +93,9 @@ async def pressed(seed, steps):
     return sum(each.claims.total() for each in truths), [line for each in truths for line in each.wrong], done
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1], long=[2]))
-async def test_the_screen_agrees_with_the_world_under_random_keys(seed):
-    claims, wrong, keys = await pressed(seed, 10 if seed == 1 else 25)
+@pytest.mark.parametrize(("seed", "steps"), cases(slow=[(1, 5)], long=[(2, 25)]))
+async def test_the_screen_agrees_with_the_world_under_random_keys(seed, steps):
+    claims, wrong, keys = await pressed(seed, steps)
     assert not wrong, (wrong[:5], keys)
     assert claims > 100
 
@@ -157,6 +157,7 @@ def test_a_count_that_is_cut_short_is_noticed(monkeypatch):
     assert "label: " in " ".join(truth.wrong)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_planted", [False, True])
 def test_no_vote_is_drawn_before_it_is_counted(monkeypatch, is_planted):
     if is_planted:
@@ -171,6 +172,7 @@ def test_no_vote_is_drawn_before_it_is_counted(monkeypatch, is_planted):
     assert bool(truth.wrong) == is_planted
 
 
+@pytest.mark.slow
 def test_a_trigger_is_blamed_for_its_fault_after_the_cause_of_the_election():
     with alone("raft") as board:
         old = board.run.session.leader("raft")

@@ -141,6 +141,7 @@ def test_a_partition_whose_leader_is_dead_says_so_and_internal_topics_are_hidden
     assert "__cons" in board.text("broker")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["kill n1 n2 n3 n4", "partition app1 app2 | n1 n2 n3 n4 n5", "pause n1 n2 n3 n4 n5"])
 def test_no_tile_is_green_while_its_clients_are_stuck(board, fault):
     board.do(fault, then=1_500 * MS)
@@ -220,6 +221,7 @@ SCENARIOS = (
 )  # fmt: skip
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", SCENARIOS)
 def test_every_system_has_a_tile_with_all_its_servers_that_ascii_can_show(name):
     scenario = load(name)
@@ -242,6 +244,7 @@ def test_a_running_picture_knows_of_a_new_or_killed_machine_at_once(board):
     assert "✕n2" in text
 
 
+@pytest.mark.slow
 def test_a_file_that_takes_long_is_no_outage_unless_its_client_is_cut_off():
     with played("file-on-three-nodes-slowly") as board:
         board.do(then=1_300 * MS)
@@ -338,6 +341,7 @@ def test_a_machine_is_labelled_with_all_its_cuts(board):
     assert "╳ n1 n3" in board.text("machines", (120, 4))
 
 
+@pytest.mark.slow
 def test_the_machines_name_the_fault_of_links_if_all_have_the_same():
     with closing(Watched()) as board:
         board.do("slow n1 -- n2 n3 20ms")
@@ -346,6 +350,7 @@ def test_the_machines_name_the_fault_of_links_if_all_have_the_same():
         assert "3 links disturbed ─" in board.text("machines", (120, 4))
 
 
+@pytest.mark.slow
 def test_a_stopped_service_is_marked_only_on_its_own_lane():
     with closing(Watched()) as board:
         board.do("stop raft on n3", then=200 * MS)
@@ -419,6 +424,7 @@ def test_nobody_is_unserved_while_nobody_asks(board):
     assert clients_word(board, "raft") == "idle"
 
 
+@pytest.mark.slow
 def test_the_timeline_has_a_late_effect_of_a_fault_about_when_the_tile_has():
     with alone("broker") as board:
         board.do("disk n1 n2 n4 full")
@@ -436,6 +442,7 @@ def test_a_replaced_leader_stays_old_when_its_successor_dies(board):
     assert "old leader" in "".join(board.text("raft", (120, 30)).splitlines()[:-2])
 
 
+@pytest.mark.slow
 @only("raft")
 def test_no_count_explains_a_shortage_among_servers_that_disagree_on_the_members(board):
     board.do("partition n1 n2", "raft: members n1 n2 --force", then=1_500 * MS)
@@ -475,6 +482,7 @@ def test_a_stored_value_that_is_cut_short_says_so(board):
     assert re.search("store: a=y+…", board.text("raft", (120, 30)))
 
 
+@pytest.mark.slow
 def test_a_write_that_its_coordinator_brings_back_is_no_longer_counted_as_lost():
     with closing(Watched()) as board:
         board.do(then=1_000 * MS)

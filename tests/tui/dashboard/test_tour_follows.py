@@ -120,6 +120,7 @@ def test_the_key_of_the_next_step_skips_the_watching(board):
     assert (board.tour.step.action, board.tour.phase) == ("restart", Phase.WATCHING)
 
 
+@pytest.mark.slow
 def test_a_step_is_left_out_if_there_is_nothing_to_undo(board):
     board.user(f"kill {board.followers[0]}", "calm")
     for _ in range(2):

@@ -97,6 +97,7 @@ async def test_a_restart_keeps_the_run_before_with_its_future(monkeypatch):
         assert [each.heading for each in app.earlier] == ["what if nodes=3"]
 
 
+@pytest.mark.slow
 def test_the_election_timeout_is_a_range_and_the_load_concerns_every_service():
     form = filled(showcase(), load=2, zones=3, raft__election_timeout_shortest=2)
     usual, spec = showcase(), form.result.applied()
@@ -123,6 +124,7 @@ async def test_enter_replays_the_faults_beside_this_run_and_enter_again_goes_on_
         assert len(app.main.run.session.spec.nodes) == 7
 
 
+@pytest.mark.slow
 async def test_a_restart_that_another_run_has_overtaken_shows_its_own_services():
     app = without_frames(newcomer(working(Spec(services=(service_of("ring"),)))))
     async with app.run_test(size=(120, 36)) as pilot:
@@ -133,6 +135,7 @@ async def test_a_restart_that_another_run_has_overtaken_shows_its_own_services()
         assert app.main.view.viewpoint.tiles == ("raft",)
 
 
+@pytest.mark.slow
 async def test_j_takes_a_vote_away_and_gives_it_back_and_a_partition_has_three_sides():
     app = without_frames(newcomer(working(Spec())))
     async with app.run_test(size=(80, 24)) as pilot:

@@ -140,6 +140,7 @@ PANE = Pane(
 """
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("nothing_built_in")
 @pytest.mark.parametrize("size", [(80, 24), (120, 36)])
 async def test_the_widget_of_an_earlier_release_is_drawn_inside_the_tile(size, tmp_path, monkeypatch):

@@ -6,6 +6,8 @@ import pytest
 from helpers.screen.boards import Watched
 from helpers.screen.hunting import MS, Hunt, spec_of
 
+pytestmark = pytest.mark.slow
+
 
 def status_of(hunt):
     status = hunt.monitor.status(hunt.kind)

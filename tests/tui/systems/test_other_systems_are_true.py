@@ -68,6 +68,7 @@ def test_a_primary_that_restarts_is_not_promoted():
     assert "promote" not in steps_of(hunt)
 
 
+@pytest.mark.slow
 def test_a_replaced_primary_dooms_no_write_of_its_successor():
     with watched("redis_server", failover=True) as board:
         board.do("isolate n1", then=2_000 * MS)
@@ -113,6 +114,7 @@ def test_a_paused_proposer_tries_nothing():
     assert sentence_of(hunt) == "No value is chosen yet; n1 is paused."
 
 
+@pytest.mark.slow
 def test_a_replaced_leader_ends_no_session():
     hunt = Hunt("keeper")
     old, notes = hunt.session.leader("keeper"), []
@@ -138,6 +140,7 @@ def test_a_refused_change_is_never_called_a_safe_write():
     assert "good" not in [each.tone for each in steps]
 
 
+@pytest.mark.slow
 def test_a_watch_that_a_client_has_left_behind_on_a_paused_server_is_not_drawn():
     with watched("keeper") as board:
         board.do("create /w 1 on app1", "get /w --watch on app1", then=100 * MS)
@@ -186,6 +189,7 @@ def test_a_backlog_is_not_gone_while_a_worker_that_has_left_the_pool_has_it():
     assert "No running worker has a backlog now." in story_of(hunt)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["kill n5", 'unseen: propose "red" at n2 on c2'])
 def test_the_lane_of_an_idle_service_is_healthy_from_its_last_turn_and_stays_so_later(command):
     with played("paxos-value-adoption") as board:
@@ -204,6 +208,7 @@ def test_a_balancer_that_has_served_nobody_since_an_outage_shows_no_latency():
             assert ["median" in text_of(board, name, TILE) for name in ("eager", "budget")] == [False, True]
 
 
+@pytest.mark.slow
 def test_a_remark_on_a_znode_is_whole_or_ends_with_an_ellipsis():
     with played("keeper-orphan-lock-node") as board:
         board.do(then=1_300 * MS)
@@ -225,6 +230,7 @@ def test_no_session_expires_while_its_end_cannot_be_committed():
     assert "expires" not in story_of(hunt)
 
 
+@pytest.mark.slow
 def test_an_election_is_for_the_epoch_that_its_winner_then_leads():
     hunt = Hunt("keeper")
     hunt.run(500 * MS)

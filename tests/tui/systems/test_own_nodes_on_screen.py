@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from pathlib import Path
 
+import pytest
 from helpers.own_nodes import subclass
 from helpers.screen.piloting import main_screen
 
@@ -21,6 +22,7 @@ def write(path: Path, mood: str) -> None:
     path.write_text(subclass("Proxy", f"def on_start(self): self.mood = {mood}"), encoding="utf-8")
 
 
+@pytest.mark.slow
 async def test_a_changed_file_makes_the_same_moment_anew_and_a_broken_one_changes_nothing(tmp_path: Path) -> None:
     write(path := tmp_path / "mine.py", "'gloomy'")
     app = PlaygroundApp(main_screen(staged(load(str(path)), 1, Pace(1.0), paused=True), Config()))

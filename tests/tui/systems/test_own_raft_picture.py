@@ -32,6 +32,7 @@ def screen(run: Replay, size: tuple[int, int] = (120, 34)) -> str:
     return paint_board(Board().take(run, Viewpoint((SERVICE,), service=SERVICE)), Size(*size), Look()).plain()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [(80, 22), (120, 34), (200, 58)])
 def test_the_tile_is_called_after_the_file_and_shows_the_leader_the_timers_and_the_logs(run, size):
     text, leader = screen(run, size), run.session.leader(SERVICE)
@@ -41,6 +42,7 @@ def test_the_tile_is_called_after_the_file_and_shows_the_leader_the_timers_and_t
     assert ("my_raft.py" in text, SERVICE in text) == (True, False)
 
 
+@pytest.mark.slow
 def test_the_bar_in_each_log_stands_behind_the_entry_that_its_server_has_committed(run):
     run.do(f"isolate {(leader := run.session.leader(SERVICE))}")
     run.session.run_until(900_000)

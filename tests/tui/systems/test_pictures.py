@@ -272,6 +272,7 @@ def test_a_seventh_consumer_stands_idle(board):
         assert re.search(r"c\d idle", text_of(board, "broker", size)), size
 
 
+@pytest.mark.slow
 def test_records_that_a_new_leader_lacks_are_marked_on_the_old_leaders_disk():
     with played("two-designs-acks-all-and-acks-1") as board:
         board.do(then=2_900 * MS)

@@ -148,6 +148,7 @@ def test_a_chosen_value_is_not_called_open_when_no_server_runs():
         assert re.search("n2 +2 x=2", text_of(board, "paxos"))
 
 
+@pytest.mark.slow
 def test_a_committed_entry_is_quiet_unless_a_node_that_is_up_lacks_it():
     def kinds():
         return {meaning.partition("that is ")[2] for meaning in board.canvas("raft").marks.legend}

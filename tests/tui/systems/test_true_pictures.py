@@ -278,6 +278,7 @@ def test_what_a_dead_leader_has_committed_stays_committed_even_if_a_rule_is_swit
         assert re.search(r"n1 +1 no-op +≠? 2 no-op", text_of(board, "raft", ZOOM))
 
 
+@pytest.mark.slow
 def test_a_group_has_a_lag_before_its_first_assignment():
     with played("broker-static-leader-returns") as board:
         step_until(board, lambda: board.run.session.state("broker").groups)

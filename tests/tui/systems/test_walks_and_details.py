@@ -60,6 +60,7 @@ HIDDEN = {
 COMMANDS = {"keeper": ["create /a x"], "broker": ["topic create t", "produce t k v", "group g add c1 t"]}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", HIDDEN)
 def test_a_hidden_detail_is_nowhere_in_the_picture(kind):
     with watched(kind) as board:

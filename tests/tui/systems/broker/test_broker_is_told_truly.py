@@ -15,6 +15,8 @@ from msgspec.structs import replace
 
 from tui.input.actions import add_machine
 
+pytestmark = pytest.mark.slow
+
 TO_P3 = "follow produce orders {} v --partition 3"
 RESTART_WHILE_JOINING = 560, "add consumer", 20, "kill c3", 300, "restart c3", 300, "restart c1"
 QUICK = (("revoke_time", 0),)
@@ -33,10 +35,6 @@ def after(*actions):
             hunt.do(each)
     assert not hunt.wrong
     return hunt
-
-
-def slow(*values):
-    return pytest.param(*values, marks=pytest.mark.slow)
 
 
 @pytest.mark.parametrize(
@@ -65,9 +63,9 @@ def slow(*values):
         ((*RESTART_WHILE_JOINING, 1_200), 'The group "billing" still counts on the old c1.'),
         (("restart c1", 100, "kill c1", 300), 'The group "billing" waits for c1 to join again.'),
         (("kill c1", 600, "kill c2", 50), "c1 and c2 down: Coordinator n2 has waited 6"),
-        slow(("cut n3 -- n2", "reassign orders/2 n2 n3 n5", 1_900), "The reassignment waits, as n2 cannot reach n3."),
-        slow((560, "cut n1 n2", 4_000), "c1 still takes n2 for the leader of p1"),
-        slow(("kill n4 n5", 2_000), "2 of 6 below minimum: Safe writes and the rebalance need"),
+        (("cut n3 -- n2", "reassign orders/2 n2 n3 n5", 1_900), "The reassignment waits, as n2 cannot reach n3."),
+        ((560, "cut n1 n2", 4_000), "c1 still takes n2 for the leader of p1"),
+        (("kill n4 n5", 2_000), "2 of 6 below minimum: Safe writes and the rebalance need"),
     ],
 )
 def test_the_status_names_what_holds_the_service_back(actions, words):
@@ -95,10 +93,10 @@ def test_the_status_names_what_holds_the_service_back(actions, words):
         (("restart c1", 100, "kill c1", 50), "Killed c1. c1 is down"),
         (("restart c2", 400), "c1 has given up all partitions"),
         ((*["add consumer"] * 5, 400), "6 consumers read 6 partitions, and 1 is idle."),
-        slow(("partition n1 n2 c1 | n3 n4 n5 c2", 3_500), 'The group "billing" is stable: c2 reads p0, p1, p2, p3'),
-        slow(("partition n1 n2 n3 | n3 n4 n5", 2_600), "c2 still takes n5 for the leader of p4"),
-        slow(("cut n4 -> n5", "cut n2 -> n3", 1_700, "heal n5", 900), "n5 is no longer out of sync."),
-        slow(("kill c1", 500, "kill c2", "add consumer", 1_500), "The coordinator has not heard c1 for too long"),
+        (("partition n1 n2 c1 | n3 n4 n5 c2", 3_500), 'The group "billing" is stable: c2 reads p0, p1, p2, p3'),
+        (("partition n1 n2 n3 | n3 n4 n5", 2_600), "c2 still takes n5 for the leader of p4"),
+        (("cut n4 -> n5", "cut n2 -> n3", 1_700, "heal n5", 900), "n5 is no longer out of sync."),
+        (("kill c1", 500, "kill c2", "add consumer", 1_500), "The coordinator has not heard c1 for too long"),
         (
             ("consume orders --group audit on c7", 200, "pause c1", 50),
             'but still in the group "billing", with p0, p1 and p2.',
@@ -118,12 +116,12 @@ def test_the_story_gives_the_true_cause_and_effect(actions, words):
     [
         (("disk n4 full", TO_P3, 50, "calm", 50), "n4 gets the record, but its disk .* n4 appends the record"),
         ((TO_P3, 20, "kill n5", "disk n5 wipe", 20), "n5 drops the record: it is not on its disk."),
-        slow(("kill c2", TO_P3, 2_500), "not read it. No running consumer reads orders/3 .*Consumer c1 of the group"),
+        (("kill c2", TO_P3, 2_500), "not read it. No running consumer reads orders/3 .*Consumer c1 of the group"),
         (
             ("duplicate app1 -> * 100%", "follow produce orders {} v --acks 1 --partition 0", 300),
             "appends a duplicate at offset 3.*offset 3, the next to read, so billing has yet to pass the duplicate",
         ),
-        slow(("kill n3 n4 n5", TO_P3, 3_200), "cannot know the outcome: .*no acknowledgement came in time"),
+        (("kill n3 n4 n5", TO_P3, 3_200), "cannot know the outcome: .*no acknowledgement came in time"),
         (("cut c2 -- n4", TO_P3, 1_300), "billing has not read it. c2 cannot reach n4, the leader of orders/3."),
         (("pause c2", TO_P3, 20, "kill n4 n5 n1", 1_300), "not read it. orders/3 has no working leader."),
         (("pause c2", TO_P3, 20, "reassign orders/3 n4 n1", 200), "n5 drops the record: its replica is deleted."),
@@ -153,7 +151,6 @@ def test_a_leader_that_is_to_leave_has_its_mark_beside_the_crown():
         assert "- leaving" in text
 
 
-@pytest.mark.slow
 def test_metadata_that_the_controller_has_lost_are_not_drawn_as_the_newest():
     with alone("broker") as board:
         board.do("kill n1 n2 n5", "disk n1 n2 n5 wipe", "restart n1 n2 n5", then=1_000 * MS)
@@ -174,7 +171,6 @@ def test_a_deposed_leader_drops_its_copy_although_the_new_leader_has_the_retry()
     assert "n4 drops the record: it must fetch the leader's copy." in text
 
 
-@pytest.mark.slow
 def test_a_fenced_leader_that_keeps_its_followers_is_not_said_to_commit_nothing():
     hunt = after("isolate n3", 900, "partition n1 n2 n3 | n4 n5 app1", "heal n3 -- n1 n2", 1_200)
     assert "n4 is fenced, but still acts as the leader of p2." in [each.text for each in hunt.monitor.story]
@@ -190,7 +186,6 @@ def test_a_group_without_consumers_stays_in_the_tile_while_it_has_no_coordinator
         assert "╌? no reader" in text
 
 
-@pytest.mark.slow
 def test_machines_that_are_added_at_once_get_different_partitions_and_each_move_is_announced():
     with closing(Watched()) as board:
         board.do(*add_machine(board.run.session).commands)
@@ -201,7 +196,6 @@ def test_machines_that_are_added_at_once_get_different_partitions_and_each_move_
         assert len(re.findall(r"p\d", asked)) == 5
 
 
-@pytest.mark.slow
 def test_every_new_broker_gets_its_share_even_if_all_partitions_are_moving_already():
     with closing(Watched()) as board:
         for _ in range(4):
@@ -212,7 +206,6 @@ def test_every_new_broker_gets_its_share_even_if_all_partitions_are_moving_alrea
         assert min(sum(f"n{number}" in each.replicas for each in partitions) for number in range(6, 10)) == 18 // 9
 
 
-@pytest.mark.slow
 def test_a_consumer_is_said_to_give_up_its_partitions_while_the_group_still_waits_for_a_dead_one():
     with alone("broker") as watched:
         watched.do("kill c1", then=100 * MS)
@@ -222,7 +215,6 @@ def test_a_consumer_is_said_to_give_up_its_partitions_while_the_group_still_wait
         assert sum("given up all" in each.text for each in watched.run.monitor.story) == 1
 
 
-@pytest.mark.slow
 def test_a_topic_has_no_single_number_of_replicas_while_a_partition_moves():
     with alone("broker") as watched:
         watched.do("isolate n5", "broker: reassign orders/0 n1 n2 n5", then=200 * MS)

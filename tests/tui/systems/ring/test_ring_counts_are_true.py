@@ -71,6 +71,7 @@ def test_a_node_that_was_killed_has_no_copy_that_it_had_erased():
         assert arrived == 0 < total
 
 
+@pytest.mark.slow
 def test_a_rebalance_cannot_end_without_enough_owners_of_a_range():
     hunt = Hunt("ring", preloaded_keys=20)
     ring, settings = hunt.facts.ring, hunt.facts.settings
@@ -143,6 +144,7 @@ def test_a_node_whose_hints_expire_is_named_once():
     assert (len(told) == len({*told}) > 0, hunt.wrong) == (True, [])
 
 
+@pytest.mark.slow
 def test_a_key_is_not_deleted_on_a_former_member_that_still_has_it():
     with played("ring-removed-node-returns") as board:
         board.run.run_to(3_000 * MS)
@@ -206,6 +208,7 @@ def test_a_node_with_a_full_disk_is_not_said_to_keep_hints():
     assert not times_told(hunt, "as hints")
 
 
+@pytest.mark.slow
 def test_a_verdict_that_the_tile_counts_down_to_is_told_also_the_second_time():
     hunt = Hunt("ring", **QUICK)
     hunt.do("kill n3", then=1_500 * MS)
@@ -234,6 +237,7 @@ def test_no_verdict_is_awaited_on_a_member_that_one_side_does_not_know():
         assert state_of(board).status.sentence == "The nodes go by different lists of members."
 
 
+@pytest.mark.slow
 def test_a_followed_key_that_moves_has_no_single_count_and_is_not_overwritten_where_it_was():
     hunt = Hunt("ring")
     hunt.do("add node n6", then=100 * MS)
@@ -257,6 +261,7 @@ def test_a_replica_still_has_the_write_when_its_disk_refuses_a_hint():
     assert coordinator in hunt.follower.followed().holders
 
 
+@pytest.mark.slow
 def test_keys_without_a_replica_and_a_join_without_a_majority_are_told():
     hunt = Hunt("ring", **QUICK, remove_dead_after=0)
     hunt.do("kill n1 n2 n3", then=3_000 * MS)
@@ -314,6 +319,7 @@ def test_copies_that_were_wiped_before_their_turn_have_not_moved():
     assert (times_told(hunt, "copies were made"), hunt.wrong) == (1, [])
 
 
+@pytest.mark.slow
 def test_a_change_that_got_a_new_goal_on_its_way_ends_without_a_count():
     with watched(transfer_rate=80) as board:
         board.do("remove node n1", then=50 * MS)
@@ -324,6 +330,7 @@ def test_a_change_that_got_a_new_goal_on_its_way_ends_without_a_count():
         assert "copies were made" in board.whole((200, 50))
 
 
+@pytest.mark.slow
 def test_a_stand_in_for_a_future_replica_is_told():
     hunt = Hunt("ring")
     hunt.do("add node n6", then=100 * MS)
@@ -334,6 +341,7 @@ def test_a_stand_in_for_a_future_replica_is_told():
     assert all(words in steps_of(hunt) for words in ("does not ask n6", "stands in"))
 
 
+@pytest.mark.slow
 def test_several_hints_are_counted_because_a_label_would_cut_their_list():
     hunt = Hunt("ring", preloaded_keys=0)
     hunt.do(f"kill {' '.join(hunt.facts.state('n1').homes('zq1z'))}", then=3_000 * MS)
@@ -349,6 +357,7 @@ def test_an_overwrite_that_counts_as_a_loss_says_why():
         assert "overwrote x without reading that value, which the check counts as a loss" in board.whole((200, 50))
 
 
+@pytest.mark.slow
 def test_a_node_that_joined_the_losing_ring_is_told_to_be_dropped():
     with played("ring-double-view") as board:
         board.do(then=8_000 * MS)
@@ -408,6 +417,7 @@ def test_a_request_with_its_own_n_says_what_the_store_has():
     assert "N=5 replicas for this request (the store has N=3)." in steps_of(hunt)
 
 
+@pytest.mark.slow
 def test_a_read_says_why_a_new_owner_is_silent():
     with played("ring-displaced-replica") as board:
         board.run.run_to(2_340 * MS)

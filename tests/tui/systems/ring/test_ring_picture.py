@@ -183,6 +183,7 @@ def test_copies_label_each_bar_and_hints_have_their_own_mark(board):
             assert found[2] == str(hints[name]) or f"◪ {sum(hints.values())} hints" in text or not hints[name], text
 
 
+@pytest.mark.slow
 def test_the_count_on_the_ring_is_that_of_the_sentence_in_every_frame():
     with played("two-designs-ring-and-buckets") as board:
         board.do(then=1_000 * MS)
@@ -212,6 +213,7 @@ def test_a_join_keeps_every_token_named_and_compares_its_share_of_copies_with_ha
     assert max(columns) - min(columns) > 0.6 * size[0], "the ring fills its tile"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "sign"), [("ring-node-joins", "+"), ("ring-node-leaves", "-")])
 def test_a_change_has_three_beats_and_names_the_keys_that_really_move(name, sign):
     with played(name) as board:
@@ -252,6 +254,7 @@ def test_a_change_has_three_beats_and_names_the_keys_that_really_move(name, sign
             assert f"The other 5 keys stayed: their walk {why} n4." in words(board, size)
 
 
+@pytest.mark.slow
 def test_hash_mod_n_is_a_row_of_buckets_with_their_real_owners():
     with played("two-designs-ring-and-buckets") as board:
         board.do(then=900 * MS)
