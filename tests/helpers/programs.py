@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import compileall
+from functools import cache
+from importlib.util import find_spec
 from pathlib import Path
 from textwrap import dedent
 
@@ -43,3 +46,15 @@ def printed(*arguments, seed=1, **options):
 def failures(story, seed=1):
     """The details of the checks that do not pass."""
     return [each.detail for each in played(story, seed)[0].checks if each.verdict != "pass"]
+
+
+@cache
+def compile_grpc():
+    """A program writes no bytecode, and nothing else imports these packages. So each life would compile them anew."""
+    for package in ("google.protobuf", "playground.systems.program.runtime.grpc"):
+        compileall.compile_dir(Path(find_spec(package).origin).parent, quiet=2)
+
+
+def skip_shrinking(monkeypatch):
+    """`playground test` reports a failing seed as it was played. Shrinking would take most of a test's time."""
+    monkeypatch.setattr("playground.own_code.sweep.SeedSweep._smallest", lambda self, failure, seconds: failure)

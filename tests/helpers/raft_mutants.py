@@ -10,6 +10,8 @@ from pathlib import Path
 
 import pytest
 
+from helpers.programs import compile_grpc
+
 TESTS = Path(__file__).parents[1]
 
 OF_ASYNCIO = {
@@ -195,6 +197,7 @@ def copy_the_rafts(folder):
 def generate_stubs():
     protoc = pytest.importorskip("grpc_tools.protoc")
     assert protoc.main(["protoc", "-I.", "--python_out=.", "--grpc_python_out=.", "consensus.proto"]) == 0
+    compile_grpc()
 
 
 def plant(script, *texts):

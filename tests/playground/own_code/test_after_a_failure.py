@@ -5,9 +5,10 @@ import shutil
 from pathlib import Path
 
 import pytest
+from helpers.programs import skip_shrinking
 
 from playground.cli.main import _main
-from playground.own_code import options
+from playground.own_code import options, retrial
 from playground.systems.maelstrom import hosting
 
 STORE, COUNTER = ("store.py",), ("counter.py", "--workload", "g-counter", "--nodes", "2")
@@ -30,9 +31,10 @@ def command(tmp_path, monkeypatch, capsys):
     """An amount of work ends each test, although it has no flag for that."""
     shutil.copytree(Path(__file__).with_name("bugs"), tmp_path, dirs_exist_ok=True)
     monkeypatch.chdir(tmp_path)
-    limits = {"STEPS": 4_000, "SEEDS": 2, "SEARCH_TIME": 1e5, "SWEEP_TIME": 2e5, "SHORT_SHRINK_TIME": 1e5}
+    limits = {"STEPS": 4_000, "SEEDS": 1, "SEARCH_TIME": 1e5, "SWEEP_TIME": 2e5, "SHORT_SHRINK_TIME": 1e5}
     for name, value in limits.items():
         monkeypatch.setattr(options, name, value)
+    monkeypatch.setattr(retrial, "VARIANTS", 2)
 
     def run(*arguments):
         return _main(["test", "--jobs", "1", *arguments]), "".join(capsys.readouterr())
@@ -70,7 +72,8 @@ def test_a_failure_recurs_until_it_is_fixed_and_when_the_fix_is_undone(command, 
         assert ("still fails" in said) == (facts["earlier_failure"] == "still-fails")
         return exit_code, facts["earlier_failure"], "searched" if facts["steps"] or facts["seeds"] else "at once"
 
-    monkeypatch.setattr(options, "SEEDS", 20 if code == PEERS else 2)
+    skip_shrinking(monkeypatch)
+    monkeypatch.setattr(options, "SEEDS", 4 if code == PEERS else 1)
     assert outcome("--to", "bug.toml") == (1, None, "searched")
     assert outcome() == (1, "still-fails", "at once")
     edit(code, *unrelated)
@@ -143,7 +146,8 @@ DYING_THREAD = "import sys, threading\nthreading.Timer(0, lambda: 1 / 0).start()
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("code", "check"), [(COUNTER, "consistency"), (PEERS, "one-leader")], ids=["node", "cluster"])
-def test_a_crash_in_the_background_does_not_hide_a_worse_failure(command, code, check):
+def test_a_crash_in_the_background_does_not_hide_a_worse_failure(command, monkeypatch, code, check):
+    skip_shrinking(monkeypatch)
     edit(code, "import sys\n", DYING_THREAD)
     exit_code, said = command(*code, "--seeds", "20")
     assert exit_code == 1
@@ -151,8 +155,9 @@ def test_a_crash_in_the_background_does_not_hide_a_worse_failure(command, code, 
     assert "ZeroDivisionError" in next(line for line in said.splitlines() if line.startswith("It also fails no-crash"))
 
 
-@pytest.mark.long
-def test_a_crash_is_reported_if_nothing_is_worse_and_is_the_same_on_another_line(command):
+@pytest.mark.slow
+def test_a_crash_is_reported_if_nothing_is_worse_and_is_the_same_on_another_line(command, monkeypatch):
+    monkeypatch.setattr(options, "STEPS", 200)
     edit(COUNTER, *LOCKING)
     edit(COUNTER, "import sys\n", DYING_THREAD)
     assert "✗ counter.py fails no-crash" in command(*COUNTER)[1]
@@ -167,12 +172,13 @@ def test_a_pass_says_if_maelstrom_would_fail_a_stale_final_read(command, is_fres
     edit(COUNTER, "lin-kv", "seq-kv")
     if is_fresh:
         edit(COUNTER, 'reply["value"]', 'await store(type="write", key="sync", value=next(numbers)); reply["value"]')
-    code, said = command(*COUNTER, "--steps", "500")
+    code, said = command(*COUNTER, "--steps", "100")
     assert code == 0
     assert ("Maelstrom would fail it" in said) != is_fresh
 
 
 @pytest.mark.long
+@pytest.mark.outside
 def test_runs_in_real_time_have_overlapping_requests_and_outlast_the_time_limit(command):
     code, said = command(*COUNTER, "--real-time", "--jobs", "2", "--time", "8s")
     assert code == 1

@@ -1,19 +1,22 @@
 """Plain programs are checked by their variables: correct Rafts of three styles pass, and classic bugs are found."""
 
 import os
+from itertools import product
 from pathlib import Path
 
 import pytest
 from helpers.programs import failures, played, scenario
-from helpers.raft_mutants import OF_ASYNCIO, copy_the_rafts, generate_stubs, plant
+from helpers.raft_mutants import copy_the_rafts, generate_stubs, plant
+from helpers.tiers import cases
 
 from playground.cli.main import _main
 from playground.io.errors import BadInput
-from playground.search.causes import OF_CONSENSUS
 
 WRITE = ("--write", "put.py {key} {value}")
-SEEDS = int(os.environ.get("RAFT_SEEDS", "20"))
-"""For each correct Raft."""
+SHORT = ("--seed", "2")
+"""Seed 1 has a long quiet ending, and the next five have more faults instead."""
+SEEDS = int(os.environ.get("RAFT_SEEDS", "3"))
+"""For each correct Raft, in the long tests."""
 
 
 @pytest.fixture(autouse=True)
@@ -59,6 +62,7 @@ main()
 RULE = "from playground import always\n@always\ndef money_stays(self):\n    return self.cash + self.savings == 10\n"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("guard", "pause", "is_broken"),
     [
@@ -130,41 +134,41 @@ def test_a_pattern_of_applied_needs_two_groups():
     ],
 )
 def test_an_option_that_would_check_nothing_is_refused(command, options, words):
-    code, report = command("raft.py", *options)
+    code, report = command("threads.py", *options)
     assert (code, words in report) == (2, True), report
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_trace_has_calls_and_variables_and_ends_at_the_failure(command):
     generate_stubs()
     output = r"""print('"GET / HTTP/1.1" 200 -\nwon\tit')"""
     plant("grpc_raft.py", "node.update(type=LEADER,", f"{output}; node.update(type=LEADER,")
-    code, report = command("grpc_raft.py", "--never", "won")
+    code, report = command("grpc_raft.py", "--never", "won", *SHORT)
     trace = report.partition("What happened:\n")[2].partition("\n\n")[0]
     assert code == 1, report
     assert all(words in trace for words in (": RequestVote(term=1 ", "sets type=candidate", " won it")), report
     assert ("HTTP" in trace, "✗" in trace.splitlines()[-1]) == (False, True), report
 
 
-@pytest.mark.long
-@pytest.mark.parametrize(
-    ("script", "options"), [("raft.py", WRITE), ("threads.py", ("--client", "client.py")), ("grpc_raft.py", ())]
-)
-def test_a_correct_raft_is_not_accused(command, script, options):
+WORK = {"raft.py": WRITE, "threads.py": ("--client", "client.py"), "grpc_raft.py": ()}
+
+
+@pytest.mark.parametrize(("script", "seeds"), cases(slow=[("grpc_raft.py", 1)], long=product(WORK, [SEEDS])))
+def test_a_correct_raft_is_not_accused(command, script, seeds):
     generate_stubs()
-    code, report = command(script, *options, seeds=SEEDS)
+    code, report = command(script, *WORK[script], seeds=seeds)
     assert (code, "no committed entry lost or changed" in report) == (0, True), report
 
 
-@pytest.mark.long
-def test_a_leader_may_wait_under_its_lock_before_it_steps_down(command):
+@pytest.mark.parametrize("seeds", cases(slow=[1], long=[4]))
+def test_a_leader_may_wait_under_its_lock_before_it_steps_down(command, seeds):
     generate_stubs()
     plant(
         "grpc_raft.py",
         '        node["type"] = FOLLOWER\n',
         '        time.sleep(0.03)\n        node["type"] = FOLLOWER\n',
     )
-    code, report = command("grpc_raft.py", seeds=4)
+    code, report = command("grpc_raft.py", *SHORT, seeds=seeds)
     assert (code, "one leader per term" in report) == (0, True), report
 
 
@@ -186,34 +190,12 @@ class Log:
 """
 
 
-@pytest.mark.long
-def test_a_log_that_is_cut_under_an_unknown_name_is_skipped_and_the_pass_says_so(command):
+@pytest.mark.parametrize("seeds", cases(slow=[1], long=[4]))
+def test_a_log_that_is_cut_under_an_unknown_name_is_skipped_and_the_pass_says_so(command, seeds):
     plant("raft.py", "class Server", f"{SNAPSHOTS}class Server")
     plant("raft.py", "self.log], file", "self.log[:]], file")
     plant("raft.py", "= Role.FOLLOWER, -1", "= Role.FOLLOWER, -1; self.log = Log(self.log)")
     plant("raft.py", "sleep(HEARTBEAT)", "sleep(HEARTBEAT); self.log.compact(self.commit_index + 1)")
-    code, report = command("raft.py", *WRITE, seeds=6)
+    code, report = command("raft.py", *WRITE, *SHORT, seeds=seeds)
     assert (code, "cut by snapshots" in report) == (0, True), report
     assert "no committed entry lost" not in report
-
-
-CLASSIC_BUGS = (
-    "votes twice",
-    "forgets its vote",
-    "votes for a stale log",
-    "ignores the previous term",
-    "commits without a majority",
-    "acknowledges without saving",
-    "truncates at a late message",
-    "leads on in a newer term",
-    "erases its log at a mismatch",
-)
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("bug", CLASSIC_BUGS)
-def test_a_classic_bug_is_found_in_a_raft_that_prints_nothing(command, bug):
-    plant("raft.py", *OF_ASYNCIO[bug])
-    code, report = command("raft.py", *WRITE, seeds=100)
-    assert (code, any(f"breaks {check}" in report for check in OF_CONSENSUS)) == (1, True), report
-    assert _main(["run", "raft-failure.toml"]) == 1

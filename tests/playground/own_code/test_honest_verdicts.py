@@ -6,7 +6,7 @@ from pathlib import Path
 
 import msgspec
 import pytest
-from helpers.programs import scenario
+from helpers.programs import scenario, skip_shrinking
 
 from playground.cli.main import _main
 from playground.own_code import options
@@ -53,13 +53,15 @@ def app(source):
 @pytest.mark.parametrize(
     "flaw", [pytest.param("cling", marks=pytest.mark.slow), pytest.param("hoard", marks=pytest.mark.long)]
 )
-def test_a_leader_that_only_adopts_a_term_is_its_leader(command, flaw):
+def test_a_leader_that_only_adopts_a_term_is_its_leader(command, monkeypatch, flaw):
+    skip_shrinking(monkeypatch)
     code, report, facts = command(*raft(flaw), "--seeds", "3")
     assert (code, facts["failures"][0]["check"]) == (1, "one-leader")
     assert "goes on leading" in report
+    assert _main(["run", "tiny_raft-failure.toml"]) == 1
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_headline_leaves_out_a_check_that_has_failed_for_a_known_cause(command):
     code, _, facts = command(*raft("cling"), "--seeds", "1", "--known", "one-leader")
     assert (code, "one-leader" in facts["checked"], "one-vote" in facts["checked"]) == (0, False, True)
@@ -103,7 +105,7 @@ def test_a_pass_says_that_no_variables_were_found():
 
 @pytest.fixture
 def _no_time(monkeypatch):
-    for name, value in {"SEARCH_TIME": 0, "SWEEP_TIME": 0, "LEAST_STEPS": 6_000, "LONGEST_TIME": 1e5}.items():
+    for name, value in {"SEARCH_TIME": 0, "SWEEP_TIME": 0, "LEAST_STEPS": 1_000, "LONGEST_TIME": 1e5}.items():
         monkeypatch.setattr(options, name, value)
 
 
@@ -113,7 +115,7 @@ def test_a_slow_computer_still_makes_the_least_runs(command):
     assert command(app("print('done')"))[2]["seeds"] == options.LEAST_SEEDS
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.usefixtures("_no_time")
 def test_a_node_on_a_slow_computer_gets_the_least_steps_and_seeds(command):
     code, _, facts = command("store.py", "--with", "faults=none")
@@ -208,7 +210,8 @@ def test_thread_switches_are_shown_only_if_the_failure_needs_them(command, wante
     assert (code, "thread switch" in report) == (1, is_race)
 
 
-@pytest.mark.long
-def test_a_thread_that_waits_for_its_own_lock_is_named(command):
+@pytest.mark.slow
+def test_a_thread_that_waits_for_its_own_lock_is_named(command, monkeypatch):
+    skip_shrinking(monkeypatch)
     code, report, _ = command(*raft("relock"), "--seeds", "1")
     assert (code, "a lock that its own thread holds" in report, "--patience" in report) == (1, True, False)

@@ -7,22 +7,25 @@ from helpers import own_nodes, programs
 from helpers.releases import playground
 
 from playground.io import long_computations
+from playground.io.notices import listening
+from playground.systems.maelstrom import hosting
 from playground.systems.maelstrom.guests import long_turns, python_program, supervision
 from playground.systems.program import compute_time
 
 pytestmark = pytest.mark.slow
 
-USUAL = 0.1
-"""Processor seconds."""
+USUAL = 0.2
+"""Processor seconds. They include the start of a program, which takes several times as many on a busy computer."""
 COMPUTE = f"""
 import resource
 def compute():
-    used = lambda: resource.getrusage(resource.RUSAGE_SELF).ru_utime
+    used = lambda: sum(resource.getrusage(getattr(resource, "RUSAGE_THREAD", resource.RUSAGE_SELF))[:2])
     start = used()
-    while used() - start < {4 * USUAL}: sum(range(1_000))
+    while used() - start < {2 * USUAL}: sum(range(10_000))
 def spin(log=(1, 2), index=0):
     while index < len(log): index += log[index] == 1
 """
+"""`compute` counts what the limits count: the time of its own thread, in the kernel too."""
 IDS = """
 from playground import Node
 class Ids(Node):
@@ -74,26 +77,36 @@ def test_a_plain_program_gets_the_long_limit():
 def test_a_lowered_compute_limit_is_final(monkeypatch):
     monkeypatch.setattr(compute_time, "COMPUTE_LIMIT", 5_000_000)
     (found,) = programs.failures(programs.scenario(f"{COMPUTE}\ncompute()", settings=f"compute_limit = '{USUAL}s'"))
-    assert "it has run for 0.1 s without waiting" in found
+    assert f"it has run for {USUAL} s without waiting" in found
+
+
+def test_a_maelstrom_program_that_computes_for_long_when_it_starts_gets_real_time():
+    """It is not run, since a verdict in real time depends on the computer's load."""
+    Path("node.py").write_text(COMPUTE + ECHO.format("compute()", "pass"))
+    heard = []
+    with listening(heard.append):
+        spec = hosting.with_node(own_nodes.scenario("echo").spec, "node.py")
+    assert hosting.is_real_time(spec)
+    assert "when it starts. So it runs in real time" in heard[-1]
 
 
 @pytest.mark.parametrize(
-    ("start", "handler", "code", "words"),
+    ("handler", "code", "words"),
     [
-        ("compute()", "pass", 0, "when it starts. So it runs in real time"),
-        ("", "compute()", 0, "That may be a long computation"),
-        ("", "spin()", 1, "EndlessTurn: it has run for 1 s without waiting"),
+        ("body['in_reply_to'] > 2 or compute()", 0, "That may be a long computation"),
+        ("spin()", 1, "EndlessTurn: it has run for 1 s without waiting"),
     ],
 )
-def test_a_maelstrom_program_gets_the_long_limit(start, handler, code, words):
-    Path("node.py").write_text(COMPUTE + ECHO.format(start, handler))
+def test_a_maelstrom_program_gets_the_long_limit(handler, code, words):
+    Path("node.py").write_text(COMPUTE + ECHO.format("", handler))
     effort = ("--node-count", 1, "--time-limit", 1, "--rate", 3)
     ran = playground("maelstrom", "test", "-w", "echo", "--bin", "node.py", *effort)
     assert (ran.code, words in ran.both) == (code, True), ran.both
 
 
 @pytest.mark.parametrize(("work", "code"), [("compute", 0), ("spin", 1)])
-def test_a_loop_that_only_the_search_reaches_gets_a_second_look(work, code):
+def test_a_loop_that_only_the_search_reaches_gets_a_second_look(monkeypatch, work, code):
+    programs.skip_shrinking(monkeypatch)
     Path("ids.py").write_text(COMPUTE + IDS.format(work))
     ran = playground("test", "ids.py", "--steps", 20, "--seeds", 1, "--jobs", 1)
     assert (ran.code, "it is tried again" in ran.err) == (code, True), ran.both

@@ -1,7 +1,10 @@
 """No Raft with a broken rule of Figure 2 passes a run in which it breaks a guarantee."""
 
+import os
+
 import pytest
 from helpers.raft_mutants import MUTANTS, add_a_witness, copy_the_rafts, generate_stubs, plant, witnessed
+from helpers.tiers import cases
 
 from playground.checks.decision import decide
 from playground.own_code.options import Options
@@ -20,10 +23,18 @@ RARE = (
     "commits an older term by counting",
 )
 """These seldom get to break a guarantee, so they need not be caught. The witness must then have seen nothing."""
+ALL = [(script, mutant) for script in MUTANTS for mutant in MUTANTS[script]]
+SAMPLE = [
+    ("raft.py", "keeps its term in an election"),
+    ("raft.py", "stores other commands"),
+    ("threads.py", "votes twice"),
+    ("grpc_raft.py", "commits without a majority"),
+]
+LONG = ALL if os.environ.get("RAFT_MUTANTS") == "all" else SAMPLE
+"""A mutant takes up to a minute, so all are tried only on request."""
 
 
-@pytest.mark.long
-@pytest.mark.parametrize(("script", "mutant"), [(script, mutant) for script in MUTANTS for mutant in MUTANTS[script]])
+@pytest.mark.parametrize(("script", "mutant"), cases(slow=[("threads.py", "leads on in a newer term")], long=LONG))
 def test_a_mutant_is_caught_in_the_first_run_in_which_it_breaks_a_guarantee(tmp_path, monkeypatch, script, mutant):
     copy_the_rafts(tmp_path)
     monkeypatch.chdir(tmp_path)

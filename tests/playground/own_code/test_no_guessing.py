@@ -6,6 +6,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from helpers.tiers import cases
 
 from playground.checks.decision import decide
 from playground.checks.evidence import Evidence
@@ -48,9 +49,9 @@ def planned(path, source):
     return hosting.workload_of(experiment.scenario.spec), experiment.plan
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("handlers", [ECHO + STORE, ECHO + COUNTER, ECHO + IDS], ids=["store", "counter", "ids"])
-def test_names_of_files_and_comments_change_no_plan(handlers):
+@pytest.mark.parametrize("kind", cases(slow=["counter"], long=["store", "ids"]))
+def test_names_of_files_and_comments_change_no_plan(kind):
+    handlers = ECHO + {"store": STORE, "counter": COUNTER, "ids": IDS}[kind]
     rng, plain = random.Random(1), planned(Path("app.py"), CLASS + handlers)
     for _ in range(3):
         lines = [f"{line}  # {' '.join(rng.sample(WORDS, 3))}" for line in (CLASS + handlers).splitlines()]
@@ -59,6 +60,7 @@ def test_names_of_files_and_comments_change_no_plan(handlers):
         assert planned(Path(folder, stem + rng.choice((".py", ".PY"))), source) == plain
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("handlers", "workload"), [(ECHO + IDS, "unique-ids"), (ECHO + IDS + COUNTER, "g-counter")])
 def test_the_most_demanding_workload_that_the_code_serves_is_chosen(handlers, workload):
     assert planned(Path("echo.py"), CLASS + handlers)[0] == workload
@@ -122,6 +124,7 @@ def test_a_failure_is_saved_in_the_format_that_its_file_name_asks_for(command, c
     assert "ZeroDivisionError" in "".join(capsys.readouterr())
 
 
+@pytest.mark.slow
 def test_ctrl_c_earns_no_tick(command, monkeypatch):
     def interrupt(self):
         raise KeyboardInterrupt

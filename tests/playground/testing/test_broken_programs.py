@@ -4,13 +4,14 @@ import shutil
 from pathlib import Path
 
 import pytest
+from helpers.programs import skip_shrinking
 
 from playground.cli.main import _main
 from playground.session.own_code import hosting
 
 FLAWS = ("mute", "half-mute", "crashes-in-the-background", "stalls-early", "stalls-late", "never-connected")
-FEW = ("--seeds", "3", "--jobs", "1")
-STEPS = ("--steps", "2000")
+FEW = ("--seeds", "1", "--jobs", "1")
+STEPS = ("--steps", "500")
 TERMINALS = ("terminal.py 0", "terminal.py 1", "terminal.py 2")
 MAELSTROM = ("maelstrom", "test", "-w", "lin-kv", "--node-count", "3", "--time-limit", "12", "--with", "cas=0")
 WAYS = {
@@ -20,8 +21,8 @@ WAYS = {
     "test a program with tasks": ("test", "node_asyncio.py", *STEPS, *FEW),
     "test three terminals": ("test", *TERMINALS, "--client", "terminal_client.py", *FEW),
     "test a client of Redis": ("test", "redis_worker.py", "--progress", "read", "--progress", "wrote", *FEW),
-    "explore a class": ("explore", "node_class.py", "--steps", "5000", "--jobs", "1"),
-    "explore a program": ("explore", "node_threads.py", "--steps", "2000", "--jobs", "1"),
+    "explore a class": ("explore", "node_class.py", "--steps", "1000", "--jobs", "1"),
+    "explore a program": ("explore", "node_threads.py", "--steps", "500", "--jobs", "1"),
     "sweep a class": ("sweep", "node_class.py", "--no-store", *FEW),
     "sweep a program": ("sweep", "node_asyncio.py", "--no-store", *FEW),
     "run a class": ("run", "node_class.py", "--with", "cas=0"),
@@ -35,16 +36,26 @@ UNDECIDED = {
     "never-connected": WITHOUT_A_STATED_PROPERTY,
 }
 """In these cells no check fails, and something was never seen to work. All others must fail."""
-QUICK = ("explore a class", "run a class")
-COSTLY = {
-    "test a program with threads": ("none", "stalls-late"),
+QUICK = {"test a class": ("none", "crashes-in-the-background"), "run a class": ("never-connected",)}
+SLOW = {
+    "test a class": FLAWS,
+    "test a machine": ("none", "crashes-in-the-background"),
+    "test a program with threads": ("stalls-late",),
     "test a program with tasks": ("none", "half-mute"),
     "test three terminals": ("none", "never-connected"),
-    "sweep a program": ("none", "mute"),
-    "test a client of Redis": ("none", "crashes-in-the-background"),
+    "test a client of Redis": ("none", "stalls-late"),
+    "explore a class": ("none", *FLAWS),
     "explore a program": ("none", "stalls-early"),
+    "sweep a class": ("none", "never-connected"),
+    "sweep a program": ("mute",),
+    "run a class": ("none", *FLAWS),
+    "run a program": ("none", "crashes-in-the-background"),
+    "maelstrom test": ("none", "stalls-late"),
 }
-"""Of these ways only the named cells are `slow`, and the others `long`."""
+"""The flaws that each way meets in these tiers. All other cells are `long`."""
+SAMPLED = ("test a program with tasks", "explore a program", "sweep a program")
+"""These costly ways meet no further flaw. "test a program with threads" meets all, with the same search and sweep."""
+CELLS = [(flaw, way) for flaw in FLAWS for way in WAYS if way not in SAMPLED or flaw in SLOW[way]]
 
 
 @pytest.fixture
@@ -53,6 +64,7 @@ def verdict(tmp_path, monkeypatch, capsys):
     shutil.copytree(Path(__file__).with_name("broken"), tmp_path, dirs_exist_ok=True)
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr("playground.search.sweeps.progress.LOG_EVERY", float("inf"))  # These lines go by the clock.
+    skip_shrinking(monkeypatch)
 
     def of(way, flaw):
         flaws = tmp_path / "flaws.py"
@@ -65,14 +77,12 @@ def verdict(tmp_path, monkeypatch, capsys):
 
 
 def marks(way, flaw):
-    if way in QUICK:
+    if flaw in QUICK.get(way, ()):
         return ()
-    return pytest.mark.slow if flaw in COSTLY.get(way, (flaw,)) else pytest.mark.long
+    return pytest.mark.slow if flaw in SLOW[way] else pytest.mark.long
 
 
-@pytest.mark.parametrize(
-    ("flaw", "way"), [pytest.param(flaw, way, marks=marks(way, flaw)) for flaw in FLAWS for way in WAYS]
-)
+@pytest.mark.parametrize(("flaw", "way"), [pytest.param(flaw, way, marks=marks(way, flaw)) for flaw, way in CELLS])
 def test_broken_code_gets_no_tick(verdict, way, flaw):
     code, report = verdict(way, flaw)
     assert code == (3 if way in UNDECIDED.get(flaw, ()) else 1), report

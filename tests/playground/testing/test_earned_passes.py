@@ -42,6 +42,7 @@ def test_a_lost_connection_in_a_thread_is_minor_and_a_supervisor_excuses_it():
     assert not failures(source, settings="restart = '1s'")
 
 
+@pytest.mark.slow
 def test_progress_must_last_and_a_failure_says_where_the_program_waits():
     source = "for _ in range(8):\n    print('tick')\n    time.sleep(1)\nthreading.Event().wait()\n"
     assert not failures(source, settings="progress = ['tick']")
@@ -97,7 +98,6 @@ def test_random_faults_include_sigterm_only_in_the_new_profile(capsys):
     assert _main([*command, "--profile", "blackouts"]) == 0
 
 
-@pytest.mark.slow
 def test_a_program_that_does_nothing_gets_no_tick(capsys):
     Path("app.py").write_text("import time\ntime.sleep(1e6)\n")
     assert _main(["test", "app.py", "--jobs", "1", "--seeds", "1"]) == 3

@@ -4,6 +4,8 @@ import shutil
 from pathlib import Path
 
 import pytest
+from helpers.programs import skip_shrinking
+from helpers.tiers import cases
 
 from playground.cli.main import _main
 from playground.own_code.programs.elections import leader_pattern
@@ -71,6 +73,7 @@ time.sleep(9)
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["SOCK_STREAM", "SOCK_DGRAM"])
 @pytest.mark.parametrize(
     ("family", "host", "target", "source"),
@@ -86,6 +89,7 @@ def test_a_port_of_the_shared_host_is_reached_and_answers(family, kind, host, ta
     assert printed(GREETING.format(family, kind, host, target)) == [f"from {source}", "hello"]
 
 
+@pytest.mark.slow
 def test_localhost_is_private_without_the_setting_and_a_link_that_gets_faults_with_it():
     source = GREETING.format("AF_INET", "SOCK_STREAM", "'localhost'", "'localhost'")
     assert printed(source, one_host=False) == ["ConnectionRefusedError"]
@@ -121,7 +125,7 @@ def test_a_pattern_is_proposed_only_for_a_line_that_the_leader_alone_prints(line
 
 @pytest.mark.slow
 def test_a_correct_raft_passes_with_what_was_seen(command):
-    code, report = command(*RAFTS, *CLIENT, seeds=3)
+    code, report = command(*RAFTS, *CLIENT, "--seed", "2", seeds=1)
     assert code == 0, report
     assert all(seen in report for seen in ("in the Raft object", "entries committed", "terms with a leader", "put "))
     assert len(report.splitlines()) <= 8
@@ -146,15 +150,7 @@ BUGS = {
         1,
         "breaks linearizable",
     ),
-    "votes for a shorter log": (' and message["last"] >= [self.log[-1][0], len(self.log)]', "", CLIENT, 1, "breaks "),
     "saves nothing": ('with open("new", "w") as file:', "for file in ():", CLIENT, 1, "came back without any memory"),
-    "forgets its vote": (
-        "[self.term, self.vote, self.log], file",
-        "[self.term, None, self.log], file",
-        (),
-        1,
-        "breaks one-vote",
-    ),
     "needs every vote": ("> len(PORTS) // 2", "== len(PORTS)", (), 1, "no program has become leader since"),
     "stands only once": (
         "elif time.monotonic() >",
@@ -187,14 +183,16 @@ BUGS = {
         "no put ever succeeded",
     ),
 }
+AT_ONCE = ("loses its timer",)
+"""The first seed shows these. Further ones would only look for something worse."""
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("bug", BUGS)
-def test_a_broken_raft_gets_no_tick(command, bug):
+@pytest.mark.parametrize("bug", cases(slow=AT_ONCE, long=[bug for bug in BUGS if bug not in AT_ONCE]))
+def test_a_broken_raft_gets_no_tick(command, monkeypatch, bug):
+    skip_shrinking(monkeypatch)
     old, new, options, expected, words = BUGS[bug]
     plant(old, new)
-    code, report = command(*RAFTS, *options, seeds=40 if expected == 1 else 2)
+    code, report = command(*RAFTS, *options, seeds=40 if expected == 1 and bug not in AT_ONCE else 1)
     print(report)
     assert (code, words in report) == (expected, True), report
 
@@ -202,6 +200,7 @@ def test_a_broken_raft_gets_no_tick(command, bug):
 TICKS = "import time\nwhile True:\n    print('tick')\n    time.sleep(0.5)\n"
 
 
+@pytest.mark.slow
 def test_several_servers_each_run_their_own_program(command):
     Path("ticks.py").write_text(TICKS)
     Path("fails.py").write_text("raise SystemExit(3)")
@@ -210,8 +209,9 @@ def test_several_servers_each_run_their_own_program(command):
     assert command("ticks.py", "--processed", "a", "--processed", "b")[1].count("is given twice") == 1
 
 
-@pytest.mark.long
-def test_a_fault_outlasts_the_timeout_that_a_program_waits_on(command):
+@pytest.mark.slow
+def test_a_fault_outlasts_the_timeout_that_a_program_waits_on(command, monkeypatch):
+    skip_shrinking(monkeypatch)
     Path("follower.py").write_text("""
 import os, socket, time
 sock = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)

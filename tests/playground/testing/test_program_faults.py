@@ -3,6 +3,7 @@
 from pathlib import Path
 
 import pytest
+from helpers.tiers import cases
 from msgspec.structs import replace
 
 from playground.cli.main import _main
@@ -56,7 +57,7 @@ def test_a_race_crashes_servers_only_if_they_keep_something_on_disk(monkeypatch)
         assert ("partition" in verbs, bool(verbs & {*CRASHES})) == (True, may_crash)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_race_restarts_no_program_and_cuts_no_power_of_kafka(monkeypatch):
     every_seed(monkeypatch, race_runs=1.0)
     faults = [each for run in faults_of(Setup(programs=("idle.py",), services=("kafka",)), range(8)) for each in run]
@@ -123,9 +124,8 @@ def test_a_request_that_is_not_served_is_no_verdict_on_the_program(command, sour
     assert (code, f"fails after sending {name}" in report) == (2, True), report
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(("source", "service", "name"), GAPS, ids=["kafka", "zookeeper"])
-@pytest.mark.parametrize("way", ["test", "sweep"])
+@pytest.mark.parametrize("way", cases(slow=["sweep"], long=["test"]))
 def test_nor_is_one_that_only_a_fault_brings_about(command, source, service, name, way):
     app = f"{source}import os\nif os.path.exists('state'):\n    ask()\n{SAVES}"
     system = {"kafka": "broker", "zookeeper": "keeper"}[service]
@@ -138,6 +138,7 @@ def test_nor_is_one_that_only_a_fault_brings_about(command, source, service, nam
     assert (code, f"does not serve, {name}" in report) == (2, True), report
 
 
+@pytest.mark.slow
 def test_nor_is_it_in_a_single_run(command):
     cluster = "[cluster]\nclients = ['admin', 'app']\nservices = ['broker', 'program']\nprogram.start = '1.5s'\n"
     Path("s.toml").write_text(f"title = 't'\nsteps = 'wait 2s'\n{cluster}program.client.app.program = 'app.py'\n")

@@ -1,12 +1,16 @@
 """`playground test` and the marker `simulated` find a program's bug, shrink it, and pass the corrected program."""
 
+import os
 import re
 import shutil
 import subprocess
 import sys
+from itertools import product
 from pathlib import Path
 
 import pytest
+from helpers.programs import skip_shrinking
+from helpers.tiers import cases
 
 from playground.cli.main import _main
 from playground.io.errors import BadInput
@@ -51,6 +55,11 @@ def test_a_missing_fsync_is_found_and_the_saved_failure_passes_once_it_is_correc
     assert "breaks at-least-once" in report
     assert "power-loss outbox" in report
     assert _main(["run", "outbox-failure.toml"]) == 1
+    scenario = load("outbox-failure.toml")  # The general shrinker keeps the programs and their cluster too.
+    shrinker = Shrinker(Run.of(scenario).play().recording_before_settling, scenario.expect.settle)
+    list(shrinker.attempts())
+    assert shrinker.best.spec.services == scenario.spec.services
+    assert [each.text for each in shrinker.best.interventions] == ["power-loss outbox"]
     shutil.copy("outbox_fixed.py", "outbox.py")
     assert _main(["run", "outbox-failure.toml"]) == 0
 
@@ -98,6 +107,7 @@ time.sleep(1)
     assert command("slow.py", "--seeds", 8, "--patience", "20s")[0] == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("arguments", "sentence"),
     [
@@ -194,10 +204,12 @@ def test_a_fixture_stays_outside(monkeypatch):
 """
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_plain_tests_run_as_programs(folder):
     (folder / "test_mine.py").write_text(TESTS)
-    told = subprocess.run([sys.executable, "-m", "pytest", "test_mine.py"], capture_output=True, text=True).stdout
+    alone = os.environ | {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}  # The other plugins take seconds to import.
+    command = [sys.executable, "-m", "pytest", "-p", "cluster_playground.pytest_plugin", "test_mine.py"]
+    told = subprocess.run(command, env=alone, capture_output=True, text=True).stdout
     assert "2 failed, 1 passed" in told
     assert re.search(r"test_a_sleep_is_exact has failed: AssertionError: assert \d+ == 1", told)
     assert "pause test" in told
@@ -205,14 +217,16 @@ def test_plain_tests_run_as_programs(folder):
     assert _main(["run", re.search(r"playground run (\S+)", told)[1]]) == 1
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(
     ("arguments", "check"),
-    [
-        (("consumer.py",), "at-least-once"),
-        (("producer.py",), "duplicate"),
-        (("invoices.py", "invoices.py", *NUMBERS), "at-most-once"),
-    ],
+    cases(
+        slow=[(("outbox.py", "--seed", "9"), "at-least-once")],
+        long=[
+            (("consumer.py",), "at-least-once"),
+            (("producer.py",), "duplicate"),
+            (("invoices.py", "invoices.py", *NUMBERS), "at-most-once"),
+        ],
+    ),
 )
 def test_the_default_faults_find_the_bug_of_each_example(command, arguments, check):
     code, report = command(*arguments)
@@ -221,55 +235,47 @@ def test_the_default_faults_find_the_bug_of_each_example(command, arguments, che
     assert faults_in(report) <= 3
 
 
-@pytest.mark.long
-@pytest.mark.parametrize(
-    "arguments",
-    [
-        ("consumer_fixed.py", "--no-restart", "--in-order"),
-        ("producer_fixed.py",),
-        ("invoices_fixed.py", "invoices_fixed.py", *NUMBERS),
-        ("outbox_fixed.py",),
-        ("transactions.py", "--progress", "committed", "--no-restart"),
-    ],
-    ids=lambda each: each[0],
-)
-def test_the_corrected_examples_pass(command, arguments):
-    code, report = command(*arguments, "--seeds", 200)
+CORRECTED = {
+    "consumer_fixed.py": ("--no-restart", "--in-order"),
+    "producer_fixed.py": (),
+    "invoices_fixed.py": ("invoices_fixed.py", *NUMBERS),
+    "outbox_fixed.py": (),
+    "transactions.py": ("--progress", "committed", "--no-restart"),
+}
+
+
+@pytest.mark.parametrize(("script", "seeds"), cases(slow=[("outbox_fixed.py", 2)], long=product(CORRECTED, [5])))
+def test_the_corrected_examples_pass(command, script, seeds):
+    code, report = command(script, *CORRECTED[script], "--seeds", seeds)
     assert code == 0, report
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("example", ["early_commit", "fencing", "idempotence"])
-@pytest.mark.parametrize(("script", "expected"), [("broken.py", 1), ("fixed.py", 0)])
-def test_the_examples_for_served_clusters_run_unchanged(command, example, script, expected):
+@pytest.mark.parametrize(
+    ("example", "script", "options", "expected"),
+    cases(
+        slow=[("fencing", "broken.py", (), 1), ("fencing", "fixed.py", (), 0)],
+        long=[
+            ("early_commit", "broken.py", (), 1),
+            ("early_commit", "fixed.py", (), 0),
+            ("idempotence", "broken.py", (), 1),
+            ("idempotence", "fixed.py", (), 0),
+            ("short_timeout", "broken.py", (), 0),
+            ("short_timeout", "broken.py", ("--real-timings",), 1),
+            ("short_timeout", "fixed.py", ("--real-timings",), 0),
+        ],
+    ),
+)
+def test_the_examples_for_served_clusters_run_unchanged(command, monkeypatch, example, script, options, expected):
+    skip_shrinking(monkeypatch)
     source = EXAMPLES / "clients" / example
-    code, report = command(source / script, "--scenario", source / "faults.toml", "--seeds", 2)
+    code, report = command(source / script, "--scenario", source / "faults.toml", "--seeds", 1, *options)
     assert code == expected, report
 
 
-@pytest.mark.long
-def test_a_short_timeout_fails_only_with_real_timings(command):
-    source = EXAMPLES / "clients" / "short_timeout"
-    options = ("--scenario", source / "faults.toml", "--seeds", 1)
-    assert command(source / "broken.py", *options)[0] == 0
-    assert command(source / "broken.py", *options, "--real-timings")[0] == 1
-    assert command(source / "fixed.py", *options, "--real-timings")[0] == 0
-
-
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_consumer_may_name_a_record_of_the_input_by_its_whole_value(command, folder):
     source = (folder / "consumer_fixed.py").read_text()
     source = source.replace("await ship(json.loads(record.value))", "promises.processed(record.value)")
     (folder / "whole.py").write_text(source.replace("import json", "from cluster_playground import promises"))
     code, report = command("whole.py", "--seeds", 1, "--record", f"{'x' * 100} {{id}}")
     assert code == 0, report
-
-
-@pytest.mark.long
-def test_the_general_shrinker_keeps_the_programs_and_their_cluster(command):
-    command("outbox.py")
-    scenario = load("outbox-failure.toml")
-    shrinker = Shrinker(Run.of(scenario).play().recording_before_settling, scenario.expect.settle)
-    list(shrinker.attempts())
-    assert shrinker.best.spec.services == scenario.spec.services
-    assert [each.text for each in shrinker.best.interventions] == ["power-loss outbox"]

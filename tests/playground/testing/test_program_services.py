@@ -5,7 +5,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from helpers.programs import printed
+from helpers.programs import printed, skip_shrinking
 
 from playground.cli.main import _main
 
@@ -28,7 +28,8 @@ def command(tmp_path, monkeypatch, capsys):
 
 
 @pytest.mark.slow
-def test_a_request_that_raft_lacks_is_named_unless_the_test_may_move(command):
+def test_a_request_that_raft_lacks_is_named_unless_the_test_may_move(command, monkeypatch):
+    skip_shrinking(monkeypatch)
     code, report = command("app.py", "--service", "redis", "--restart", app=f"{REDIS}store.hset('k', 'f', 1)")
     assert (code, "fails after sending HSET" in report) == (2, True)
     code, report = command("worker.py", "--service", "raft", worker=REDIS + WORKER)
@@ -42,8 +43,9 @@ def test_a_crash_loop_is_no_pass(command):
     assert (code, "crashes again and again" in report, "no route" in report) == (2, True, True)
 
 
-@pytest.mark.long
-def test_a_lost_job_is_found_without_patterns_and_blamed_on_the_programs(command):
+@pytest.mark.slow
+def test_a_lost_job_is_found_without_patterns_and_blamed_on_the_programs(command, monkeypatch):
+    skip_shrinking(monkeypatch)
     sender = f"{REDIS}for n in range(20):\n    store.lpush('jobs', job := os.urandom(3).hex())\n"
     sender += "    print('sent', job)\n    time.sleep(0.1)\n"
     worker = f"{REDIS}while True:\n    if job := store.brpop('jobs', 1):\n"
@@ -97,8 +99,9 @@ def test_a_missing_extra_is_named_with_a_way_to_install_it(command, monkeypatch)
     assert (code, report.count("\n"), 'pip install ".[redis]" in a clone' in report) == (2, 1, True)
 
 
-@pytest.mark.long
-def test_a_report_names_the_write_that_a_lossy_redis_has_lost(command):
+@pytest.mark.slow
+def test_a_report_names_the_write_that_a_lossy_redis_has_lost(command, monkeypatch):
+    skip_shrinking(monkeypatch)
     app = """
 import time, redis
 def again(request):
@@ -117,6 +120,7 @@ assert again(lambda: store.scard("orders")) == 30
     assert '"SADD orders' in report
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["kill", "power-loss"])
 @pytest.mark.parametrize("journal", ["delete", "wal"])
 def test_sqlite_keeps_what_was_committed_and_nothing_else(fault, journal):
@@ -134,6 +138,7 @@ def test_sqlite_keeps_what_was_committed_and_nothing_else(fault, journal):
 
 
 @pytest.mark.long
+@pytest.mark.outside
 def test_celery_loses_a_job_by_default_and_is_told_not_to_fork(command, tmp_path):
     pytest.importorskip("celery")
     shutil.copytree(Path(__file__).parents[3] / "examples" / "task_queue", tmp_path, dirs_exist_ok=True)
@@ -143,6 +148,7 @@ def test_celery_loses_a_job_by_default_and_is_told_not_to_fork(command, tmp_path
 
 
 @pytest.mark.long
+@pytest.mark.outside
 @pytest.mark.parametrize(("setting", "code"), [("", 1), ("LATE_ACK=1", 0), ("OUTBOX=1", 0)])
 def test_a_job_dies_with_its_celery_worker_only_if_it_was_acknowledged_early(tmp_path, capsys, setting, code):
     pytest.importorskip("celery")
@@ -155,6 +161,7 @@ def test_a_job_dies_with_its_celery_worker_only_if_it_was_acknowledged_early(tmp
 
 
 @pytest.mark.long
+@pytest.mark.outside
 def test_a_celery_package_in_src_is_found_and_its_prints_name_the_jobs(command):
     pytest.importorskip("celery")
     Path("src/shop").mkdir(parents=True)

@@ -13,6 +13,7 @@ from playground.testing.markers import read_markers
 OUTAGE = Path(__file__).parents[3] / "examples" / "outage.chaos"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("marker", [{"scenario": "side-by-side"}, {"use": "side-by-side"}, {"scenario": OUTAGE}])
 def test_the_marker_gives_the_cluster_of_scripts(marker):
     assert read_markers(Path(__file__), "a", marker, None, None)[0].spec == load(str(OUTAGE)).spec
@@ -39,6 +40,7 @@ async def test_figures_are_plain_numbers_which_any_library_can_store(cluster):
         cluster.ask("availability(raft) > 0.99")
 
 
+@pytest.mark.slow
 @pytest.mark.cluster("side-by-side")
 async def test_commands_do_what_they_do_in_a_script(cluster):
     await cluster.do("kill raft leader")

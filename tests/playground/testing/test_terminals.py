@@ -11,6 +11,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
 import pytest
+from helpers.programs import skip_shrinking
 
 from playground.cli.main import _main
 from playground.own_code.failed_run import failure_of
@@ -80,6 +81,7 @@ def test_a_start_line_is_read_as_a_shell_would_and_survives_saving(line, expecte
     assert start_line(str(expected)) == expected._replace(interpreter="", ignored=())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("arguments", "words"),
     [
@@ -123,6 +125,7 @@ def test_a_question_is_answered_at_once_and_then_lines_come_one_by_one(reader):
     assert re.fullmatch(r"apple,pear,set k2 \d+,set k1 \d+", ",".join(line.text for line in lines))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ending", ["", "1 / 0", "time.sleep(99)"])
 def test_a_writer_is_run_again_with_a_new_value_however_it_ends(ending):
     settings = "writers = ['c1']\nclient.c1 = {program = 'app.py {value}', timeout = '50ms'}"
@@ -182,6 +185,7 @@ with open("state", "w") as file:
 time.sleep(99)"""
 
 
+@pytest.mark.slow
 def test_a_supervisor_cannot_help_a_program_whose_file_is_torn():
     settings, steps = "program = 'app.py'\nrestart = '1s'", "at 300ms restart n1\nat 400ms restart n1\nwait 100ms"
     failure = failure_of(scenario(TORN.format("json.load(open('state'))"), settings, steps), 1)
@@ -199,6 +203,7 @@ print("started")
 time.sleep(99)"""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("giving_up", ["sys.exit('held')", "raise RuntimeError('held')"])
 def test_a_supervisor_helps_a_program_that_gives_up_until_a_lease_has_run_out(giving_up):
     played = scenario(LEASE.format(giving_up), "program = 'app.py'\nrestart = '1s'", "at 300ms restart n1\nwait 7s")
@@ -252,6 +257,7 @@ def test_the_simulated_curl_sends_what_the_real_one_does(line, monkeypatch):
         server.shutdown()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("loop", ["while not done: pass", "while True:\n    if done:\n        break"])
 def test_another_thread_runs_while_one_spins(loop):
     start = "import threading\ndone = []\nthreading.Timer(0.5, done.append, [1]).start()"
@@ -292,7 +298,8 @@ def test_a_node_behind_env_stays_a_node():
 
 
 @pytest.mark.slow
-def test_typed_lines_are_compared_and_a_failure_opens_with_what_is_simulated(command):
+def test_typed_lines_are_compared_and_a_failure_opens_with_what_is_simulated(command, monkeypatch):
+    skip_shrinking(monkeypatch)
     Path("lines").write_text("apple\npear\n")
     Path("prompt_node.py").write_text("import grpc\n" + Path("prompt_node.py").read_text())
     code, report = command(*(f"{line} < lines" for line in PROMPTS), "--applied", r"applied (\d+): (.*)")

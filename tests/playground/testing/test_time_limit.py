@@ -78,6 +78,7 @@ def test_runs_that_do_not_end_are_no_evidence(tested, clock):
     assert MORE_TIME.format("node_class.py") in report
 
 
+@pytest.mark.slow
 def test_a_pass_without_any_seed_says_so(tested, clock):
     clock.jumps_in(Examination, "_sweep", 1_000)
     code, report, facts = tested("node_class.py", "none", "--steps", "1000")
@@ -85,6 +86,7 @@ def test_a_pass_without_any_seed_says_so(tested, clock):
     assert "No full simulation has come to its end in time" in report
 
 
+@pytest.mark.slow
 def test_a_failure_is_told_although_its_shrinking_was_broken_off(tested, clock):
     clock.jumps_in(Shrinker, "shrink", 260)
     code, report, facts = tested("node_class.py", "stalls-early")
@@ -92,6 +94,7 @@ def test_a_failure_is_told_although_its_shrinking_was_broken_off(tested, clock):
     assert "The time limit has stopped the shrinking" in report
 
 
+@pytest.mark.slow
 def test_a_failure_that_was_not_confirmed_forbids_a_pass(tested, clock):
     clock.jumps_in(searching, "realized", 1_000)
     code, report, _ = tested("node_class.py", "stalls-early")

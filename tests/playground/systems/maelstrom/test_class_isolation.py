@@ -34,9 +34,10 @@ def write(path: str, text: str) -> None:
 def echo(handler: str, imports: str = "import logging, os, pathlib, socket, sqlite3, subprocess, sys"):
     """The result of two servers. The handler is in line 4."""
     body = f"count = 0\ndef on_echo(self, m): self.count += 1; {handler}; super().on_echo(m)"
-    return verdict(scenario("echo", subclass("Echo", body) + imports, "nodes=2"))
+    return verdict(scenario("echo", subclass("Echo", body) + imports, "nodes=2,lasting=0s"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_late", [False, True])
 @pytest.mark.parametrize("has_init", [False, True])
 @pytest.mark.parametrize("module", ["idlib.deep.numbering", "nodes.world", "algorithms.kv", "rich"])
@@ -109,6 +110,7 @@ def temporary_folder(tmp_path_factory, monkeypatch) -> Path:
 IMPORTS = "import platform, shelve, shutil, tempfile, uuid; temporary = tempfile.gettempdir()"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "handler",
     [
@@ -157,6 +159,7 @@ def test_the_search_gives_each_server_the_scratch_folder_that_its_module_makes(t
         assert code.was_tainted()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("logs", ["pathlib.Path('logs/a').write_text('x')", "logging.FileHandler('logs/a').close()"])
 def test_a_log_file_is_discarded_in_a_test_and_real_in_a_run(logs: str) -> None:
     handler = f"os.makedirs('logs', exist_ok=True); {logs}"
@@ -176,11 +179,13 @@ def test_the_command_guards_a_class_from_its_first_line(capsys) -> None:
     assert Path("kept").exists()
 
 
+@pytest.mark.slow
 def test_servers_need_not_talk_if_they_turn_clients_away() -> None:
     body = "def on_message(self, m): super().on_message(m) if self.name == 'n0' else self.fail(m, 11)"
     assert verdict(scenario("txn-list-append", subclass("Transactions", body))).gaps == ()
 
 
+@pytest.mark.slow
 def test_endless_output_ends_the_server_at_its_line() -> None:
     found = failures(echo("any(print('x' * 999) for _ in range(200_000))"))["no-crash"]
     assert "TooMuchOutput: it printed more than 16 MB at once (mine.py, line 4)" in found

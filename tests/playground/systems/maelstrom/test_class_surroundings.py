@@ -29,6 +29,7 @@ def evidence(source: str, workload: str = "echo"):
     return verdict(scenario(workload, source)).effort
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("source", "words"),
     [
@@ -170,6 +171,7 @@ def test_a_change_is_noticed_although_json_would_not_show_it() -> None:
     assert list(dict(copier.changes(vars(subject)))) == ["account", "votes", "limits", "keys"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "source",
     [
@@ -182,6 +184,7 @@ def test_the_name_of_the_hook_for_members_may_mean_something_else(source: str) -
     assert failures(run(scenario("echo", source))) == {}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("workload", "attribute", "first", "is_checked"),
     [
@@ -199,6 +202,7 @@ def test_an_inferred_role_is_checked_only_where_a_leader_is_elected(workload, at
     assert ("unelected" in [remark.kind for remark in result.effort.remarks]) != is_checked
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("stated", "code"), [("", 0), ("faults = 'partition'", 3)])
 def test_a_single_server_misses_partitions_only_if_it_asks_for_them(stated: str, code: int, tmp_path) -> None:
     (tmp_path / "mine.py").write_text(subclass("Echo", f"workload = 'echo'\n{stated}"))

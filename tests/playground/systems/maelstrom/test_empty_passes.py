@@ -26,6 +26,7 @@ def on_message(self, m):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("latency", ["1ms", "20ms"])
 @pytest.mark.parametrize("workload", ["kafka", "txn-list-append"])
 def test_a_key_is_retired_by_the_writes_of_all_clients_however_slow_they_are(workload: str, latency: str) -> None:
@@ -39,6 +40,7 @@ def test_a_key_is_retired_by_the_writes_of_all_clients_however_slow_they_are(wor
     assert sum(count < 4 for count in writes.values()) <= 2
 
 
+@pytest.mark.slow
 def test_a_server_that_stores_nothing_gets_no_verdict() -> None:
     result = verdict(scenario("txn-rw-register", subclass("Node", FORGETFUL), "consistency=read-committed,rate=200"))
     assert result.is_undecided

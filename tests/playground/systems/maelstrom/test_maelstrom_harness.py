@@ -68,6 +68,7 @@ def test_slow_replies_do_not_lower_the_rate_and_a_client_waits_for_each() -> Non
     assert {each.process for each in running.operations} == {"c1/0", "c2/0"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workload", ["g-counter", "txn-list-append", "lin-kv"])
 def test_no_link_repeats_a_request_even_if_it_is_forwarded_or_for_a_service(workload: str) -> None:
     steps = f"reorder all services -- all services 50% within 200ms; {TWICE}"
@@ -80,6 +81,7 @@ def test_a_failure_names_the_requests_that_were_repeated_on_request() -> None:
     assert "was delivered twice to n0" in detail["consistency"]
 
 
+@pytest.mark.slow
 def test_a_recording_without_the_settings_keeps_its_clients_also_as_a_scenario() -> None:
     first = played(scenario("g-counter", changes="server=any,duplicates=possible", steps=TWICE))
     stored = json.loads(recording.save(first.recording))
@@ -91,6 +93,7 @@ def test_a_recording_without_the_settings_keeps_its_clients_also_as_a_scenario()
     assert read_scenario(as_scenario(old, "Old"), "old", "old.toml").spec == first.scenario.spec
 
 
+@pytest.mark.slow
 def test_a_register_without_cas_is_told_how_to_leave_it_out() -> None:
     assert "--with cas=0" in verdict(scenario("lin-kv", REGISTER, "rate=100")).gaps[0].advice
     assert failures(verdict(scenario("lin-kv", REGISTER, "rate=100,cas=0"))) == {}
@@ -101,11 +104,13 @@ def test_a_request_that_never_succeeds_in_a_few_attempts_is_no_pass() -> None:
     assert result.gaps[0].fact.startswith("no add ever succeeded")
 
 
+@pytest.mark.slow
 def test_commits_that_are_dropped_fail() -> None:
     source = subclass("Logs", "def on_commit_offsets(self, m): self.reply(m)")
     assert "lost-commit" in failures(run(scenario("kafka", source, "nodes=1,rate=200")))["consistency"]
 
 
+@pytest.mark.slow
 def test_after_the_time_for_recovery_a_wrong_read_gets_no_second_chance() -> None:
     body = "def on_read(self, m): self.reply(m, value=getattr(self, 'last', 0)); self.last = sum(self.everything())"
     source = subclass("Counter", body)
@@ -113,6 +118,7 @@ def test_after_the_time_for_recovery_a_wrong_read_gets_no_second_chance() -> Non
     assert "wrong-count" in failures(run(scenario("g-counter", source, "recovery=1s")))["consistency"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "verdicts"),
     [
@@ -168,6 +174,7 @@ def maelstrom_test(flags: str, capsys) -> tuple[int, str]:
     return code, "".join(capsys.readouterr())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("base", "flags", "changes"),
     [

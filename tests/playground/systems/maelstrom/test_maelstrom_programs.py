@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 from helpers.own_nodes import failures, scenario
+from helpers.tiers import cases
 from msgspec.structs import replace
 
 from playground.debug.travel.branches import Branches
@@ -56,10 +57,10 @@ def program(tmp_path: Path):
     return command
 
 
-@pytest.mark.slow
-def test_a_program_in_lockstep_has_the_same_digest_twenty_times(program) -> None:
+@pytest.mark.parametrize("runs", cases(slow=[4], long=[20]))
+def test_a_program_in_lockstep_has_the_same_digest_each_time(program, runs: int) -> None:
     short, results = scenario("unique-ids", changes="nodes=1,time=200ms", command=program(ON_A_THREAD)), []
-    for _ in range(20):
+    for _ in range(runs):
         forget_transcripts()
         results.append(run(short))
     assert {(each.verdict, each.digest, each.sections[0].facts.reproducible) for each in results} == {
@@ -67,6 +68,7 @@ def test_a_program_in_lockstep_has_the_same_digest_twenty_times(program) -> None
     }
 
 
+@pytest.mark.slow
 def test_the_timer_service_counts_virtual_time(program) -> None:
     command = program("waiting[count] = m; send('timer', type='set', name=str(count), ms=300, msg_id=count)")
     result = run(scenario("unique-ids", changes="nodes=1", command=command))
@@ -85,6 +87,7 @@ def test_a_program_that_writes_by_itself_leaves_lockstep(program) -> None:
     assert "has timers of its own, so it ran in real time: not reproducible" in section.lines[0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "timer",
     [
@@ -122,6 +125,7 @@ def test_a_restart_is_a_new_process_and_the_failure_shrinks_to_it(program) -> No
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "check", "words"),
     [
@@ -162,6 +166,7 @@ def test_the_recording_of_a_branch_has_what_its_programs_wrote(program) -> None:
     assert again.hexdigest() == first.hexdigest()
 
 
+@pytest.mark.slow
 def test_a_run_in_real_time_replays_without_its_program_and_never_starts_it(program, monkeypatch) -> None:
     plain, command = scenario("unique-ids", changes="nodes=2,time=300ms"), program("reply(m, id=os.urandom(9).hex())")
     running = played(replace(plain, spec=with_node(plain.spec, command)))

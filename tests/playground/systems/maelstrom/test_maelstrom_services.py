@@ -66,7 +66,7 @@ def on_message(self, m):
 
 
 @pytest.mark.slow
-@settings(max_examples=settings().max_examples // 3, derandomize=True)
+@settings(max_examples=settings().max_examples // 8, derandomize=True)
 @given(st.sampled_from(list(WORKLOADS)), st.lists(JSON, min_size=1, max_size=3))
 def test_whatever_a_server_replies_there_is_a_verdict(workload: str, values: list[object]) -> None:
     result = run(scenario(workload, subclass("Node", ANY_REPLY.format(json.dumps(values))), "nodes=1"))

@@ -10,8 +10,9 @@ from functools import partial
 from pathlib import Path
 
 import pytest
-from helpers.own_bugs import BUGS, CORRECT, source_of
+from helpers.own_bugs import CORRECT, source_of
 from helpers.own_nodes import subclass
+from helpers.tiers import cases
 from msgspec.structs import replace
 
 from playground.checks.decision import decide
@@ -176,6 +177,7 @@ def test_a_failure_is_short_is_told_with_its_copy_and_fails_in_a_replay() -> Non
     assert played(failure.recording).is_broken("consistency")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("faults", ["none", "partition", "partition+reorder+pause"])
 def test_a_node_gets_only_the_faults_that_it_lists(faults: str) -> None:
     found = searched(f"{RELAY}\n    faults = {faults!r}", 600)
@@ -183,20 +185,24 @@ def test_a_node_gets_only_the_faults_that_it_lists(faults: str) -> None:
     assert "copied message" not in dict(found.evidence.faults)
 
 
+@pytest.mark.slow
 def test_the_result_does_not_depend_on_comments() -> None:
     one, other = searched(STALE), searched(f"# import random, max_log\n{STALE}")
     assert (one.steps, one.failure.story) == (other.steps, other.failure.story)
 
 
+@pytest.mark.slow
 def test_a_pass_gives_no_tick_to_a_check_that_saw_nothing() -> None:
     found = searched(source_of("register"), 500)
     assert {seen.kind for seen in found.evidence.seen} == {"request", "peer-message", "liveness"}
 
 
+@pytest.mark.slow
 def test_a_node_that_refuses_everything_does_not_pass() -> None:
     assert _main(["explore", written(subclass("Node", "pass")), "--steps", "300", "--jobs", "1"]) == 3
 
 
+@pytest.mark.slow
 def test_lives_share_no_global_variable() -> None:
     source = "SEEN = []\n" + subclass("Node", "def on_start(self):\n    assert not SEEN\n    SEEN.append(1)")
     found = searched(source, 300)
@@ -215,6 +221,7 @@ def test_a_failure_that_the_simulator_does_not_repeat_is_not_the_users(monkeypat
     assert "the simulator did not repeat a failure of consistency" in found.evidence.doubts[0].fact
 
 
+@pytest.mark.slow
 def test_a_node_that_reads_max_log_gets_small_ones() -> None:
     failure = searched(subclass("Node", 'def on_start(self):\n    assert self.init.get("max_log", 9) > 3')).failure
     assert failure.check == "assertions"
@@ -225,6 +232,7 @@ def test_a_node_may_inherit_from_a_neighbouring_file() -> None:
     assert searched("from base import Store\nclass Mine(Store):\n    pass").failure.check == "consistency"
 
 
+@pytest.mark.slow
 def test_a_machine_may_take_its_records_from_a_neighbouring_file() -> None:
     written(source_of("single_decree"), "base.py")
     found = searched("from base import Server\nclass Mine(Server):\n    pass", 300)
@@ -260,20 +268,27 @@ QUICK = (
     "shared_log/refused-swap-counts",
     "lock_server/token-not-saved",
 )
-
-
-@pytest.mark.parametrize(
-    "name", [pytest.param(each, marks=pytest.mark.slow if each in QUICK else pytest.mark.long) for each in BUGS]
+HARDER = (
+    "viewstamped/longest-log-wins",
+    "viewstamped/gap-in-log",
+    "multi_paxos/first-value-adopted",
+    "multi_paxos/promise-not-saved",
+    "register/reply-before-save",
+    "two_phase/decision-not-saved",
+    "lease/counted-from-the-reply",
+    "single_decree/accepts-any-ballot",
 )
+"""`tests/bench/own_raft.py --others` searches for all of `own_bugs.BUGS`."""
+
+
+@pytest.mark.parametrize("name", cases(slow=QUICK, long=HARDER))
 def test_the_bugs_of_many_algorithms_are_found_and_told_in_100_columns(name: str) -> None:
     found = searched(source_of(name), 1_000_000)
     assert found.evidence.doubts == ()
     assert max(map(len, (*found.failure.story, *found.failure.unfolded))) <= 100
 
 
-@pytest.mark.parametrize(
-    "steps", [pytest.param(1_000, marks=pytest.mark.slow), pytest.param(50_000, marks=pytest.mark.long)]
-)
+@pytest.mark.parametrize("steps", cases(slow=[1_000], long=[5_000]))
 @pytest.mark.parametrize("name", CORRECT)
 def test_a_correct_node_passes_and_serves(name: str, steps: int) -> None:
     found = searched(source_of(name), steps)

@@ -31,12 +31,14 @@ def test_every_workload_has_an_example_and_a_scenario() -> None:
     assert [load(f"maelstrom-{name}").spec.services[0].settings.workload for name in WORKLOADS] == list(WORKLOADS)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workload", WORKLOADS)
 def test_no_check_blames_an_example_for_faults(workload: str) -> None:
     steps = "wait 600ms; isolate n1; power-loss n0; wait 200ms; restart n0 c1; pause n2; wait 400ms"
     assert failures(run(scenario(workload, changes="nodes=3,availability=0", steps=steps))) == {}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("workload", "base", "body", "words"),
     [
@@ -57,7 +59,7 @@ def test_no_check_blames_an_example_for_faults(workload: str) -> None:
     ],
 )
 def test_each_workload_catches_wrong_answers(workload: str, base: str, body: str, words: str) -> None:
-    assert words in failures(run(scenario(workload, subclass(base, body), "rate=120")))["consistency"]
+    assert words in failures(run(scenario(workload, subclass(base, body), "rate=120,lasting=0s")))["consistency"]
 
 
 def test_a_weaker_consistency_allows_more() -> None:
@@ -85,7 +87,7 @@ def test_a_weaker_consistency_allows_more() -> None:
     ],
 )
 def test_a_mistake_is_a_failed_check_that_names_it(body: str, check: str, words: str) -> None:
-    assert words in failures(run(scenario("echo", subclass("Echo", ON_ECHO + body))))[check]
+    assert words in failures(run(scenario("echo", subclass("Echo", ON_ECHO + body), "lasting=0s")))[check]
 
 
 def test_an_endless_loop_is_ended(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -94,6 +96,7 @@ def test_an_endless_loop_is_ended(monkeypatch: pytest.MonkeyPatch) -> None:
     assert "EndlessTurn" in failures(run(endless))["no-crash"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("code", "is_definite"), [(0, False), (13, False), (1000, False), (14, True), (30, True)])
 def test_only_definite_errors_promise_that_nothing_was_done(code: int, is_definite: bool) -> None:
     stats = run(scenario("echo", subclass("Node", ON_ECHO + f"self.fail(m, {code})"))).stats

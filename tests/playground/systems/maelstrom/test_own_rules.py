@@ -33,7 +33,7 @@ def on_echo(self, m):
 
 def ruled(rule: str, steps: str = ""):
     """Echo servers that count their requests."""
-    return scenario("echo", MARKS + subclass("Echo", COUNTING + rule), "nodes=2,rate=50", steps)
+    return scenario("echo", MARKS + subclass("Echo", COUNTING + rule), "nodes=2,rate=50,lasting=0s", steps)
 
 
 def test_a_broken_rule_is_a_check_of_its_name_with_the_values_that_it_read() -> None:
@@ -43,6 +43,7 @@ def test_a_broken_rule_is_a_check_of_its_name_with_the_values_that_it_read() -> 
     assert "seen" not in found["few-requests"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("rule", "words"),
     [
@@ -61,6 +62,7 @@ def test_each_form_of_rule_can_fail(rule: str, words: str) -> None:
     assert words in failures(run(ruled(rule)))["r"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("rule", "outcome"),
     [
@@ -80,6 +82,7 @@ def test_a_pass_needs_every_rule_to_have_been_true(rule: str, outcome: str) -> N
     assert verdict(ruled(rule)).outcome == outcome
 
 
+@pytest.mark.slow
 def test_a_rule_cannot_change_the_run() -> None:
     meddling = "@always\ndef r(self):\n    assert 'x' not in self.seen\n    self.seen.add('x')\n    self.count = 9"
     result = run(ruled(meddling))
@@ -98,6 +101,7 @@ def test_an_assert_in_a_handler_is_called_an_assertion() -> None:
     assert "no-crash" not in found
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mark", ["always", "in_the_end"])
 def test_a_recording_repeats_a_broken_rule_without_the_code(mark: str) -> None:
     first = Run(ruled(f"@{mark}\ndef r(self): return self.count < 3")).play()
@@ -124,6 +128,7 @@ def test_the_search_tells_the_snapshots_bug_under_the_name_of_its_rule() -> None
     assert failure.check == "a-snapshot-has-all-the-money"
 
 
+@pytest.mark.slow
 def test_the_search_breaks_a_rule_for_the_end() -> None:
     assert search_node(ruled("@in_the_end\ndef r(self): return self.count < 1"), 500).failure.check == "r"
 
@@ -158,11 +163,13 @@ def own(source: str, steps: str = ""):
     return scenario("lin-kv", source, "workload=own,rate=0" if steps else "workload=own", steps)
 
 
+@pytest.mark.slow
 def test_the_model_decides_which_answers_are_right() -> None:
     assert verdict(own(SET)).outcome == "pass"
     assert "Not linearizable" in failures(run(own(NEVER_REMOVES)))["consistency"]
 
 
+@pytest.mark.slow
 def test_the_search_makes_the_requests_of_the_class() -> None:
     assert search_node(own(NEVER_REMOVES), 2_000).failure.check == "consistency"
 
@@ -230,6 +237,7 @@ def test_an_impossible_change_of_members_is_refused(body: str, command: str, wor
         Session(scenario("echo", subclass("Echo", body), "nodes=1").spec, 1).do(command)
 
 
+@pytest.mark.slow
 def test_the_search_changes_the_members_of_a_class_that_handles_it() -> None:
     source = subclass("Echo", "def on_members_changed(self, members, epoch): assert epoch < 2")
     assert search_node(scenario("echo", source), 3_000).failure.check == "assertions"

@@ -95,6 +95,7 @@ def test_a_program_is_served_in_virtual_time_however_it_reads(way: str) -> None:
     assert result.sections[0].facts.max_latency < 50_000
 
 
+@pytest.mark.slow
 def test_timers_count_virtual_time_and_a_seed_repeats_threads_and_random_numbers() -> None:
     later = on_each_request("threading.Timer(0.3, serve, [line], {'id': random.random()}).start()")
     first, again = (run(with_program(later, "unique-ids")) for _ in range(2))
@@ -143,6 +144,7 @@ for line in sys.stdin: serve(line, id=len(ticks))"""
     assert session.outcome(request).value == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["python3 -u node.py", "./script", "python -m node"])
 def test_a_command_or_a_script_with_a_helper_beside_it_is_recognised(command: str) -> None:
     Path("talk.py").write_text(TALK + "def run():\n    " + WAYS_TO_READ["for"], encoding="utf-8")
@@ -152,6 +154,7 @@ def test_a_command_or_a_script_with_a_helper_beside_it_is_recognised(command: st
     assert failures(run(found)) == {}
 
 
+@pytest.mark.slow
 def test_a_node_whose_library_is_elsewhere_is_recognised_by_its_answer() -> None:
     Path("lib").mkdir()
     Path("lib/talk.py").write_text(TALK + WAYS_TO_READ["for"], encoding="utf-8")
@@ -175,6 +178,7 @@ def test_a_recording_replays_without_the_program() -> None:
     assert digest.hexdigest() == running.digest
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("statements", "words"),
     [
@@ -203,6 +207,7 @@ def test_a_program_that_is_refused_runs_in_real_time_and_is_told_why(is_at_once:
         assert "node.py starts another process (node.py, line" in text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("line", ["import no_such_library", "import broken"])
 def test_a_program_that_our_python_cannot_load_is_bad_input_unless_it_names_another(line: str) -> None:
     Path("broken.py").write_text("def broken(:", encoding="utf-8")
@@ -218,6 +223,7 @@ def test_real_time_can_be_asked_for() -> None:
     assert [settings_of(spec).mode for spec in modes] == ["real-time", "lockstep"]
 
 
+@pytest.mark.slow
 def test_the_report_tells_of_requests_that_stop_succeeding_and_of_tracebacks() -> None:
     giving_up = """
 import traceback

@@ -120,6 +120,7 @@ def store_that_writes_if(condition: str) -> str:
 # ---------------------------------------------------------------- the search
 
 
+@pytest.mark.slow
 def test_a_node_that_leaves_retries_to_its_clients_passes() -> None:
     found = searched(STORE, 1_000)
     assert (found.failure, decide((), found.evidence).outcome) == (None, "pass")
@@ -127,6 +128,7 @@ def test_a_node_that_leaves_retries_to_its_clients_passes() -> None:
     assert found.counts["recoveries"]
 
 
+@pytest.mark.slow
 def test_a_node_that_never_answers_a_write_gets_no_pass() -> None:
     found = searched(store_that_writes_if("False"), 600)
     assert (found.failure, decide((), found.evidence).reason) == (None, "no write ever succeeded")
@@ -143,6 +145,7 @@ def test_a_node_that_stops_late_is_stuck_and_its_story_ends_with_who_waits(condi
     assert len(failure.story) < 100
 
 
+@pytest.mark.slow
 def test_progress_is_not_checked_for_a_caller_that_wants_only_safety() -> None:
     assert searched(store_that_writes_if("self.writes < 3"), 500, checks_progress=False).failure is None
 
@@ -205,7 +208,7 @@ def test_a_lease_that_is_counted_from_a_late_reply_is_found(lease: str, is_safe:
     assert (found.failure is None) == is_safe
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_program_that_polls_is_searched_and_its_log_is_in_the_story() -> None:
     failure = searched(LOG, 10_000, sizes=(2,)).failure
     assert (failure.check, failure.steps <= 30) == ("consistency", True)
@@ -224,12 +227,14 @@ def test_a_failure_that_does_not_repeat_names_its_cause(source: str, cause: str)
 # ---------------------------------------------------------------- stories
 
 
+@pytest.mark.slow
 def test_what_is_printed_stands_under_its_step() -> None:
     failure = searched(STORE.replace('value=self.store.get(request["key"])', 'value=print("looking") or 7')).failure
     place = failure.story.index("          | looking")
     assert "ANSWERS" in failure.story[place - 1]
 
 
+@pytest.mark.slow
 def test_the_refusal_of_a_write_that_was_read_is_a_fact() -> None:
     failure = searched(STORE.replace("self.reply(request)", "self.fail(request, 11)")).failure
     assert "write 101" in failure.told.facts[0].text
@@ -261,6 +266,7 @@ def test_a_change_shows_the_part_that_differs(old: object, new: object, told: st
 # ---------------------------------------------------------------- the settle phase
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("condition", "said"), [("self.now < 0.8", "before"), ("self.now < 2.5", "after the faults too")]
 )
@@ -270,6 +276,7 @@ def test_a_type_of_request_that_stops_working_fails_liveness(condition: str, sai
     assert detail.endswith(said)
 
 
+@pytest.mark.slow
 def test_progress_must_outlast_the_servers_own_timer() -> None:
     source = store_that_writes_if("self.writes >= 0").replace("{}, 0", "{}, 0\n        self.set_timer('end', 9)")
     source += "\n    def on_timer(self, name):\n        self.writes = -10**6\n"

@@ -150,6 +150,7 @@ def found(source, steps=1_000, sizes=(3,), **options):
     return searched.failure
 
 
+@pytest.mark.slow
 def test_the_messages_of_a_service_are_steps_that_the_recording_has_at_the_same_times():
     failure, seen = found(COUNTER), []
     steps = failure.told.steps

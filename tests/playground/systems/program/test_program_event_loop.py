@@ -59,6 +59,7 @@ async def main():
     assert int(line.split()[1]) > 1_000
 
 
+@pytest.mark.slow
 def test_debug_mode_names_the_line_that_has_made_a_handle():
     server = """
     import asyncio

@@ -50,7 +50,7 @@ RENAME = "save('state', 'old', True); save('next', 'new', {}); os.replace('next'
 SYNC_FOLDER = "os.fsync(os.open('.', os.O_RDONLY))"
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_rename_is_atomic_but_needs_both_syncs_to_be_durable():
     assert after("power-loss n1", RENAME.format(True, SYNC_FOLDER)) == {"'new'"}
     assert after("power-loss n1", RENAME.format(True, "")) == {"'old'", "'new'"}
@@ -80,6 +80,7 @@ def test_real_files_can_be_read_and_never_change():
     )
 
 
+@pytest.mark.slow
 @needs_unix
 @pytest.mark.parametrize(
     ("code", "expected"),

@@ -14,11 +14,13 @@ from playground.systems.program import flood
 SHORT = "compute_limit = '300ms'"
 
 
+@pytest.mark.slow
 def test_an_endless_loop_fails_with_its_line_and_is_not_restarted():
     (found,) = failures(scenario("def spin():\n    while True: pass\nspin()", settings=f"{SHORT}\nrestart = '1s'"))
     assert "EndlessTurn: it has run for 0.3 s without waiting (server.py, line 2)" in found
 
 
+@pytest.mark.slow
 def test_a_mended_program_gets_its_full_time_again():
     assert failures(scenario("while True: pass", settings=SHORT))
     assert printed("print(len([0 for _ in range(1_500_000)]))", settings=SHORT) == ["1500000"]
@@ -29,6 +31,7 @@ def test_endless_output_fails_with_its_line():
     assert "TooMuchOutput: it printed more than 16 MB at once (server.py, line 2)" in found
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="Only Linux shows the memory of a child.")
 def test_too_much_memory_fails_with_the_line_of_the_thread_that_runs(monkeypatch):
     monkeypatch.setattr(run_limits, "MEMORY", 80 * 2**20)
@@ -50,12 +53,14 @@ for _ in range(300):
 """
 
 
+@pytest.mark.slow
 def test_messages_may_go_round_but_not_multiply(monkeypatch):
     monkeypatch.setattr(flood, "SURPLUS", 100)
     assert failures(scenario(GOSSIP.format(1), nodes=3)) == []
     assert "more than it got within a second, such as rumour" in failures(scenario(GOSSIP.format(2), nodes=3))[0]
 
 
+@pytest.mark.slow
 def test_a_server_may_pass_each_message_on_to_many_subscribers(monkeypatch):
     monkeypatch.setattr(flood, "SURPLUS", 100)
     udp = "import socket, time\nudp = socket.socket(type=socket.SOCK_DGRAM)\n"
@@ -99,6 +104,7 @@ def test_a_handler_for_something_else_does_not_excuse_a_dead_task(then):
     assert "has died: Corrupt" in failures(scenario(KEPT.format("raise Corrupt", then)))[0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("work", "then"),
     [

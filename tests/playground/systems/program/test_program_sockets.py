@@ -21,6 +21,7 @@ asyncio.run(main())
 """
 
 
+@pytest.mark.slow
 def test_a_large_stream_survives_loss_and_a_cut():
     client = """
     import asyncio, random
@@ -210,6 +211,7 @@ def test_a_client_with_a_program_gets_a_gateway_and_another_one_takes_the_comman
     assert played(story)[1] == [("c1", "the program has ended")]
 
 
+@pytest.mark.slow
 def test_a_server_that_is_added_can_be_reached():
     client = f"""{PING}
 stream = socket.create_connection(("n1", 6379))

@@ -52,11 +52,13 @@ def orders(server, **options):
     return {tuple(printed(server, seed=seed, **options)) for seed in range(6)}
 
 
+@pytest.mark.slow
 def test_the_seed_chooses_the_next_thread():
     assert len(orders(RACE)) > 2
     assert printed(RACE, seed=4) == printed(RACE, seed=4)
 
 
+@pytest.mark.slow
 def test_tasks_keep_their_order_unless_the_seed_is_to_vary_it():
     assert orders(TASKS) == {("a b c d",)}
     assert len(orders(TASKS, settings="shuffle_tasks = true")) > 2
@@ -134,6 +136,7 @@ def test_the_clocks_are_those_of_the_node():
     assert found == ["True 2026-01-01T00:01:47+00:00", "00:01:47 True"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("step", ["pass", "time.sleep(0)", "asyncio.run(asyncio.sleep(0))"])
 def test_time_passes_for_a_loop_that_polls(step):
     server = f"import asyncio, time\nend = time.time() + 0.01\nwhile time.time() < end: {step}\nprint('done')"

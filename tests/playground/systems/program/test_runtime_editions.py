@@ -90,6 +90,7 @@ print(count)
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("io", ["print('a', 'b')", "log.flush()", "open('x', 'w').close()", "wire[0].send(b'x')"])
 def test_threads_switch_at_io_and_the_log_names_the_lines(io):
     racy = RACE % ("contextlib.nullcontext()", io)
@@ -99,6 +100,7 @@ def test_threads_switch_at_io_and_the_log_names_the_lines(io):
     assert printed(RACE % ("threading.Lock()", io))[-1] == printed(racy, settings=FIRST)[-1] == "200"
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("_unkind")
 @pytest.mark.parametrize(
     ("reuses", "client_stays", "fault", "is_refused"),
@@ -125,6 +127,7 @@ def test_a_port_stays_in_use_at_the_end_that_has_closed_first(reuses, client_sta
     assert ("OSError" in output) == ("set SO_REUSEADDR" in output) == is_refused
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("_unkind")
 @pytest.mark.parametrize(("read", "is_cut"), [("recv(99)", True), ("makefile('rb').readline()", False)])
 def test_two_writes_can_arrive_apart(read, is_cut):
@@ -201,6 +204,7 @@ def test_other_connections_are_not_redirected():
     assert printed("", client, "wait 1s", services='"raft", "program"') == ["ConnectionRefusedError", "gaierror"]
 
 
+@pytest.mark.slow
 @needs_linux
 @pytest.mark.parametrize(
     ("source", "words"),

@@ -41,6 +41,7 @@ def in_a_loop(failing: str, statements: str) -> str:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "what"),
     [

@@ -96,6 +96,7 @@ def test_a_large_stream_survives_loss_disorder_and_a_cut() -> None:
     assert printed(scenario(ECHO, client, steps)) == ["True True"]
 
 
+@pytest.mark.slow
 def test_errors_are_those_of_real_sockets() -> None:
     client = """
     stream = await trio.open_tcp_stream("10.0.0.1", 7)
@@ -183,6 +184,7 @@ def test_time_is_the_nodes_own() -> None:
     assert printed(scenario(server, steps="pause n1\nskew n1 7s\nat 5s resume n1\nwait 200s")) == ["105 112"]
 
 
+@pytest.mark.slow
 def test_only_the_folder_outlasts_a_life() -> None:
     Path("neighbour.py").write_text("lives = []", encoding="utf-8")
     server = """
@@ -228,11 +230,13 @@ def test_the_threads_of_past_lives_end() -> None:
 # ---------------------------------------------------------------- repeating
 
 
+@pytest.mark.slow
 def test_the_seed_decides_batches_random_numbers_and_the_time_of_day() -> None:
     first, again, other = (run(scenario(CHATTER), seed).digest for seed in (1, 1, 2))
     assert first == again != other
 
 
+@pytest.mark.slow
 def test_a_fork_continues_like_its_original() -> None:
     session, digests = Session(scenario(CHATTER).spec, 1), []
     session.run_until(450_000)

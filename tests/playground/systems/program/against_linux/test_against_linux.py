@@ -10,19 +10,21 @@ import pytest
 from helpers.cpython_tests import MODULES, outcomes
 from helpers.platforms import needs_linux
 from helpers.programs import printed
+from helpers.tiers import cases
 
 from playground.systems.program.differences import DIFFERENCES
 
 pytestmark = needs_linux
 PROBES = Path(__file__).with_name("probes.py")
 DEPEND_ON_THE_COMPUTER = {"listdir_is_sorted"}
+CHEAPEST = "test_sched"
 
 
 def by_name(lines):
     return dict(line.split(" ", 1) for line in lines)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_small_programs_print_the_same_natively_and_simulated():
     native = by_name(subprocess.check_output([sys.executable, PROBES], text=True, timeout=300).splitlines())
     source = PROBES.read_text(encoding="utf-8")
@@ -34,9 +36,8 @@ def test_small_programs_print_the_same_natively_and_simulated():
     assert listed - DEPEND_ON_THE_COMPUTER <= {*differing}
 
 
-@pytest.mark.long
 @pytest.mark.skipif(sys.version_info[:2] != (3, 11), reason="the table names the tests of CPython 3.11")
-@pytest.mark.parametrize("module", MODULES)
+@pytest.mark.parametrize("module", cases(slow=[CHEAPEST], long=[each for each in MODULES if each != CHEAPEST]))
 def test_the_tests_of_cpython_pass_or_are_refused_or_listed(module):
     if not (find_spec("test") and find_spec("test.test_queue")):
         pytest.skip("this Python was installed without its tests")

@@ -8,7 +8,8 @@ import sys
 from pathlib import Path
 
 import pytest
-from helpers.programs import failures, played, printed, scenario
+from helpers.programs import compile_grpc, failures, played, printed, scenario
+from helpers.tiers import cases
 
 from playground.io.errors import BadInput
 from playground.systems.program.runtime.stand_ins import GAP
@@ -50,6 +51,7 @@ def generated(tmp_path_factory):
     shutil.copy(HERE / "peers.proto", folder)
     command = "-m grpc_tools.protoc -I. --python_out=. --grpc_python_out=. peers.proto"
     subprocess.run([sys.executable, *command.split()], cwd=folder, check=True)
+    compile_grpc()
     return folder
 
 
@@ -70,13 +72,13 @@ def refusal(source):
     return str(refused.value)
 
 
-@pytest.mark.slow
+@pytest.mark.parametrize("seeds", cases(slow=[[1]], long=[[2, 3]]))
 @pytest.mark.parametrize("suite", ["blocking_cases.py", "aio_cases.py"])
-def test_the_stand_in_prints_what_grpcio_does(suite):
+def test_the_stand_in_prints_what_grpcio_does(suite, seeds):
     source = (HERE / suite).read_text("utf-8")
     real = natively(source)
     assert len(real) > 15
-    for seed in (1, 2, 3):
+    for seed in seeds:
         assert [line for line in printed(source, seed=seed) if not line.startswith("a gRPC handler has died")] == real
 
 
@@ -98,11 +100,13 @@ print("all there")"""
     assert printed(source + ask) == ["all there"]
 
 
+@pytest.mark.slow
 def test_a_dropped_future_that_has_been_sent_is_served():
     client = f"{CLIENT}peer = stub()\ncode(peer)\npeer.Ask.future(Note(text='dropped'))\ntime.sleep(1)"
     assert printed(SERVER.format("note.text and print(note.text)"), client) == ["dropped"]
 
 
+@pytest.mark.slow
 def test_a_kept_channel_backs_off_and_a_new_one_does_not():
     client = """
 kept = stub(("grpc.primary_user_agent", "kept"))
@@ -115,6 +119,7 @@ for pause in (0, 1.8, 1.5):
     assert lines == ["UNAVAILABLE UNAVAILABLE", "UNAVAILABLE OK", "OK OK"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("call", "lines"),
     [
@@ -127,11 +132,13 @@ def test_only_a_deadline_or_a_keepalive_ends_a_call_of_a_frozen_server(call, lin
     assert printed(SERVER.format("time.sleep(999)"), f"{CLIENT}print({call})", "at 1s pause n1\nwait 9s") == lines
 
 
+@pytest.mark.slow
 def test_a_server_that_the_program_drops_stops():
     server = SERVER.format("").replace("server.wait_for_termination()", "del server\ntime.sleep(99)")
     assert printed(server, f"{CLIENT}print(code(stub()))") == ["UNAVAILABLE"]
 
 
+@pytest.mark.slow
 def test_the_exception_of_a_handler_is_reported_but_an_abort_is_not():
     (failure,) = failures(scenario(SERVER.format("{}['term']"), f"{CLIENT}code(stub())"))
     assert "a gRPC handler of server.py has died: KeyError: 'term' (server.py, line 7)" in failure
@@ -140,11 +147,13 @@ def test_the_exception_of_a_handler_is_reported_but_an_abort_is_not():
     )
 
 
+@pytest.mark.slow
 def test_a_run_repeats():
     story = scenario(SERVER.format(""), f"{CLIENT}for _ in range(9): code(stub())")
     assert played(story)[0].digest == played(story)[0].digest
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("line", "feature"),
     [
