@@ -62,8 +62,10 @@ class Aliases:
             loader: Any = _Extending(found.loader, partial(self._moved_name, name), was_package, members)
             found.loader = loader
             return found
-        # There is no file. A module without an entry is looked for in the new homes of its package, and then gets one.
-        if not is_listed and (homes := [each for home in moved_along if _exists(each := f"{home}.{child}")]):
+        # There is no file. A module without a home of its own is looked for in the new homes of its package. It may
+        # still be listed, for single names that had left it before the package moved.
+        has_home = bool(self._homes_of(name))
+        if not has_home and (homes := [each for home in moved_along if _exists(each := f"{home}.{child}")]):
             self._homes[name] = homes[:1]
         elif not is_listed and name not in self._parents:
             return None

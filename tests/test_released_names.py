@@ -1,7 +1,8 @@
 """The public names of the two releases numbered 0.1.0 can still be imported from the modules that had them.
 
 `tests/surface/COMMIT.names` has a line for each module, with its names. A name leaves its list only when its code is
-deleted without a successor. Later releases have no such list: they offer what `test_released_surface` holds.
+deleted without a successor. Later releases offer what `test_released_surface` holds. The list of 0.7.0 has only
+`playground.runs`, which was regrouped after it.
 """
 
 from __future__ import annotations
@@ -28,7 +29,7 @@ def missing(module, *names):
 @pytest.mark.parametrize("path", LISTS, ids=lambda path: path.stem)
 def test_every_released_name_can_be_imported(path):
     lines = path.read_text(encoding="utf-8").splitlines()
-    assert len(lines) > 100
+    assert lines
     lost = [each for line in lines for each in missing(*line.split())]
     assert not lost, f"Add these to cluster_playground/moved.py: {' '.join(lost)}"
 
