@@ -55,7 +55,6 @@ def test_only_the_listed_probes_differ(real_timings, monkeypatch, capsys):
     kafka = (PROBES / "kafka_probes.kafka-4.3.txt").read_text("utf-8").splitlines()
     different = [one.partition(" => ")[0] for one, other in zip(ours, kafka, strict=True) if one != other]
     assert sorted(different) == sorted(SIZES if real_timings else SIZES + TIMINGS)
-    run.session.interventions.clear()  # The result would parse them all, and the largest requests take half a minute.
     assert settled(run) == {}
 
 

@@ -11,6 +11,7 @@ from playground.session.events.faults import fault_line
 from playground.session.events.happening import Sort
 from playground.session.language import Ask, faults_of, parse
 from playground.session.language.requests import request_of
+from playground.session.language.sockets import is_socket_line
 from playground.session.language.values import OnLinks
 from playground.session.recording import Intervention
 
@@ -67,7 +68,9 @@ def _label(command: Intervention, nodes: Sequence[str]) -> str:
 
 def resized_service(command: Intervention) -> str:
     """The service whose members the command changes; empty if there is none."""
-    ask = parse(command.text) if command.is_request else None
+    if not command.is_request or is_socket_line(command.text):  # Those can be very long, and change no members.
+        return ""
+    ask = parse(command.text)
     if not isinstance(ask, Ask):
         return ""
     row = request_of(type(ask.request))
