@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 from helpers.programs import skip_shrinking
+from helpers.tiers import cases
 
 from playground.cli.main import _main
 from playground.own_code import options, retrial
@@ -165,8 +166,7 @@ def test_a_crash_is_reported_if_nothing_is_worse_and_is_the_same_on_another_line
     assert "still fails" in command(*COUNTER)[1]
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("is_fresh", [False, True])
+@pytest.mark.parametrize("is_fresh", cases(slow=[False], long=[True]))
 def test_a_pass_says_if_maelstrom_would_fail_a_stale_final_read(command, is_fresh):
     edit(COUNTER, *LOCKING)
     edit(COUNTER, "lin-kv", "seq-kv")

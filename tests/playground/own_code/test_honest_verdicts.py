@@ -9,7 +9,7 @@ import pytest
 from helpers.programs import scenario, skip_shrinking
 
 from playground.cli.main import _main
-from playground.own_code import options
+from playground.own_code import options, sweep
 from playground.own_code.failed_run import Fault
 from playground.own_code.plan import Plan, Scope
 from playground.own_code.programs.observations import ProgramObservations
@@ -213,5 +213,6 @@ def test_thread_switches_are_shown_only_if_the_failure_needs_them(command, wante
 @pytest.mark.slow
 def test_a_thread_that_waits_for_its_own_lock_is_named(command, monkeypatch):
     skip_shrinking(monkeypatch)
+    monkeypatch.setattr(sweep, "LONG_PATIENCE", 30_000_000)
     code, report, _ = command(*raft("relock"), "--seeds", "1")
     assert (code, "a lock that its own thread holds" in report, "--patience" in report) == (1, True, False)

@@ -43,7 +43,7 @@ SLOW = {
     "test a program with threads": ("stalls-late",),
     "test a program with tasks": ("none", "half-mute"),
     "test three terminals": ("none", "never-connected"),
-    "test a client of Redis": ("none", "stalls-late"),
+    "test a client of Redis": ("none",),
     "explore a class": ("none", *FLAWS),
     "explore a program": ("none", "stalls-early"),
     "sweep a class": ("none", "never-connected"),

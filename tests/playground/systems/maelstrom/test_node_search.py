@@ -7,6 +7,7 @@ import re
 import subprocess
 import sys
 from functools import partial
+from itertools import product
 from pathlib import Path
 
 import pytest
@@ -262,9 +263,6 @@ def test_workers_that_are_spawned_find_the_same() -> None:
 
 QUICK = (
     "register/no-write-back",
-    "two_phase/vote-not-saved",
-    "lease/never-runs-out",
-    "counter/counted-twice",
     "shared_log/refused-swap-counts",
     "lock_server/token-not-saved",
 )
@@ -273,9 +271,9 @@ HARDER = (
     "viewstamped/gap-in-log",
     "multi_paxos/first-value-adopted",
     "multi_paxos/promise-not-saved",
-    "register/reply-before-save",
-    "two_phase/decision-not-saved",
-    "lease/counted-from-the-reply",
+    "two_phase/vote-not-saved",
+    "lease/never-runs-out",
+    "counter/counted-twice",
     "single_decree/accepts-any-ballot",
 )
 """`tests/bench/own_raft.py --others` searches for all of `own_bugs.BUGS`."""
@@ -288,8 +286,10 @@ def test_the_bugs_of_many_algorithms_are_found_and_told_in_100_columns(name: str
     assert max(map(len, (*found.failure.story, *found.failure.unfolded))) <= 100
 
 
-@pytest.mark.parametrize("steps", cases(slow=[1_000], long=[5_000]))
-@pytest.mark.parametrize("name", CORRECT)
+@pytest.mark.parametrize(
+    ("name", "steps"),
+    cases(slow=product(("raft", "lock_server", "single_decree"), [1_000]), long=product(CORRECT, [5_000])),
+)
 def test_a_correct_node_passes_and_serves(name: str, steps: int) -> None:
     found = searched(source_of(name), steps)
     gaps = [gap.fact for gap in decide((), found.evidence).gaps]

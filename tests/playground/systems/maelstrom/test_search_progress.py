@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 from helpers.own_bugs import source_of
 from helpers.own_nodes import failures, scenario, subclass
+from helpers.tiers import cases
 
 from playground.checks.decision import decide
 from playground.own_code.preparation import prepare_scenario
@@ -134,8 +135,7 @@ def test_a_node_that_never_answers_a_write_gets_no_pass() -> None:
     assert (found.failure, decide((), found.evidence).reason) == (None, "no write ever succeeded")
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("condition", ["self.writes < 25", "self.now < 200"])
+@pytest.mark.parametrize("condition", cases(slow=["self.now < 200"], long=["self.writes < 25"]))
 def test_a_node_that_stops_late_is_stuck_and_its_story_ends_with_who_waits(condition: str) -> None:
     failure = searched(store_that_writes_if(condition), sizes=(3,)).failure
     assert failure.check == "liveness"
