@@ -235,6 +235,7 @@ def test_ctrl_z_goes_to_the_shell_and_fg_comes_back(terminal: Terminal) -> None:
     assert not terminal.alternate
 
 
+@pytest.mark.slow
 def test_the_message_of_a_bug_can_be_followed(terminal: Terminal) -> None:
     """PLAYGROUND_DEBUG is not a setting of the screen."""
     terminal.type(f"PLAYGROUND_DEBUG=1 {shlex.join(PLAY)} --speed 0.5; echo left with $?", "Enter")

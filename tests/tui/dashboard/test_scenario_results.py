@@ -34,8 +34,13 @@ SIZE = Size(120, 35)
 """Without the footer."""
 
 SCREENS = (80, 22), (120, 34), (200, 58), (45, 30)
-HEAVY = ("ring-hot-key", "ring-cascade")
-"""They are left out, since each takes as long as many others together."""
+HEAVY = (
+    "broker-consume-process-produce", "broker-consumer-protocol-chaos", "broker-hot-partition", "broker-random-chaos",
+    "broker-rebalance-storm", "broker-rebalance-three-protocols", "keeper-random-chaos", "one-cut-five-reactions",
+    "paxos-vs-raft", "primary-backup-random-chaos", "raft-random-chaos", "ring-cascade", "ring-hot-key",
+    "ring-random-chaos", "ring-strict-chaos",
+)  # fmt: skip
+"""They are left out, since they take longer than all the others together."""
 IN_CI = ("two-designs-raft-and-primary-backup", "file-on-three-nodes", "raft-leader-crash")
 
 
@@ -250,6 +255,7 @@ def test_a_scenario_without_steps_has_no_end():
         assert (run.now, run.paused) == (run.finale.opening.at + 30_000, False)
 
 
+@pytest.mark.slow
 def test_a_shared_run_opens_on_its_result_although_a_client_still_waits():
     apps = []
 

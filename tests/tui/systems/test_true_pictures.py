@@ -294,6 +294,7 @@ def test_a_consumer_that_takes_the_name_of_another_causes_no_rebalance():
         assert ('c3 takes the place of c2 in the group "g".' in story, "rebalances" in story) == (True, False)
 
 
+@pytest.mark.slow
 def test_a_request_of_a_scenario_names_its_machine():
     with played("leaders-shut-down") as board:
         board.do(then=2_000 * MS)

@@ -223,6 +223,7 @@ def test_new_sides_do_not_inherit_the_verdicts_of_the_old_ones():
     assert ("have yet to declare" in hunt.monitor.status("ring").sentence, hunt.wrong) == (True, [])
 
 
+@pytest.mark.slow
 def test_a_cut_in_one_direction_never_becomes_a_split():
     with watched() as board:
         board.do("cut n1 n2 n3 n4 -> n5")
@@ -270,6 +271,7 @@ def test_keys_without_a_replica_and_a_join_without_a_majority_are_told():
     assert (hunt.monitor.status("ring").sentence, hunt.wrong) == ("A change of members waits: 3 of 5 must agree.", [])
 
 
+@pytest.mark.slow
 def test_a_join_does_not_get_the_tokens_and_keys_of_a_new_weight():
     with watched(preloaded_keys=240, transfer_rate=800) as board:
         board.do("add node n6", "weight n1 3", then=300 * MS)
@@ -391,6 +393,7 @@ def test_no_confirmation_is_counted_after_the_answer():
     assert "of W=2" not in steps_of(hunt).split("gets its answer")[1]
 
 
+@pytest.mark.slow
 def test_an_even_load_has_no_hottest_keys():
     with closing(Watched(spec_of("ring", ()))) as board:
         board.do(then=4_000 * MS)
