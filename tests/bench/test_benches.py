@@ -6,6 +6,7 @@ import json
 from pathlib import Path
 
 import pytest
+from helpers.tiers import cases
 from helpers.warm import run_python
 
 HERE = Path(__file__).parent
@@ -49,8 +50,7 @@ SMALL = {
 }
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("name", SMALL)
+@pytest.mark.parametrize("name", cases(slow=["ring_join.py"], long=[name for name in SMALL if name != "ring_join.py"]))
 def test_a_benchmark_runs_and_prints_its_figures(name: str, tmp_path: Path) -> None:
     options, printed = SMALL[name]
     ran = run_python(HERE / name, *options, cwd=tmp_path)

@@ -88,11 +88,13 @@ PROGRAMS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rule", PROGRAMS)
 def test_after_a_move(shop, rule):
     assert python(shop, "-c", f"{dedent(PROGRAMS[rule])}\nprint('true')") == "true"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rule", PROGRAMS)
 def test_also_where_git_has_left_the_old_folders_with_their_bytecode(shop, rule):
     for folder in ("words", "gone", "sales/total"):
@@ -100,6 +102,7 @@ def test_also_where_git_has_left_the_old_folders_with_their_bytecode(shop, rule)
     assert python(shop, "-c", f"{dedent(PROGRAMS[rule])}\nprint('true')") == "true"
 
 
+@pytest.mark.slow
 def test_a_module_and_a_package_run_under_their_old_paths(shop):
     assert python(shop, "-m", "shop.oldest", "now") == "ran now"
     assert python(shop, "-m", "shop.words") == "words ran"

@@ -75,6 +75,7 @@ trio_program.program = "server.py"
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["echo.py", "s.toml"])
 def test_a_node_and_a_trio_program_import_their_own_neighbour(tmp_path, name):
     files = {"nodes.py": "def same(value): return value", "server.py": "import nodes\nnodes.same(1)"}

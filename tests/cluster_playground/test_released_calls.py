@@ -22,6 +22,7 @@ from playground.session.session import Session
 LISTS = sorted((Path(__file__).parents[1] / "surface").glob("*.calls"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", LISTS, ids=lambda path: path.stem)
 def test_every_released_call_fits_todays_signature(path):
     lines = path.read_text(encoding="utf-8").splitlines()
@@ -48,6 +49,7 @@ def commands_under(faults, spec):
     return [each.text for each in session.recording().interventions]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("profile", ["swarm", "recovery", "programs"])
 def test_the_old_classes_of_fault_schedules_inject_what_todays_function_does(profile):
     spec, chaos = load("raft-random-chaos").spec, Chaos(duration=SECOND, kinds=("kill", "pause"), profile=profile)
@@ -91,6 +93,7 @@ check_quorum = false
 """
 
 
+@pytest.mark.slow
 def test_the_old_shrinker_of_programs_drops_a_fault_that_does_not_matter():
     found = failure_of(read_scenario(STALE_READ, "stale", "stale.toml"), 1)
     failure = found_at("playground.testing.programs.shrinking:Failure")(*found[:4])

@@ -2,16 +2,27 @@
 
 A new lab is a folder in `playground/teaching/labs`, as `docs/teaching.md` describes, with a solution in
 `tests/helpers/solutions`. Give each mistake that a handout or hint names a wrong solution in two styles, as a few
-replaced words in a table like `tests/helpers/wrong_paxos.py`. To check the lab, run `pytest -m long -k "proves_itself
-and paxos"` with its name.
+replaced words in a table like `tests/helpers/wrong_paxos.py`.
+
+The tests try only some of these solutions, since grading all of them takes an hour. After a change to a lab, write them
+with `python -m helpers.lab_solutions LAB FOLDER` in the folder `tests`, and give FOLDER to the command above.
 """
 
+import sys
 from pathlib import Path
 
 from helpers import wrong_paxos, wrong_rafts, wrong_rings
 from helpers.wrong_rafts import SOLUTIONS, changed
 
 MISTAKES = {"raft-lab": wrong_rafts.MISTAKES, "ring-lab": wrong_rings.MISTAKES, "paxos-lab": wrong_paxos.MISTAKES}
+
+
+def keep_only(monkeypatch, lab, tests: list[str]) -> str:
+    """Let these tests be the only ones of their part, so that grading plays no others. Returns the part."""
+    parts = lab.parts()
+    part = next(name for name, own in parts.items() if tests[0] in own)
+    monkeypatch.setattr(type(lab), "parts", lambda lab: parts | {part: tests})
+    return part
 
 
 def write_solutions(lab: str, folder: Path) -> None:
@@ -26,3 +37,7 @@ def write_solutions(lab: str, folder: Path) -> None:
     for name, source in files.items():
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).write_text(source, "utf-8")
+
+
+if __name__ == "__main__":
+    write_solutions(sys.argv[1], Path(sys.argv[2]))

@@ -10,6 +10,7 @@ from types import SimpleNamespace
 
 import msgspec
 import pytest
+from helpers.tiers import cases
 
 from playground.checks.histories.lines import write_histories, write_lines
 from playground.cli.handlers.check import Options, run_check
@@ -115,15 +116,9 @@ def test_a_history_that_takes_too_long_is_unknown_and_answered_with_3(simulate, 
     assert text.startswith("Unknown: 2,000 operations on 1 key could not be decided")
 
 
-@pytest.fixture(scope="module")
-def long_history(simulate) -> tuple:
-    return tuple(simulate(7, 100_000, keys=100, concurrency=10, fs="get put cas", unknown=0.01))
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("spoiled", [False, True])
-def test_a_hundred_thousand_operations_are_checked(long_history: tuple, tmp_path: Path, spoiled: bool) -> None:
-    history = list(long_history)
+@pytest.mark.parametrize(("size", "spoiled"), cases(slow=[(2_000, False), (2_000, True)], long=[(100_000, True)]))
+def test_a_long_history_is_checked(simulate, tmp_path: Path, size: int, spoiled: bool) -> None:
+    history = list(simulate(7, size, keys=100, concurrency=10, fs="get put cas", unknown=0.01))
     if spoiled:
         place = max(place for place, each in enumerate(history) if each.f == "get" and each.outcome == "ok")
         history[place] = msgspec.structs.replace(history[place], result="nobody wrote this")

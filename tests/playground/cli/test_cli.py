@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 from helpers.platforms import needs_unix
+from helpers.tiers import cases
 
 from playground.cli.event_options import EventOptions
 from playground.cli.main import _main
@@ -106,14 +107,7 @@ def test_the_history_of_a_run_can_be_checked_by_itself(folder: Path, capsys: pyt
     assert _main(["check", "--model", "kv", "history.jsonl"]) == 0
 
 
-def test_a_saved_run_replays_to_its_digest(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    _main(["run", "raft-leader-crash", "--save", "run.json", "--json", "report.json"])
-    capsys.readouterr()
-    assert _main(["replay", "run.json"]) == 0
-    digest = json.loads((folder / "report.json").read_text(encoding="utf-8"))["digest"]
-    assert capsys.readouterr().out.endswith(f"digest {digest}\n")
-
-
+@pytest.mark.slow
 def test_a_saved_run_can_be_replayed_up_to_a_time(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     _main(["run", "raft-leader-crash", "--save", "run.json"])
     capsys.readouterr()
@@ -130,6 +124,7 @@ def test_the_list_names_every_built_in_scenario(capsys: pytest.CaptureFixture[st
     assert sorted(row.split()[0] for row in rows) == list(built_in())
 
 
+@pytest.mark.slow
 def test_the_list_can_be_json(capsys: pytest.CaptureFixture[str]) -> None:
     assert _main(["list", "--json"]) == 0
     listed = json.loads(capsys.readouterr().out)
@@ -137,7 +132,7 @@ def test_the_list_can_be_json(capsys: pytest.CaptureFixture[str]) -> None:
     assert all(each["title"] for each in listed)
 
 
-@pytest.mark.parametrize("jobs", ["1", "2"])
+@pytest.mark.parametrize("jobs", cases(quick=["1"], slow=["2"]))
 def test_a_sweep_tells_every_failing_seed_with_the_line_that_repeats_it(
     folder: Path, capsys: pytest.CaptureFixture[str], jobs: str
 ) -> None:
@@ -149,6 +144,7 @@ def test_a_sweep_tells_every_failing_seed_with_the_line_that_repeats_it(
     assert "bad.toml: 0 of 3 seeds passed" in out
 
 
+@pytest.mark.slow
 def test_a_sweep_that_passes_exits_0(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert _main(["sweep", "good.toml", "--seeds", "5"]) == 0
     assert "good.toml: 5 of 5 seeds passed" in capsys.readouterr().out
@@ -221,6 +217,7 @@ def test_without_a_terminal_the_bare_command_runs_the_leader_crash(tmp_path: Pat
     assert ran.stdout.startswith("✓ raft-leader-crash: ")
 
 
+@pytest.mark.slow
 @needs_unix
 def test_a_reader_that_goes_away_is_no_crash() -> None:
     """As in `playground list | head -1`."""
@@ -230,11 +227,13 @@ def test_a_reader_that_goes_away_is_no_crash() -> None:
     assert ran.stdout.count("\n") == 1
 
 
+@pytest.mark.slow
 def test_the_command_line_itself_loads_nothing_heavy() -> None:
     heavy = {"rich", "lark", "trio", "textual", "msgspec", "asyncio"}
     script = "import sys, playground.cli.main; print(*sys.modules)"
     ran = subprocess.run([sys.executable, "-c", script], cwd=ROOT, capture_output=True, text=True, check=True)
     assert not heavy & set(ran.stdout.split())
+    assert {name for name in ran.stdout.split() if name.startswith("algorithms.")} <= {"algorithms.units"}
 
 
 @pytest.mark.slow
@@ -271,6 +270,7 @@ def keeping(folder: Path) -> Path:
     return folder
 
 
+@pytest.mark.slow
 def test_a_run_takes_a_file(keeping: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert _main(["run", "keeping.toml", "--input", "my report.bin"]) == 0
     out = capsys.readouterr().out
@@ -278,6 +278,7 @@ def test_a_run_takes_a_file(keeping: Path, capsys: pytest.CaptureFixture[str]) -
     assert out.endswith("repeat: playground run keeping.toml --seed 1 --input 'my report.bin'\n")
 
 
+@pytest.mark.slow
 def test_without_a_file_one_is_made(keeping: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert _main(["run", "keeping.toml", "--json", "-"]) == 0
     report = json.loads(capsys.readouterr().out)

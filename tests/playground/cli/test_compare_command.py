@@ -44,6 +44,7 @@ def test_values_are_read_as_people_write_them_and_combined(texts, designs):
     assert list(map(heading_of, designs_of(read_alternatives(texts, ""), ""))) == designs
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "options", "complaint"),
     [
@@ -68,6 +69,7 @@ def test_what_cannot_be_compared_is_refused_before_any_run(run, monkeypatch, tex
     assert complaint in ran.err
 
 
+@pytest.mark.slow
 def test_a_design_of_a_script_is_the_cluster_that_set_would_give_whichever_comes_first():
     assert scenario_of("compare nodes=3,7\nkill n1", "nodes=7").spec == scenario_of("kill n1", "nodes=7").spec
 

@@ -2,6 +2,7 @@
 
 import json
 
+import pytest
 from helpers.releases import playground
 
 PAIR = ("diff", "raft-leader-crash@3", "raft-leader-crash@4")
@@ -11,6 +12,7 @@ LABELS = (
 )  # fmt: skip
 
 
+@pytest.mark.slow
 def test_two_single_runs_show_their_elections_even_if_they_have_as_many():
     ran = playground("diff", "raft-leader-crash@3", "raft-leader-crash@3")
     assert ran.code == 0
@@ -18,11 +20,13 @@ def test_two_single_runs_show_their_elections_even_if_they_have_as_many():
     assert "messages" not in ran.out
 
 
+@pytest.mark.slow
 def test_verbose_has_each_figure_whether_it_differs_or_not():
     text = " ".join(playground(*PAIR, "-v").out.split())
     assert [label for label in LABELS if label not in text] == []
 
 
+@pytest.mark.slow
 def test_json_has_the_figures_of_both_runs_and_where_they_part():
     ran = playground("diff", "raft-leader-crash", "--set", "raft.heartbeat_interval=20ms", "--seeds", "1", "--json")
     report = json.loads(ran.out)

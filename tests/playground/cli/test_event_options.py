@@ -37,6 +37,7 @@ def test_events_are_printed_before_the_report(capsys: pytest.CaptureFixture[str]
     assert third.startswith("✗ bad")
 
 
+@pytest.mark.slow
 def test_routine_and_ids_are_printed_only_on_request(capsys: pytest.CaptureFixture[str]) -> None:
     def printed(*options: str) -> tuple[bool, bool, bool]:
         _main(["run", "bad.toml", "--events", *options])

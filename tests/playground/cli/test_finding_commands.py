@@ -74,6 +74,7 @@ def test_the_reference_has_a_section_for_every_command() -> None:
     assert [name for name in other_names() if f"`{name}`" not in page] == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("system", BUILT_IN)
 def test_each_system_has_a_first_scenario_and_a_first_lesson_that_run_it(system: str) -> None:
     assert {each.kind for each in load(system).spec.services} == {system}
@@ -83,6 +84,7 @@ def test_each_system_has_a_first_scenario_and_a_first_lesson_that_run_it(system:
     assert system in {each.kind for page in lesson.pages if page.setup for each in page.setup.spec.services}
 
 
+@pytest.mark.slow
 def test_the_list_has_a_heading_for_each_system_and_marks_where_to_begin(capsys) -> None:
     assert _main(["list"]) == 0
     *groups, _ = capsys.readouterr().out.split("\n\n")
@@ -90,6 +92,7 @@ def test_the_list_has_a_heading_for_each_system_and_marks_where_to_begin(capsys)
     assert all(each.split("\n")[1].endswith("<- start here") and each.count("<-") == 1 for each in groups)
 
 
+@pytest.mark.slow
 def test_the_list_is_narrowed_by_all_of_its_words(capsys) -> None:
     assert _main(["list", "Kafka", "zombie", "commit", "--json"]) == 0
     assert json.loads(capsys.readouterr().out) == [
@@ -98,12 +101,14 @@ def test_the_list_is_narrowed_by_all_of_its_words(capsys) -> None:
     ]
 
 
+@pytest.mark.slow
 def test_a_scenario_is_listed_under_the_systems_that_it_runs_whatever_its_name() -> None:
     names = [each.name for each in entries(["ring"])]
     assert {"file-on-three-nodes", "one-cut-five-reactions", "two-designs-ring-and-modulo"} <= {*names}
     assert "paxos-happy-path" in [each.name for each in entries(["synod"])]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("product", "system"), PRODUCTS.items())
 def test_a_product_leads_to_its_system(product: str, system: str, capsys) -> None:
     first = INTRODUCTIONS[system]
@@ -113,6 +118,7 @@ def test_a_product_leads_to_its_system(product: str, system: str, capsys) -> Non
     assert f"# {load_lesson(first.lesson).cover.title}" in capsys.readouterr().out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("product", "notice"), [("etcd", "only the protocol of Redis"), ("redis", "primary_backup")])
 def test_serve_says_so_if_it_offers_something_else_than_the_product(product: str, notice: str) -> None:
     notices: list[str] = []
@@ -127,6 +133,7 @@ def test_a_file_wins_over_a_product_of_its_name_and_a_folder_does_not(tmp_path, 
     assert (load("kafka").title, load("etcd").name) == ("Mine", "raft-leader-crash")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("typed", "hint"),
     [

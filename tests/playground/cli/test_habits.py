@@ -7,6 +7,7 @@ import pytest
 from playground.cli.main import _main
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("line", ["NAME --json", "--json NAME", "NAME --json -", "--json --seed 1 NAME"])
 def test_json_needs_no_file(line, capsys, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
@@ -31,6 +32,7 @@ def test_a_time_limit_needs_its_unit(command, capsys):
     assert "--time takes a time above 0 with its unit" in capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_a_sweep_with_a_setting_is_repeated_with_it(capsys):
     _main(
         [

@@ -1,6 +1,6 @@
 """Any file, console line or argument leads to a result or to one sentence, in bounded time and memory.
 
-`make test-long` tries twenty times as many inputs, different ones each time.
+`make test-long` tries more inputs, different ones each time.
 """
 
 from __future__ import annotations
@@ -40,12 +40,7 @@ LONG = 10.0
 GIB = 1 << 30
 
 USUAL = settings().max_examples
-FEW = settings(
-    max_examples=USUAL // 4,
-    deadline=None,
-    derandomize=settings.get_profile("default").max_examples == USUAL,
-    suppress_health_check=list(HealthCheck),
-)
+FEW = settings(max_examples=USUAL // 4, suppress_health_check=list(HealthCheck))
 MANY = settings(FEW, max_examples=USUAL)
 rng = st.integers(0, 2**64 - 1).map(Random)
 
@@ -115,6 +110,7 @@ def sentences_due(arguments: list[str]) -> int:
     return max(1, len(check.make_context("check", arguments[1:], resilient_parsing=True).params["files"] or ()))
 
 
+@cache
 def shipped(pattern: str) -> list[str]:
     return [path.read_text(encoding="utf-8") for path in sorted(FOLDER.glob(pattern))]
 

@@ -82,6 +82,7 @@ class Terminal(io.StringIO):
         return True
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("answer", "runs"), [("y\n", True), ("\n", False), ("", False)])
 def test_at_a_terminal_the_person_is_asked_once(answer, runs, monkeypatch):
     monkeypatch.setattr(sys, "stdin", Terminal(answer))
@@ -91,6 +92,7 @@ def test_at_a_terminal_the_person_is_asked_once(answer, runs, monkeypatch):
     assert Path("MARK").exists() == runs
 
 
+@pytest.mark.slow
 def test_the_environment_can_give_consent(monkeypatch):
     monkeypatch.setenv(RUN_PROGRAMS, "1")
     assert playground("learn l.md --html") == 0
@@ -112,6 +114,7 @@ def test_the_secret_of_labs_reaches_no_worker(monkeypatch):
     assert os.environ[SECRET] == "hidden"
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not hasattr(os, "fork"), reason="there is no sandbox here")
 def test_a_sandbox_without_its_filter_says_so(tmp_path, monkeypatch):
     """The sandbox's Python believes that it runs on a processor for which there is no filter."""
@@ -136,6 +139,7 @@ STEPS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("system", STEPS)
 def test_a_users_text_never_starts_a_line(system, capsys):
     source = f"title = {TEXT}\nsteps = '''\n{STEPS[system]}\n'''\n[cluster]\nservices = ['{system}']\n"
@@ -169,6 +173,7 @@ def test_no_cell_is_a_formula():
 # ---------------------------------------------------------------- other computers
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("obstacle", ["state", "state/cluster-playground/sweeps.sqlite"])
 def test_a_sweep_runs_without_its_usual_store_and_warns(obstacle, capsys):
     Path(obstacle).parent.mkdir(parents=True, exist_ok=True)

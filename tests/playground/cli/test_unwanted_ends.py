@@ -59,6 +59,7 @@ LOOK_ON = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("place", LOOK_ON)
 def test_whoever_looks_on_and_breaks_ends_the_run_like_a_machine_and_the_replay_shows_it_again(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, place: str
@@ -79,6 +80,7 @@ def test_whoever_looks_on_and_breaks_ends_the_run_like_a_machine_and_the_replay_
     assert out.count("KeyError: 'c1'") == out.count("To repeat the run: playground replay ") == 2
 
 
+@pytest.mark.slow
 def test_a_bug_in_a_lesson_that_is_checked_is_reported_like_any_other(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -152,7 +154,7 @@ def interrupt_when_busy(running: subprocess.Popen[str]) -> None:
     tick = os.sysconf("SC_CLK_TCK")
     while running.poll() is None:
         fields = statistics.read_text(encoding="utf-8").rpartition(")")[2].split()
-        if (int(fields[11]) + int(fields[12])) / tick > 3:
+        if (int(fields[11]) + int(fields[12])) / tick > 2:
             running.send_signal(signal.SIGINT)
             return
         time.sleep(0.01)

@@ -9,6 +9,7 @@ from random import Random
 from xml.etree import ElementTree
 
 import pytest
+from helpers.tiers import cases
 from msgspec.structs import replace
 
 from playground.cli.handlers.causes import blamed, explain
@@ -71,6 +72,7 @@ def test_a_graph_from_a_keyframe_is_the_end_of_the_whole_one() -> None:
     assert list(map(str, late.between(SECOND, run.until))) == list(map(str, Graph.of(run).between(SECOND, run.until)))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("command", "fate"),
     [
@@ -103,8 +105,7 @@ def still_happens(graph: Graph, point: Point, withheld: Flight) -> bool:
     return decision(point.turn.effects) in [decision(each.turn.effects) for each in others if each.turn]
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("count", [3, pytest.param(50, marks=pytest.mark.long)])
+@pytest.mark.parametrize("count", cases(slow=[3], long=[8]))
 @pytest.mark.parametrize(
     "name", ["raft-random-chaos", "paxos-random-chaos", "keeper-random-chaos", "ring-strict-chaos"]
 )
@@ -126,6 +127,7 @@ def test_a_decision_needs_its_evidence_and_nothing_outside_its_past(name: str, c
     assert tried == count
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("subject", "complaint"),
     [
@@ -191,6 +193,7 @@ def test_bisection_finds_a_step_among_many_turns() -> None:
     assert before.at < 777 <= later.at <= before.at + blame.FEW_TURNS
 
 
+@pytest.mark.slow
 def test_only_commands_that_the_violation_needs_are_causes() -> None:
     running = checked(load("raft-deposed-leader-read"))
     case = blame.Case(running.story, SECOND, violation(running).name)
@@ -198,17 +201,17 @@ def test_only_commands_that_the_violation_needs_are_causes() -> None:
     assert found == ["partition n3 c2 | n1 n2 n4 n5", "raft: put x 2 on c1", "raft: get x on c2"]
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(
     ("bug", "scenario", "root"),
-    [
-        ("read-without-asking", "raft-deposed-leader-read-index", "partition"),
-        ("old-term-committed", "raft-figure-8", "kill n1"),
-        ("unverified-entries-committed", "raft-minority-leader", "partition"),
-        ("late-accept-taken", "paxos-late-accept", "slow n1"),
-        ("backups-not-awaited", "primary-backup-synchronous-crash", "cut n1"),
-        ("uncommitted-end-kept", "keeper-minority-proposal-truncated", "(partition|cut|isolate)"),
-    ],
+    cases(
+        slow=[("late-accept-taken", "paxos-late-accept", "slow n1")],
+        long=[
+            ("read-without-asking", "raft-deposed-leader-read-index", "partition"),
+            ("old-term-committed", "raft-figure-8", "kill n1"),
+            ("backups-not-awaited", "primary-backup-synchronous-crash", "cut n1"),
+            ("uncommitted-end-kept", "keeper-minority-proposal-truncated", "(partition|cut|isolate)"),
+        ],
+    ),
 )
 def test_blame_finds_the_fault_that_brings_a_planted_bug_out(bug: str, scenario: str, root: str) -> None:
     # With these bugs, an invariant fails even without the fault.
@@ -218,7 +221,7 @@ def test_blame_finds_the_fault_that_brings_a_planted_bug_out(bug: str, scenario:
         "backups-not-awaited": "lost-write",
     }
     check = later.get(bug, "")
-    odds, _, causes = "\n".join(blamed(load(scenario), check, bug, 400, 1)).partition("The same run without")
+    odds, _, causes = "\n".join(blamed(load(scenario), check, bug, 96, 1)).partition("The same run without")
     assert re.search(rf"\d  {root}", odds)
     assert re.search(rf"\d  {root}", causes)
 

@@ -27,6 +27,7 @@ def test_a_line_survives_being_wrapped() -> None:
     assert from_line(line) == named(f"{line[:70]}\n {line[70:]}\n") == RUN
 
 
+@pytest.mark.slow
 @given(st.integers(0, 500), st.text(max_size=3))
 def test_a_line_that_is_cut_short_is_refused(length: int, end: str) -> None:
     with pytest.raises(BadInput):
@@ -55,6 +56,7 @@ def test_two_runs_part_at_the_first_thing_that_differs() -> None:
     assert found[1:] == ("1.000000 s  n1 is killed", "1.000000 s  n1 is paused", SECOND)
 
 
+@pytest.mark.slow
 def test_the_notes_of_runs_that_part_are_sentences() -> None:
     first = played(load("raft-leader-crash")).recording
     found = divergence(first, with_settings(first, ["raft.pre_vote=false"]))
@@ -86,6 +88,7 @@ def test_the_interval_of_a_median_has_the_ranks_of_the_sign_test(count: int, ran
     assert median_interval(range(1, count + 1)) == ranks
 
 
+@pytest.mark.slow
 def test_keyframes_over_their_budget_are_thinned_out_evenly() -> None:
     session = Session(Spec(), 1)
     session.run_until(SECOND)
@@ -101,6 +104,7 @@ def test_keyframes_over_their_budget_are_thinned_out_evenly() -> None:
     assert keyframes.before(40 * SECOND, RUN.interventions) is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("is_compacted", "kept"), [(False, 6), (True, 3)])
 def test_records_that_only_a_keyframe_keeps_alive_count_against_the_budget(is_compacted: bool, kept: int) -> None:
     session, log = Session(Spec(), 1), list[str]()
@@ -111,6 +115,7 @@ def test_records_that_only_a_keyframe_keeps_alive_count_against_the_budget(is_co
     assert len(keyframes.kept) == kept
 
 
+@pytest.mark.slow
 def test_keyframes_share_what_has_not_changed_and_each_keeps_its_own_content() -> None:
     session, contents = Session(Spec(), 1), {}
     log, table = deque(map(str, range(20_000)), 20_000), dict.fromkeys(range(20_000), 1)

@@ -2,6 +2,8 @@
 
 from random import Random
 
+import pytest
+
 from playground.debug.reports.comparison_files import as_page
 from playground.debug.reports.comparison_table import ComparisonTable
 from playground.debug.travel.differences import Column, RunFigures
@@ -42,6 +44,7 @@ def test_three_seeds_cannot_rule_out_chance_and_many_can_despite_an_overlap():
     assert "~" not in rows(column("a", usual), column("b", [each + 20 for each in usual]))["longest outage"][1]
 
 
+@pytest.mark.slow
 def test_equal_designs_are_called_different_in_few_comparisons():
     """Two sets of five do not overlap with the probability 2 / C(10, 5), which is 0.8%."""
     rng, trials = Random(1), 400

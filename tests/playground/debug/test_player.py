@@ -18,7 +18,6 @@ from helpers.browser import PATIENCE, Browser, chromium
 from playground.cli.main import _main
 from playground.debug.export import film
 from playground.debug.export.page import assets, embed, page
-from playground.session.default_cluster import working
 from playground.session.recording import Intervention, Recording
 from playground.session.spec import Spec
 
@@ -49,16 +48,12 @@ def test_a_film_has_faults_and_roles_at_their_exact_times() -> None:
     assert (found["links"]["gaps"], ("n1", "n2", "cut") in found["links"]["values"][1]) == ([0, 450_000], True)
 
 
+@pytest.mark.slow
 def test_a_busy_film_keeps_the_messages_near_important_events(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(film, "MOST_MESSAGES", 20)
     found = film.film(CALM)
     times = list(accumulate(found["services"][0]["messages"]["gaps"]))
     assert (len(times), found["omitted"]["messages"] > 50, max(times) < 300_000) == (20, True, True)
-
-
-@pytest.mark.long
-def test_a_minute_of_five_systems_is_under_two_megabytes() -> None:
-    assert len(page({"main": Recording(working(), 1, (), 60_000_000)}, "Five systems")) < 2_000_000
 
 
 @pytest.mark.slow

@@ -46,6 +46,7 @@ def test_a_page_has_every_part_and_its_line_repeats_the_run() -> None:
     assert digest.hexdigest() in page
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["run", "sweep --seeds 1"])
 def test_a_page_escapes_what_a_scenario_says_and_loads_nothing(command: str) -> None:
     page = page_of(f"{command} hostile.toml", 1)
@@ -60,6 +61,7 @@ def test_a_page_says_what_the_seed_has_drawn() -> None:
     assert "playground run chaos.toml --profile calm --seed 3" in page
 
 
+@pytest.mark.slow
 def test_several_runs_share_a_page_and_a_junit_file(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:

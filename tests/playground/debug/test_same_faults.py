@@ -1,5 +1,7 @@
 """A person's commands, repeated under other settings, mean what they meant."""
 
+import pytest
+
 from playground.debug.travel.branches import Branches
 from playground.session.language import parse
 from playground.session.language.values import names_in
@@ -22,6 +24,7 @@ def repeated(lines, settings, seed=1):
     return branches.with_settings(session, settings, False, "raft")
 
 
+@pytest.mark.slow
 def test_who_has_killed_the_leader_kills_the_leader_again_even_if_it_is_elected_later():
     renamed = 0
     for seed in range(1, 5):

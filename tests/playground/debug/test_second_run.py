@@ -55,7 +55,7 @@ def test_a_run_that_ends_early_differs():
     assert first_difference(iter([turn(1)]), iter([]))[2] == "  second run: has ended"
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_program_that_depends_on_a_real_file_is_found_out(tmp_path, monkeypatch):
     for name, text in (("main.py", PROGRAM), ("s.toml", SCENARIO), ("counter", "first")):
         (tmp_path / name).write_text(text)

@@ -56,6 +56,7 @@ def typing(monkeypatch):
     return lambda *commands: monkeypatch.setattr(sys, "stdin", io.StringIO("".join(f"{line}\n" for line in commands)))
 
 
+@pytest.mark.slow
 def test_it_stops_on_the_handlers_first_line_before_the_finding(with_line, typing, capsys) -> None:
     running = played(with_line("assert text != 'second'"))
     (finding, *_), tracer = (
@@ -74,6 +75,7 @@ def test_it_stops_on_the_handlers_first_line_before_the_finding(with_line, typin
     assert sys.gettrace() is tracer
 
 
+@pytest.mark.slow
 def test_it_stops_at_a_time_or_a_numbered_step_and_shows_what_is_printed(with_line, typing, capsys) -> None:
     recording = played(with_line("print('got', text, file=__import__('sys').stderr)")).recording
     typing("n", "n", "c")
@@ -89,6 +91,7 @@ def test_it_stops_at_a_time_or_a_numbered_step_and_shows_what_is_printed(with_li
         stop_in_story(recording, steps, "3")
 
 
+@pytest.mark.slow
 def test_a_breakpoint_stops_a_single_run_and_changes_nothing_in_it(with_line, typing, capsys) -> None:
     found = with_line("breakpoint()")
     passed = run(found)
@@ -103,6 +106,7 @@ def test_a_breakpoint_stops_a_single_run_and_changes_nothing_in_it(with_line, ty
     assert "(Pdb) 'second'" in shown
 
 
+@pytest.mark.slow
 def test_leaving_ends_the_run_even_if_the_code_catches_everything(with_line, typing) -> None:
     found = with_line("with __import__('contextlib').suppress(BaseException): breakpoint(); len(text)")
     typing("q")
@@ -110,6 +114,7 @@ def test_leaving_ends_the_run_even_if_the_code_catches_everything(with_line, typ
         run(found)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("chosen", ["0", "builtins.int"])
 def test_the_variable_chooses_what_a_breakpoint_does(with_line, monkeypatch, chosen: str) -> None:
     monkeypatch.setenv("PYTHONBREAKPOINT", chosen)

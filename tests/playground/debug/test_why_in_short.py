@@ -65,6 +65,7 @@ def told(answer):
     return [each.said for each in answer.story]
 
 
+@pytest.mark.slow
 def test_a_stale_lease_read_leads_to_the_transfer_its_abort_and_the_lease():
     with planted(LEASE_SURVIVES):
         lines = told(explain(read_scenario(READ_AFTER_A_TRANSFER, "t", "t.toml"), "lemmas", None))
@@ -79,6 +80,7 @@ def test_the_state_behind_an_answer_is_found_where_no_message_leads_to_it():
     assert any("n2 takes over as primary" in each for each in lines), lines
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "subject"),
     [
@@ -140,6 +142,7 @@ def struck(fault):
     return session.recording(), leader, log
 
 
+@pytest.mark.slow
 def test_a_line_about_a_cut_is_explained_by_the_cut_and_not_by_an_earlier_turn():
     run, leader, _ = struck("isolate")
     line = Happening(0, 1_000_000, Sort.NOTE, leader, "The leader is cut off.", service="raft")
@@ -173,6 +176,7 @@ def test_a_node_that_died_before_the_graph_begins_is_explained():
     assert [each.said for each in why(session.recording(), "n1", graph=graph).story] == ["Killed n1."]
 
 
+@pytest.mark.slow
 def test_the_stop_of_another_service_loses_no_message():
     graph = Graph.of(played(showcase(), "stop raft on n1", "stop ring on n1").recording())
     lost = [each for each in graph.flights.values() if each.loss and each.sender.service == "raft"]
@@ -184,6 +188,12 @@ def test_the_end_of_a_delay_delays_nothing():
     assert {delayed_by(graph, each, each.at) for each in graph.flights.values() if each.at > 300_000} == {None}
 
 
+@pytest.fixture(scope="module")
+def all_systems():
+    return Graph.of(played(showcase(), "heal").recording())
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("subject", "service", "heading"),
     [
@@ -193,8 +203,8 @@ def test_the_end_of_a_delay_delays_nothing():
         ("epoch(n1)", "keeper", "epoch(n1, ring) is 1"),
     ],
 )
-def test_a_question_is_about_the_selected_service_and_the_answer_names_it(subject, service, heading):
-    assert why(played(showcase(), "heal").recording(), subject, service).heading.startswith(heading)
+def test_a_question_is_about_the_selected_service_and_the_answer_names_it(all_systems, subject, service, heading):
+    assert why(all_systems.recording, subject, service, graph=all_systems).heading.startswith(heading)
 
 
 @pytest.mark.parametrize("subject", ["epoch(n1)", "primary(raft)", "leader == n1", "role(n1) == leading"])

@@ -112,6 +112,7 @@ def test_neither_an_allowed_failure_nor_a_demonstrated_one_stands_in_for_an_unme
         choose([failed("early", 1), failed("steps", 2)], "", Expectations(fails=("early",)))
 
 
+@pytest.mark.slow
 def test_a_saved_run_remembers_what_may_fail(tmp_path, capsys):
     source, saved = tmp_path / "s.toml", str(tmp_path / "run.json")
     steps = "wait 200ms\ncut n1 -- n2\nput x 2\nwait 20ms\nkill n1\nwait 1s\nget x\nwait 1s"
@@ -191,6 +192,7 @@ def test_a_stale_read_leads_to_the_write_that_it_missed_and_to_where_that_should
     ]
 
 
+@pytest.mark.slow
 def test_a_missed_write_is_found_without_the_help_of_the_check():
     found = texts(load("ring-sloppy-quorum-stale-read"))
     assert 'the read missed c1\'s write of "new" to x, which n4 acknowledged here' in found
@@ -207,6 +209,7 @@ def test_a_write_that_the_read_has_seen_replaced_is_not_called_missed():
     assert "write of 2 to x" in next(missed_write(graph, stale, "raft")).text
 
 
+@pytest.mark.slow
 def test_a_missing_watch_event_leads_to_the_turn_that_should_have_sent_it():
     steps = "at 500ms watch / --recursive on c1\nat 700ms reconnect n2 on c1\n"
     steps += "at 900ms ls / on c1\nat 1.1s create /a x on c1\nwait 100ms"
@@ -219,6 +222,7 @@ def test_a_missing_watch_event_leads_to_the_turn_that_should_have_sent_it():
     assert (connected.point.received.kind, connected.point.at // 100_000) == ("ConnectResponse", 7)
 
 
+@pytest.mark.slow
 def test_the_messages_of_a_users_own_node_are_shown_with_their_contents(tmp_path, capsys):
     node, file = tmp_path / "lazy.py", tmp_path / "s.toml"
     node.write_text(LAZY)

@@ -46,6 +46,7 @@ def test_the_interpreter_is_split_off_a_command(line, interpreter, rest):
     assert split_interpreter(line.split()) == (interpreter, rest.split())
 
 
+@pytest.mark.slow
 def test_the_named_python_comes_before_the_active_one_and_that_before_the_nearest(monkeypatch):
     named, active, nearest = (make_venv(name).python for name in ("named", "active", "app/.venv"))
     Path("app/pyproject.toml").touch()
@@ -61,6 +62,7 @@ def test_a_program_gets_its_projects_version_of_a_library_that_we_have_too():
     assert printed("import rich\nprint(rich.HOME)") == [".venv"]
 
 
+@pytest.mark.slow
 def test_a_class_imports_a_library_of_its_project():
     make_venv(".venv")
     source = own_nodes.subclass("Echo", "import only_in_the_project")
@@ -78,6 +80,7 @@ def test_another_version_of_python_matters_only_to_code_that_needs_its_libraries
         use_environment(script)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_ours_active", [False, True])
 @pytest.mark.parametrize("source", ["x = = 1", "from typing import of_the_future"])
 def test_what_only_the_projects_python_has_is_no_bug(monkeypatch, source, is_ours_active):

@@ -55,6 +55,7 @@ def test_a_child_has_nothing_from_the_one_before(start):
     assert [start(each).ask("calls") for each in (1, 2)] == [["prepared", 1], ["prepared", 2]]
 
 
+@pytest.mark.slow
 def test_sets_have_one_order_whether_a_child_is_forked_or_spawned(start, monkeypatch):
     forked = start().ask("orders()")
     monkeypatch.setattr(fresh, "CAN_FORK", False)
@@ -62,6 +63,7 @@ def test_sets_have_one_order_whether_a_child_is_forked_or_spawned(start, monkeyp
     assert forked[-1] == 0xFCA86420
 
 
+@pytest.mark.slow
 def test_an_object_that_was_hashed_is_still_freed(start):
     assert start().ask("weakref.ref(next(iter({Plain(1)})))() is None")
 
@@ -105,11 +107,13 @@ def test_a_child_that_fails_says_why(start):
         child.ask("1")
 
 
+@pytest.mark.slow
 def test_a_warm_parent_that_fails_says_why():
     with pytest.raises(fresh.Ended, match="No module named 'nowhere'"):
         fresh.start("nowhere:main", prepare="nowhere:prepare")
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not hasattr(os, "mkfifo"), reason="It needs a named pipe.")
 def test_a_child_ends_when_it_is_dropped(start, tmp_path):
     os.mkfifo(tmp_path / "pipe")
@@ -129,6 +133,7 @@ def test_only_known_libraries_are_imported_ahead_of_a_script(tmp_path):
     assert libraries_of(str(tmp_path / "main.py")) == ("aiokafka", "kazoo.client")
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not hasattr(os, "mkfifo"), reason="It needs a named pipe.")
 def test_a_busy_child_ends_when_its_caller_is_gone(start, tmp_path):
     fresh.end_all()

@@ -69,6 +69,7 @@ def test_an_argument_is_quoted_for_cmd_and_powershell(windows, text, quoted):
     assert as_argument(text) == quoted
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("platform", ["win32", "darwin"])
 @settings(max_examples=150, derandomize=True)
 @given(st.lists(st.text("aé \\\"'$`%’“", max_size=6), max_size=3))

@@ -135,6 +135,7 @@ def test_a_file_of_another_kind_is_written_over_only_by_force(folder: Path, caps
     assert _main(["replay", "notes"]) == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("option", ["--json", "--save", "--history"])
 def test_what_an_option_has_written_it_writes_again(folder: Path, option: str) -> None:
     """The workload makes the history non-empty."""

@@ -23,6 +23,7 @@ def writers(path):
     return [option for option in FORMATS if is_written_by(option, str(path))]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", OPTIONS)
 def test_a_released_file_belongs_to_the_option_that_wrote_it_and_to_no_other(options):
     files = [path for pattern in OPTIONS[options].split() for path in RELEASED.glob(f"*/{pattern}")]
@@ -30,10 +31,11 @@ def test_a_released_file_belongs_to_the_option_that_wrote_it_and_to_no_other(opt
     assert {path.name: writers(path) for path in files} == {path.name: options.split() for path in files}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "command",
     [
-        "placement --nodes 3 --keys 10 --json",
+        "placement --nodes 3 --keys 10 --strategy ring --json",
         "run raft-leader-crash --html",
         "check history-raft.jsonl --html",
         "check history-raft.jsonl --svg",

@@ -22,6 +22,7 @@ def test_text_in_a_picture_stays_text():
     assert [(each.text, each.attrib) for each in root] == [(HOSTILE + "\\x1b\\uffff", {"class": HOSTILE})]
 
 
+@pytest.mark.slow
 def test_only_the_base_template_and_the_svg_writer_begin_a_document():
     root = Path(playground.__file__).parent
     files = [

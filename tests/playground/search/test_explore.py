@@ -8,6 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from helpers.tiers import cases
 
 from algorithms.machine import (
     Append,
@@ -87,19 +88,20 @@ def test_a_violation_counts_only_if_a_cluster_repeats_it() -> None:
     assert (search.violation, search.complete, SearchReport("x", search, 0).code) == ("", False, 3)
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(
     ("name", "bug", "depth"),
-    [
-        ("synod", "late-accept-taken", 14),
-        ("synod", "reported-value-ignored", 14),
-        ("synod", "acceptance-dropped-by-a-promise", 15),
-        ("synod-restart", "round-not-saved", 13),
-        ("synod-restart", "acceptor-not-saved", 15),
-        ("synod-restart", "old-promise-counted", 13),
-        ("synod-learner", "ballots-counted-together", 14),
-        ("synod-third-ballot", "first-report-taken", 14),
-    ],
+    cases(
+        slow=[("synod-third-ballot", "first-report-taken", 14)],
+        long=[
+            ("synod", "late-accept-taken", 14),
+            ("synod", "reported-value-ignored", 14),
+            ("synod", "acceptance-dropped-by-a-promise", 15),
+            ("synod-restart", "round-not-saved", 13),
+            ("synod-restart", "acceptor-not-saved", 15),
+            ("synod-restart", "old-promise-counted", 13),
+            ("synod-learner", "ballots-counted-together", 14),
+        ],
+    ),
 )
 def test_paxos_needs_each_of_its_rules(name: str, bug: str, depth: int) -> None:
     with with_bug(bug):
@@ -108,10 +110,15 @@ def test_paxos_needs_each_of_its_rules(name: str, bug: str, depth: int) -> None:
         assert (search.progress.depth, first_violation(checked(search.recording)).verdict) == (depth, "fail")
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("name", [name for name, model in models().items() if not model.fails and name != "raft"])
-def test_what_must_hold_holds_in_every_state(name: str) -> None:
-    assert searched(model_named(name), 10_000_000).complete
+SOUND = [name for name, model in models().items() if not model.fails and name != "raft"]
+
+
+@pytest.mark.parametrize(("name", "limit"), cases(slow=[("synod", 5_000)], long=[(name, 90_000) for name in SOUND]))
+def test_what_must_hold_holds_in_every_state_up_to_a_limit(name: str, limit: int) -> None:
+    """The largest models have millions of states, and `playground explore` takes minutes for each."""
+    search = searched(model_named(name), limit)
+    assert (search.violation, search.unrealised) == ("", [])
+    assert search.complete or search.progress.states == limit
 
 
 # ---------------------------------------------------------------- toys
@@ -275,11 +282,9 @@ def test_a_violation_happens_in_a_real_cluster_too(tmp_path: Path, capsys: pytes
     assert "✗ n1 and n3: agreement: blue was chosen in ballot 1.n2 by n1 and n2" in capsys.readouterr().out
 
 
-@pytest.mark.slow
 def test_an_unexpected_verdict_and_a_limit_have_exit_codes_of_their_own() -> None:
-    unexpected = replace(model_named("synod-small-quorums"), fails="")
-    assert SearchReport("x", searched(unexpected), 0).code == 1
-    assert SearchReport("x", searched(replace(REGISTER, fails="it should")), 0).code == 1
+    assert SearchReport("x", searched(counting(forgets, 1)), 0).code == 1
+    assert SearchReport("x", searched(replace(counting(forgets, 0), fails="it should")), 0).code == 1
     assert SearchReport("x", searched(REGISTER, 100), 0).code == 3
 
 

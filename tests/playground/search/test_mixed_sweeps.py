@@ -9,6 +9,7 @@ from itertools import count
 from pathlib import Path
 
 import pytest
+from helpers.tiers import cases
 
 from playground.cli.main import _main
 from playground.runs.scenarios.scenario import load, read_scenario
@@ -51,20 +52,22 @@ def test_each_failure_prints_the_command_that_repeats_it_and_the_store_keeps_tha
     assert json.loads(capsys.readouterr().out) == report
 
 
+@pytest.mark.slow
 def test_a_seed_under_two_profiles_is_not_taken_for_a_flaky_run():
     for seeds in ("1..2", "2..3", "1..2"):
         swept(f"small.toml --seeds {seeds} --jobs 1")
     assert _main(["history", "flaky"]) == 0
 
 
+@pytest.mark.slow
 def test_a_profile_that_is_asked_for_is_the_only_one():
     runs = swept("small.toml --seeds 3 --jobs 1 --profile calm")["runs"]
     assert [each["repeat"] for each in runs] == [f"playground run small.toml --profile calm --seed {n}" for n in "123"]
 
 
-@pytest.mark.long
-def test_the_runs_do_not_depend_on_the_number_of_workers():
-    one, three = (swept(f"small.toml --seeds 40 --jobs {jobs}")["runs"] for jobs in (1, 3))
+@pytest.mark.parametrize("seeds", cases(slow=[FIRST_AHEAD + 4], long=[40]))
+def test_the_runs_do_not_depend_on_the_number_of_workers(seeds):
+    one, three = (swept(f"small.toml --seeds {seeds} --jobs {jobs}")["runs"] for jobs in (1, 3))
     assert [(each["repeat"], each["digest"]) for each in one] == [(each["repeat"], each["digest"]) for each in three]
 
 

@@ -125,6 +125,7 @@ def test_the_diff_names_file_line_and_function() -> None:
     assert "+        self.current_term = 7" in lines
 
 
+@pytest.mark.slow
 def test_only_commands_plant_bugs() -> None:
     product = [path for top in ("algorithms", "nodes", "playground", "tui") for path in (PACKAGES / top).rglob("*.py")]
     planting = [path.relative_to(PACKAGES) for path in product if "planted(" in path.read_text(encoding="utf-8")]
@@ -137,6 +138,7 @@ def test_only_commands_plant_bugs() -> None:
 QUIET = "raft-leader-crash"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "result"),
     [
@@ -159,6 +161,7 @@ def test_the_probe_is_inside_the_condition_around_the_change() -> None:
         assert probe.reached
 
 
+@pytest.mark.slow
 def test_an_ignored_check_catches_nothing() -> None:
     found = hunt(planted_bug("vote-not-saved"), Method(range(1, 2), QUIET, ignored=("elected-by-majority",)))
     assert (found.checks, found.method) == (("lemmas",), "without elected-by-majority")
@@ -175,6 +178,7 @@ def test_every_ablation_is_a_valid_method_with_a_column_of_its_own() -> None:
     assert heat_lines(hunts) == ["     a                b", "bug  ▓▓ run 2, 4.0 s     no effect in 9"]
 
 
+@pytest.mark.slow
 def test_every_change_that_is_drawn_by_machine_compiles() -> None:
     drawn = run_path(str(PACKAGES / "tests" / "mutants.py"))["mutations_of"](PACKAGES / "algorithms/ring/agreement.py")
     operators = set()
@@ -221,6 +225,7 @@ def test_an_unknown_bug_gets_the_nearest(capsys: pytest.CaptureFixture[str]) -> 
     assert 'did you mean "run"?' in capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_the_kill_matrix_can_be_kept(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = tmp_path / "matrix.json"
     asked = [

@@ -65,6 +65,7 @@ def test_from_10_to_11_nodes_modulo_moves_91_percent_and_the_ring_9() -> None:
         assert asked(name).moved_share == pytest.approx(1 / 11, abs=0.02), name
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["ring", "ketama", "rendezvous", "jump"])
 def test_what_moves_is_what_the_new_node_holds(name: str) -> None:
     found = asked(name)
@@ -102,6 +103,7 @@ def test_nothing_moves_when_nothing_changes(name: str) -> None:
 # ---------------------------------------------------------------- how even, how quick, how large
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", STRATEGIES)
 def test_loads_are_the_keys_of_the_nodes_after_the_change(name: str) -> None:
     found = asked(name, Question(5, 2, 1, 3_000))
@@ -117,12 +119,14 @@ def test_a_node_without_keys_counts_in_the_mean() -> None:
     assert asked("modulo", Question(50, 0, 0, 1)).max_over_mean == 50
 
 
+@pytest.mark.slow
 def test_more_virtual_nodes_make_the_ring_more_even() -> None:
     few, many = (asked("ring", Question(keys=11_000, virtual_nodes=count)) for count in (4, 512))
     assert many.max_over_mean < few.max_over_mean
     assert many.standard_deviation < few.standard_deviation
 
 
+@pytest.mark.slow
 def test_the_bounded_ring_keeps_its_bound() -> None:
     question = Question(keys=11_000, virtual_nodes=4, load_bound=1.1)
     assert asked("ring", question).max_over_mean > 1.3
@@ -133,6 +137,7 @@ def test_lookups_are_counted_by_the_clock_one_brings() -> None:
     assert answer("modulo", Question(keys=1_000), ticking(4.0)).lookups_per_second == 500
 
 
+@pytest.mark.slow
 def test_memory_is_what_the_value_still_holds() -> None:
     assert memory(lambda: [0] * 1_000) == pytest.approx(8_000, abs=500)
     assert memory(lambda: len([0] * 1_000_000)) < 500
@@ -150,6 +155,7 @@ def printed(*answers: Answer, question: Question = SMALL, width: int = 80) -> li
     return capture.get().splitlines()
 
 
+@pytest.mark.slow
 def test_the_table_has_a_row_a_strategy() -> None:
     lines = printed(asked("modulo"), asked("ring"))
     assert lines[0] == "11,000 keys on 10 nodes, then n11 added"
@@ -242,7 +248,7 @@ def test_json_says_the_same(capsys: pytest.CaptureFixture[str], tmp_path: Path) 
         ("--add -1", "-1 is not in the range"),
         ("--virtual-nodes 0", "0 is not in the range"),
         ("--hash sha0", 'there is no hash "sha0"; there are blake2b'),
-        ("--load-bound 1", "the load bound is 1; it must be above 1"),
+        ("--strategy bounded-ring --load-bound 1", "the load bound is 1; it must be above 1"),
         ("--plot --json -", "--plot and --json - both write to standard output"),
         ("--json /nowhere/told.json --keys 9", "/nowhere/told.json cannot be written: there is no folder"),
     ],
@@ -271,24 +277,18 @@ def test_the_help_names_every_hash() -> None:
 
 
 @pytest.mark.slow
-def test_the_answers_are_the_same_in_every_process() -> None:
+def test_the_answers_are_the_same_in_every_process(capsys: pytest.CaptureFixture[str]) -> None:
     """Only the lookups per second and rounding by the memory allocator may differ."""
-    command = [sys.executable, "-m", "playground", "placement", "--keys", "2000", "--json", "-"]
+    question = ["placement", "--keys", "2000", "--json", "-"]
 
-    def said(seed: str) -> object:
-        environment = {**os.environ, "PYTHONHASHSEED": seed}
-        ran = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, timeout=120)
-        assert ran.returncode == 0, ran.stderr
-        told = json.loads(ran.stdout)
+    def answers(output: str) -> object:
+        told = json.loads(output)
         for each in told["strategies"]:
             del each["lookups_per_second"], each["memory_bytes"]
         return told
 
-    assert said("1") == said("2")
-
-
-def test_other_commands_do_not_import_the_strategies() -> None:
-    loaded = "{m for m in sys.modules if m.startswith('algorithms.')}"
-    code = f"import sys, playground.cli.main; assert {loaded} <= {{'algorithms.units'}}"
-    ran = subprocess.run([sys.executable, "-c", code], cwd=ROOT, capture_output=True, text=True, timeout=60)
-    assert ran.returncode == 0, ran.stderr
+    environment = {**os.environ, "PYTHONHASHSEED": "4711"}
+    command = [sys.executable, "-m", "playground", *question]
+    ran = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, timeout=120)
+    assert (ran.returncode, _main(question)) == (0, 0), ran.stderr
+    assert answers(ran.stdout) == answers(capsys.readouterr().out)

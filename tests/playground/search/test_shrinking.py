@@ -68,6 +68,7 @@ def test_a_draw_is_read_as_it_was_written(name: str, number: int, time: int, ser
     assert read_draw(write_draw(draw, "ab"), "ab") == draw
 
 
+@pytest.mark.slow
 def test_with_all_its_draws_named_a_run_has_the_same_turns_under_any_seed() -> None:
     faults = ("lose n1 -- n2 30%", "duplicate n3 -- * 50%", "reorder n2 -- * 50% within 9ms", "disk n1 n2 n3 lie")
     commands = [*(Intervention(0, each) for each in faults), *[Intervention(500_000, "put x 1")] * 3]
@@ -169,6 +170,7 @@ expect = {may_fail = ["fresh-reads"], because = "Quorums are sloppy."}
 """
 
 
+@pytest.mark.slow
 def test_a_check_that_may_fail_is_not_shrunk_unless_it_is_named():
     sloppy = scenario(STALE_AND_BROKEN)
     with pytest.raises(BadInput, match="but fresh-reads, which the scenario allows"):
@@ -191,6 +193,7 @@ def test_the_file_keeps_the_expectations_and_fails_only_before_the_fix(tmp_path,
     assert (_main(["run", file, "--plant", "context-ignored"]), _main(["run", file])) == (1, 0)
 
 
+@pytest.mark.slow
 def test_a_run_that_also_fails_without_the_bug_is_given_up():
     def run(*commands):
         spec = scenario(SPLIT.partition("[workload]")[0]).spec

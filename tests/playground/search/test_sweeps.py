@@ -166,6 +166,7 @@ def test_a_bad_option_is_one_sentence(options: str, capsys: Capture) -> None:
 # ---------------------------------------------------------------- for build servers
 
 
+@pytest.mark.slow
 def test_junit_has_a_test_for_each_seed() -> None:
     for _ in range(2):
         assert playground("sweep good.toml bad.toml --seeds 2 --jobs 1 --junit out.xml") == 1
@@ -208,6 +209,7 @@ def test_the_history_lists_sweeps_and_their_runs(capsys: Capture) -> None:
     assert playground("history show 2") == 2
 
 
+@pytest.mark.slow
 def test_a_run_that_depends_on_the_world_outside_is_flaky_and_an_edited_one_is_not(capsys: Capture) -> None:
     for script, code in (("1", 0), ("2", 0), ("len(os.listdir())", 1)):
         Path("own.py").write_text(f"import os, time; time.sleep({script})", encoding="utf-8")
@@ -218,6 +220,7 @@ def test_a_run_that_depends_on_the_world_outside_is_flaky_and_an_edited_one_is_n
     assert "✗ 1 of 3 repeated runs had different digests" in capsys.readouterr().out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("damage", ["text", "pages", "PRAGMA user_version = 2", "PRAGMA application_id = 0"])
 def test_a_store_that_cannot_be_used_is_left_alone(damage: str, capsys: Capture) -> None:
     swept("good.toml --seeds 1 --store s.db")

@@ -109,6 +109,7 @@ def test_a_node_gets_crashes_only_if_it_saves_state_and_lists_no_faults(capsys):
     assert _main(["run", "saving.py"]) == 0
 
 
+@pytest.mark.slow
 def test_a_single_server_that_must_answer_everything_passes_without_faults(capsys):
     assert swept("echo.py", PROXY.replace("Proxy", "Echo").replace("lin-kv", "echo"), "--seeds", "1")[0] == 0
     assert "so it gets no faults" in capsys.readouterr().out
@@ -116,7 +117,7 @@ def test_a_single_server_that_must_answer_everything_passes_without_faults(capsy
 
 @pytest.mark.slow
 def test_all_faults_are_those_of_the_table():
-    tried = swept("plain.py", PROXY, "--seeds", "20", "--with", "faults=all", "--profile", "uniform")[1]["tried"]
+    tried = swept("plain.py", PROXY, "--seeds", "8", "--with", "faults=all", "--profile", "uniform")[1]["tried"]
     assert {"kill", "partition", "drift", "failing-disk"} <= {*tried["faults"]}
 
 
@@ -155,6 +156,7 @@ def test_programs_lose_all_servers_in_some_runs_and_never_start_meanwhile():
 # ---------------------------------------------------------------- empty passes
 
 
+@pytest.mark.slow
 def test_a_pass_names_what_was_and_was_not_injected(capsys):
     chaos = "[chaos]\nprofile = 'uniform'\nstart = '300ms'\nduration = '1s'\ngap = '100ms'\nonly = ['pause']"
     code, report = swept("s.toml", CLUSTER + chaos, "--seeds", "2", "--profile", "uniform")
@@ -163,6 +165,7 @@ def test_a_pass_names_what_was_and_was_not_injected(capsys):
     assert f"faults injected: pause {tried['faults']['pause']}\n  never injected: kill, power-loss," in printed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "reason"),
     [

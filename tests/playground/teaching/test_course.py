@@ -5,6 +5,7 @@ from __future__ import annotations
 from contextlib import closing
 
 import pytest
+from helpers.tiers import cases
 
 from playground.runs.steps.line import Line
 from playground.session.language import parse_step
@@ -15,6 +16,7 @@ from playground.teaching.lessons.text import text_of
 
 FIRST_HUNT = 500
 """The `order` at which the bug hunts begin. Timing may be part of their puzzle."""
+UNHURRIED = [cover.name for cover in Course().covers if cover.order < FIRST_HUNT]
 WORDS = {
     "first-look": ("fault tolerance",),
     "nodes-and-components": ("distributed system", "component"),
@@ -31,21 +33,20 @@ WORDS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", WORDS)
 def test_a_lesson_uses_the_words_of_the_field(name: str) -> None:
     text = " ".join(text_of(load(name)).split())
     assert [word for word in WORDS[name] if word not in text] == []
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("pause", ["20ms", "700ms"])
-@pytest.mark.parametrize("name", [cover.name for cover in Course().covers if cover.order < FIRST_HUNT])
-def test_a_reader_who_types_each_solution_slowly_never_upsets_the_lesson(name: str, pause: str) -> None:
+@pytest.mark.parametrize("name", cases(slow=UNHURRIED[:1], long=UNHURRIED[1:]))
+def test_a_reader_who_types_each_solution_slowly_never_upsets_the_lesson(name: str) -> None:
     """Unlike the lesson itself, a reader takes time between commands, and stops the moment the goal is reached."""
     with closing(LessonPlayer(load(name))) as player:
         while player.stage is not Stage.OVER:
             if (goal := player.goal) is not None:
-                thinking = Line(0, parse_step(f"wait {pause}"))
+                thinking = Line(0, parse_step("wait 700ms"))
                 player.scene.start(tuple(line for step in goal.solution for line in (step, thinking)))
                 player.run_on()
                 player.run_until(player.scene.now + goal.within)

@@ -149,7 +149,7 @@ def test_what_cannot_be_filled_in_is_refused(content, column, students, words):
         filled(content, "plain", list(map(Submission, students)), column)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_the_command_writes_a_copy_beside_the_reports():
     Path("export.csv").write_text(CANVAS, "utf-8")
     Path("class").mkdir()

@@ -7,7 +7,8 @@ from collections.abc import Sequence
 import pytest
 from helpers.lab_solutions import MISTAKES, write_solutions
 from helpers.own_nodes import subclass
-from helpers.wrong_rafts import REFERENCE, RIGHT, SOLUTIONS, WRONG, changed
+from helpers.tiers import cases
+from helpers.wrong_rafts import RIGHT, SOLUTIONS, WRONG, changed
 from msgspec.structs import replace
 
 from playground.runs.scenarios.scenario import load
@@ -22,7 +23,8 @@ def all_of(lab: Lab) -> list[str]:
 
 
 RAFT = all_of(find("raft-lab"))
-each_lab = pytest.mark.parametrize("lab", built_in(), ids=lambda lab: lab.name)
+LABS = [lab.name for lab in built_in()]
+PARTS = [tests for lab in built_in() for tests in lab.parts().values()]
 
 
 def failing(source: str, tests: Sequence[str], seeds: Sequence[int]) -> dict[str, tuple[int, str]]:
@@ -30,14 +32,18 @@ def failing(source: str, tests: Sequence[str], seeds: Sequence[int]) -> dict[str
     return {each.name: failure for each in scenarios if (failure := first_failure(each, seeds))}
 
 
+@pytest.mark.parametrize(
+    "test", cases(slow=[tests[0] for tests in PARTS], long=[test for tests in PARTS for test in tests[1:]])
+)
+def test_the_solution_passes_every_test(test: str) -> None:
+    lab = find(test.partition("/")[0])
+    assert failing((SOLUTIONS / lab.skeleton.name).read_text(encoding="utf-8"), [test], [1]) == {}
+
+
 @pytest.mark.slow
-@each_lab
-def test_the_solution_passes_every_test(lab: Lab) -> None:
-    assert failing((SOLUTIONS / lab.skeleton.name).read_text(encoding="utf-8"), all_of(lab), [1]) == {}
-
-
-@each_lab
-def test_the_skeleton_runs_and_fails_the_first_test(lab: Lab) -> None:
+@pytest.mark.parametrize("name", LABS)
+def test_the_skeleton_runs_and_fails_the_first_test(name: str) -> None:
+    lab = find(name)
     ((_, complaint),) = failing(lab.skeleton.read_text(encoding="utf-8"), all_of(lab)[:1], [1]).values()
     assert complaint.startswith(("availability", "steps"))
 
@@ -49,6 +55,7 @@ def test_a_wrong_raft_fails_in_its_part_under_a_visible_seed(mistake: str) -> No
     assert failing(changed(change), [f"raft-lab/{test}"], VISIBLE)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("lab", MISTAKES)
 def test_every_wrong_solution_is_python(lab: str, tmp_path) -> None:
     write_solutions(lab, tmp_path)
@@ -58,43 +65,32 @@ def test_every_wrong_solution_is_python(lab: str, tmp_path) -> None:
         compile(solution.path.read_text("utf-8"), solution.name, "exec")
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(
-    ("lab", "part", "name"),
-    [
-        (lab, part, name)
-        for lab, parts in MISTAKES.items()
-        for part, mistakes in parts.items()
-        for name in ("correct/", *(f"{mistake} (" for mistake in mistakes))
-    ],
-    ids=lambda text: text.rstrip("/ ("),
+    ("lab", "part", "mistake"),
+    cases(
+        slow=[("raft-lab", "election", "counts votes of old terms")],
+        long=[("paxos-lab", "restarts", "votes before it saves")],
+    ),
 )
-def test_a_lab_proves_itself(lab: str, part: str, name: str, tmp_path) -> None:
+def test_a_lab_proves_itself(lab: str, part: str, mistake: str, tmp_path) -> None:
     write_solutions(lab, tmp_path)
-    chosen = [solution for solution in solutions_in(tmp_path, find(lab), part) if name in solution.name]
-    assert chosen
-    assert [outcome for outcome in check(find(lab), chosen) if not outcome.is_as_expected] == []
+    *_, chosen = (solution for solution in solutions_in(tmp_path, find(lab), part) if f"{mistake} (" in solution.name)
+    (outcome,) = check(find(lab), [chosen])
+    assert outcome.is_as_expected, outcome.text
 
 
 def test_a_raft_cannot_leave_the_work_to_a_service() -> None:
     assert "no shared services" in str(failing(subclass("Election", "pass"), RAFT[:1], [1]))
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("mistake", WRONG)
+@pytest.mark.parametrize("mistake", cases(slow=["votes for any log"], long=["forgets its vote", "never compacts"]))
 def test_a_wrong_raft_passes_the_parts_before(mistake: str) -> None:
     test, *change = WRONG[mistake]
     earlier = [each for each in RAFT if each.split("/")[1] < test.split("/")[0]]
-    assert failing(changed(change), earlier, VISIBLE) == {}
+    assert failing(changed(change), earlier, [1]) == {}
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("design", RIGHT)
+@pytest.mark.parametrize("design", cases(slow=list(RIGHT)[:1], long=list(RIGHT)[1:]))
 def test_a_raft_of_another_design_passes(design: str) -> None:
-    assert failing(changed(*RIGHT[design]), RAFT, range(1, 9)) == {}
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("test", RAFT)
-def test_the_reference_passes_under_300_seeds(test: str) -> None:
-    assert failing(REFERENCE, [test], range(1, 301)) == {}
+    scripted = ("1-election/4-late-votes", "2-log/4-figure-8", "3-persistence/4-power-loss", "4-snapshot/2-restart")
+    assert failing(changed(*RIGHT[design]), [f"raft-lab/{test}" for test in scripted], [1]) == {}

@@ -12,6 +12,7 @@ from zipfile import ZIP_DEFLATED, ZipFile
 
 import pytest
 from helpers.own_nodes import subclass
+from helpers.tiers import cases
 
 from playground.cli.main import _main
 from playground.io.errors import BadInput
@@ -200,7 +201,7 @@ LAYOUTS = {
 }
 
 
-@pytest.mark.parametrize("deliver", [as_zip, as_tar, as_folder])
+@pytest.mark.parametrize("deliver", cases(quick=[as_zip], slow=[as_tar, as_folder]))
 @pytest.mark.parametrize("layout", LAYOUTS)
 def test_each_students_latest_code_is_found(layout, deliver):
     files, expected = LAYOUTS[layout]

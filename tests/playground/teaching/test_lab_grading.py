@@ -179,6 +179,7 @@ def test_a_submission_cannot_reach_out(monkeypatch) -> None:
         assert "did not return" in end_of("import select; select.select([], [], [], 999)")
 
 
+@pytest.mark.slow
 def test_the_kernel_refuses_a_socket_without_the_audit_hook() -> None:
     code = "import socket, playground.io.sandbox as c\nc.refuse_system_calls() or exit(77)\n"
     ran = subprocess.run([sys.executable, "-c", code + "socket.socket()"], capture_output=True, text=True)

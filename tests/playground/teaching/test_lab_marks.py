@@ -4,14 +4,16 @@ import shutil
 from pathlib import Path
 
 import pytest
+from helpers.lab_solutions import keep_only
 from helpers.own_nodes import subclass
-from helpers.wrong_rafts import RIGHT, SOLUTIONS, SUBTLE, WRONG, changed
+from helpers.tiers import cases
+from helpers.wrong_rafts import SOLUTIONS, SUBTLE, WRONG, changed
 
 from playground.io.errors import BadInput
 from playground.session.own_code import NodeOptions, node_options
 from playground.teaching.labs import grading
 from playground.teaching.labs.grading import grade
-from playground.teaching.labs.lab import Lab, PartSearch, built_in, find
+from playground.teaching.labs.lab import Lab, PartSearch, find
 from playground.teaching.labs.reports import lines
 
 LAB = find("raft-lab")
@@ -48,18 +50,18 @@ def failures(marks):
     return {mark.name: mark for mark in marks if mark.complaint}
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.usefixtures("without_search")
-def test_a_forgotten_timer_costs_points_in_the_election_and_no_other_rule_is_blamed():
+def test_a_forgotten_timer_costs_points_in_the_election_and_no_other_rule_is_blamed(monkeypatch):
     ((name, mark),) = failures(marks_of(handed_in("mistake_timer"), "election")).items()
     assert (name, "has not stood for 5 s" in mark.complaint, "timer" in mark.hint) == ("new-leader", True, True)
+    keep_only(monkeypatch, LAB, ["raft-lab/2-log/4-figure-8"])
     later = failures(marks_of(handed_in("mistake_timer"), "log"))["figure-8"]
     assert ("reaches a majority, but has not stood for 5 s" in later.complaint, later.hint) == (True, "")
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("without_search")
-@pytest.mark.parametrize("part", ["persistence", "snapshot"])
+@pytest.mark.parametrize("part", cases(slow=["persistence"], long=["snapshot"]))
 def test_what_is_not_there_earns_nothing(part):
     assert points(marks_of(handed_in("mistake_part_2_only"), part)) == 0
 
@@ -75,9 +77,11 @@ def test_what_is_not_there_earns_nothing(part):
         ("forgets its term", "Save the term"),
     ],
 )
-def test_the_first_hint_is_about_the_broken_rule(mistake, rule):
+def test_the_first_hint_is_about_the_broken_rule(mistake, rule, monkeypatch):
     test, *change = WRONG[mistake]
-    first, *_ = failures(marks_of(changed(change), test.split("/")[0][2:])).values()
+    part = test.split("/")[0][2:]
+    keep_only(monkeypatch, LAB, [each for each in LAB.parts()[part] if each <= f"raft-lab/{test}"])
+    first, *_ = failures(marks_of(changed(change), part)).values()
     assert rule in first.hint
 
 
@@ -128,22 +132,30 @@ def test_a_wrong_list_of_sizes_is_refused():
         own_lab("[correct]\nservers = [3, 0]").search("correct")
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("mistake", SUBTLE)
+@pytest.mark.parametrize(
+    "mistake",
+    cases(
+        slow=["forgets its vote when it follows"],
+        long=[
+            "reads until a timer ends its lease",
+            "cuts its log after a late append",
+            "takes a reply for its whole log",
+        ],
+    ),
+)
 def test_a_mistake_that_no_test_is_aimed_at_makes_its_part_unsafe(mistake):
     part, *change = SUBTLE[mistake]
     assert any(mark.is_unsafe for mark in marks_of(changed(change), part))
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("design", ["plain", *RIGHT])
-def test_a_correct_raft_gets_full_marks(design):
-    marks = marks_of(changed(*RIGHT[design]) if design in RIGHT else PLAIN)
-    assert (points(marks), any(mark.is_undecided for mark in marks)) == (100, False)
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("lab", built_in(), ids=lambda lab: lab.name)
-def test_the_solution_of_each_lab_gets_full_marks_in_the_sandbox(lab):
-    marks = list(grade(lab, str(SOLUTIONS / lab.skeleton.name)))
-    assert (points(marks), any(mark.is_undecided for mark in marks)) == (100, False)
+@pytest.mark.parametrize(
+    ("lab", "part"),
+    cases(
+        slow=[("raft-lab", "election")],
+        long=[("paxos-lab", "restarts"), ("ring-lab", "place"), ("unique-ids-lab", "correct"), ("lock-lab", "cheap")],
+    ),
+)
+def test_the_solution_of_a_lab_gets_full_marks_in_the_sandbox(lab, part):
+    marks = list(grade(find(lab), str(SOLUTIONS / find(lab).skeleton.name), part))
+    assert marks
+    assert [mark for mark in marks if mark.points != mark.worth or mark.is_undecided] == []

@@ -37,12 +37,14 @@ def shell(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.Captur
     return run
 
 
+@pytest.mark.slow
 def test_a_new_lesson_is_true_and_overwrites_nothing(shell: Shell) -> None:
     shell("learn --new mine")
     assert "all of it is true" in shell("learn mine.md --check")
     assert "exists already" in shell("learn --new mine", code=2)
 
 
+@pytest.mark.slow
 def test_check_without_a_name_checks_the_whole_course(shell: Shell) -> None:
     assert "2 of 2 lessons are true" in shell("learn --course . --check")
     Path("one.md").write_text(source("```claim\nnot up(n1)\n```\n", 'requires = ["two"]\n'))
@@ -57,6 +59,7 @@ def test_the_text_gives_nothing_away(shell: Shell) -> None:
     assert not any(secret in text for secret in ("kill n2", "First.", "It was killed", "{"))
 
 
+@pytest.mark.slow
 def test_a_lesson_is_taken_up_where_it_was_left_and_gets_its_tick(shell: Shell) -> None:
     assert "builds on one" in shell("learn two.md --plain")
     assert "one will open on page 3" in shell("learn one.md --plain", "\n2\nhint\n")
@@ -80,6 +83,7 @@ def test_a_damaged_database_ends_no_lesson_and_is_left_alone(shell: Shell) -> No
     assert path.read_text() == "no database " * 20
 
 
+@pytest.mark.slow
 def test_a_record_replays_and_a_forged_one_is_noticed(shell: Shell) -> None:
     shell("learn one.md --plain", "\n1\nback\n2\npause follower(raft)\nwait 30ms\n")
     shell("learn one.md --plain", "after 20ms kill n2\n\n")
@@ -143,6 +147,7 @@ def test_a_grade_marks_a_wrong_answer_and_not_a_skipped_one(shell: Shell) -> Non
         assert shell("grade one.md mine.txt", code=1).startswith(f"{sign} 0/1  page 2")
 
 
+@pytest.mark.slow
 def test_progress_and_records_survive_an_edition_that_replaces_theirs(shell: Shell) -> None:
     shell("learn one.md --plain", "\n2\n")
     Path("record.json").write_text(record := shell("learn one.md --record"))
@@ -154,6 +159,7 @@ def test_progress_and_records_survive_an_edition_that_replaces_theirs(shell: She
     assert "1 of 4 points; the record replays" in shell("grade one.md record.json")
 
 
+@pytest.mark.slow
 def test_an_attempt_at_a_former_edition_goes_on_and_is_graded_on_its_own_cluster(shell: Shell) -> None:
     body = "```predict\nOn n3?\n- yes {owner(x) == n3}\n- no {otherwise}\n```\n```run\nwait 10ms\n```\nSo.\n"
     cluster = '[cluster]\nservices = ["ring"]\nnodes = 3\n'
@@ -170,6 +176,7 @@ def test_an_attempt_at_a_former_edition_goes_on_and_is_graded_on_its_own_cluster
     assert "colour" in shell("learn one.md --plain", code=2)
 
 
+@pytest.mark.slow
 def test_an_untranslated_lesson_says_so_and_is_otherwise_english(shell: Shell) -> None:
     said = shell("learn one.md --plain --lang zh", "\n1\nhint\nkill n2\n\n")
     assert [line for line in said.splitlines() if CHINESE.search(line)] == ["本课还没有中文译文，以下用英文显示。"]
@@ -177,6 +184,7 @@ def test_an_untranslated_lesson_says_so_and_is_otherwise_english(shell: Shell) -
     assert [bool(CHINESE.search(line)) for line in listed if " min " in line or "Paxos" in line].count(True) == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("line", ["", "first-look --plain", "first-look --text"])
 def test_the_chinese_says_that_a_model_wrote_it(shell: Shell, line: str) -> None:
     assert "由模型撰写，未经母语读者审校" in shell(f"learn {line} --lang zh")

@@ -77,6 +77,7 @@ def test_a_spent_budget_does_not_lose_a_goal_that_a_repair_reaches() -> None:
     assert player.attempt.mark(0).reached
 
 
+@pytest.mark.slow
 def test_a_grade_says_why_the_goal_was_lost(tmp_path: Path) -> None:
     (tmp_path / "mine.txt").write_text(DETOUR)
     (item,) = grade(lesson(GUARDED), str(tmp_path / "mine.txt")).items
@@ -137,6 +138,7 @@ def test_a_mistake_that_makes_text_of_them_earns_advice_and_fails_a_built_in_les
 # ---------------------------------------------------------------- wrong, and --check
 
 
+@pytest.mark.slow
 def test_a_wrong_solution_is_seen_refused_with_its_reason() -> None:
     proof = prove(lesson(GUARDED + WRONG + "```wrong\nStop another one.\nkill n4\n```\n"), seeds=1)
     assert (proof.flaws, proof.advice) == ([], [])
@@ -164,6 +166,7 @@ def test_the_checker_finds(plant: str) -> None:
     assert (proof.ok, told in proof.report()) == (False, True), proof.report()
 
 
+@pytest.mark.slow
 def test_a_wrong_solution_must_be_refused_under_every_seed() -> None:
     bodies = (
         ELECT + AIM.replace("n2", f"n{number}").replace(" and up(n3)", "").replace("hint First.", "within 10ms")

@@ -8,13 +8,15 @@ from pathlib import Path
 import pytest
 from helpers.browser import chromium
 from helpers.lesson_texts import AIM, ELECT, WRITE, lesson
+from helpers.tiers import cases
 
-from playground.teaching.lessons import load, names
+from playground.teaching.lessons import load
 from playground.teaching.lessons.web import web_page
 
 COUNTER = "```counter\nif all die\nkill all\nwait 100ms\n```\n"
 
 
+@pytest.mark.slow
 def test_html_in_a_lesson_is_only_text() -> None:
     page = web_page(lesson("<img src=x>\n" + WRITE.replace("yes", "<img src=y>")))
     assert ("<img" in page, "&lt;img src=y&gt;" in page) == (False, True)
@@ -68,7 +70,6 @@ def test_a_typed_answer_is_called_right_or_wrong_and_an_empty_one_neither(tmp_pa
             assert browser.value("document.querySelector('[data-of]:not([hidden])').children[1].innerText") == verdict
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("name", names())
+@pytest.mark.parametrize("name", cases(slow=["first-look"], long=["one-cut-five-reactions", "your-own-server"]))
 def test_the_page_of_a_lesson_is_smaller_than_a_megabyte(name: str) -> None:
     assert len(web_page(load(name)).encode()) < 1_000_000

@@ -301,6 +301,7 @@ def test_a_page_that_was_not_reached_cannot_be_turned_to() -> None:
         play(ASK + AIM).turn_to(1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("frame", [700, 16_000])
 def test_random_faults_have_one_history_at_any_frame_rate_and_after_going_back(frame: int) -> None:
     player = play("```run\nwait 1s\n```\n" * 2 + "End.\n", '[workload]\n[chaos]\nstart = "100ms"\ngap = "200ms"\n')

@@ -42,6 +42,7 @@ def dialogue(progress: ProgressStore, *lines: str, restart: bool = False) -> str
     return "\n".join(said)
 
 
+@pytest.mark.slow
 def test_a_lesson_that_was_begun_goes_on_in_its_edition_until_it_is_restarted(progress: ProgressStore) -> None:
     then = library.released(NAME, finished("6c4476b2").edition)
     player = LessonPlayer(then)
@@ -58,6 +59,7 @@ def test_a_lesson_that_was_begun_goes_on_in_its_edition_until_it_is_restarted(pr
     assert "older edition" not in dialogue(progress)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("release", ["0be8155", "6c4476b2"])
 def test_a_lesson_that_was_finished_stays_finished_with_its_score(progress: ProgressStore, release: str) -> None:
     attempt = finished(release)
@@ -69,6 +71,7 @@ def test_a_lesson_that_was_finished_stays_finished_with_its_score(progress: Prog
     assert after.score.points > 0
 
 
+@pytest.mark.slow
 def test_a_record_that_went_on_under_a_later_release_is_graded_under_that_text_too(tmp_path: Path) -> None:
     """Its goal became harder between the two, and today's lesson accepts neither."""
     name = "prevote-and-checkquorum"

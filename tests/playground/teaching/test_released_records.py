@@ -5,6 +5,7 @@ from pathlib import Path
 
 import msgspec
 import pytest
+from helpers.tiers import cases
 
 from playground.io.release import this_release
 from playground.teaching.lessons import library
@@ -13,7 +14,7 @@ from playground.teaching.lessons.grading import grade
 
 RELEASED = Path(__file__).parents[2] / "released"
 RECORDS = {
-    f"{file.parent.name}-{json.loads(line)['lesson']}": line
+    (file.parent.name, json.loads(line)["lesson"]): line
     for file in sorted(RELEASED.glob("*/lesson-records.jsonl"))
     for line in file.read_text("utf-8").splitlines()
 }
@@ -29,16 +30,37 @@ def graded(tmp_path):
     return graded
 
 
+def one_for_each(*fields):
+    """Of the records that agree in these fields, only the first. Most lessons are solved alike in every release."""
+    found = {}
+    for key, line in RECORDS.items():
+        record = json.loads(line)
+        found.setdefault(repr([record[field] for field in fields]), key)
+    return list(found.values())
+
+
+FORMATS = [key for key in RECORDS if key[1] == "first-look"]
+SOLUTIONS = [key for key in one_for_each("lesson", "moves", "marks") if key not in FORMATS]
+EDITIONS = [key for key in one_for_each("lesson", "moves", "marks", "edition") if key not in FORMATS + SOLUTIONS]
+
+
 @pytest.mark.slow
-@pytest.mark.parametrize("name", RECORDS)
-def test_a_record_of_the_lessons_own_solution_keeps_its_marks(name, graded):
-    record = json.loads(RECORDS[name])
+def test_every_record_has_reached_all_goals_of_its_edition():
+    for (release, name), line in RECORDS.items():
+        attempt = read_attempt(line, name)
+        score = attempt.score(library.released(name, attempt.edition))
+        assert score.reached == score.goals, (release, name)
+
+
+@pytest.mark.parametrize(("release", "name"), cases(slow=FORMATS + SOLUTIONS, long=EDITIONS))
+def test_a_record_of_the_lessons_own_solution_keeps_its_marks(release, name, graded):
+    record = json.loads(RECORDS[release, name])
     result = graded(record)
-    then = read_attempt(RECORDS[name], name).score(library.released(record["lesson"], record["edition"]))
-    assert then.reached == then.goals
+    then = read_attempt(RECORDS[release, name], name).score(library.released(name, record["edition"]))
     assert (result.verified, result.points, result.most) == (True, then.points, then.most), result.report()
 
 
+@pytest.mark.slow
 def test_a_goal_that_has_become_harder_takes_no_points_away(graded):
     result = graded(PREVOTE)
     assert result.report().endswith("6 of 9 points; the record replays")
@@ -49,6 +71,7 @@ def test_a_forged_record_of_a_released_edition_is_still_found_out(graded):
     assert (result.verified, result.points, result.claimed) == (False, 6, 7)
 
 
+@pytest.mark.slow
 def test_nobody_is_accused_if_the_text_of_the_edition_is_not_known(graded, tmp_path):
     (tmp_path / "ours.md").write_bytes(library.Course().path(PREVOTE["lesson"]).read_bytes())
     for releases in (PREVOTE["releases"], [msgspec.to_builtins(this_release())]):

@@ -5,26 +5,33 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from helpers.lab_solutions import write_solutions
-from helpers.wrong_rafts import SOLUTIONS
+from helpers.lab_solutions import keep_only, write_solutions
+from helpers.tiers import cases
+from helpers.wrong_rafts import SOLUTIONS, changed
 from msgspec.structs import replace
 
 from playground.runs.scenarios.scenario import load
 from playground.search.own_nodes import search_node
 from playground.session.own_code import with_node
 from playground.teaching.labs.grading import first_failure, grade
-from playground.teaching.labs.lab import find
+from playground.teaching.labs.lab import Lab, PartSearch, find
 from playground.teaching.labs.reports import lines
 
 HOME = 'ring[bisect_left(ring, (position(key), "")) % len(ring)][1]'
 
 
-def marks(lab: str, part: str, old: str, new: str, folder: Path) -> list:
-    name = find(lab).skeleton.name
-    source = (SOLUTIONS / name).read_text(encoding="utf-8")
-    assert source.count(old) == 1
-    (folder / name).write_text(source.replace(old, new), encoding="utf-8")
-    return list(grade(find(lab), str(folder), part))
+@pytest.fixture
+def marks(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+    """Grades a changed solution by one test, without the search."""
+
+    def marks(test: str, old: str, new: str) -> list:
+        lab = find(test.partition("/")[0])
+        source = (SOLUTIONS / lab.skeleton.name).read_text(encoding="utf-8")
+        (tmp_path / lab.skeleton.name).write_text(changed((old, new), source=source), encoding="utf-8")
+        monkeypatch.setattr(Lab, "search", lambda lab, part: PartSearch(steps=0))
+        return list(grade(lab, str(tmp_path), keep_only(monkeypatch, lab, [test])))
+
+    return marks
 
 
 @pytest.mark.slow
@@ -56,37 +63,41 @@ def test_the_search_cuts_the_power_between_a_proposal_and_the_own_vote() -> None
     assert failure.check in ("one-value-per-ballot", "agreement")
 
 
-@pytest.mark.long
-def test_a_torn_save_has_a_short_trace_and_a_hint(tmp_path: Path) -> None:
+@pytest.mark.slow
+def test_a_torn_save_has_a_short_trace_and_a_hint(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     write_solutions("ring-lab", tmp_path)
     file = tmp_path / "wrong/crash/saves in several steps (ring_with_outbox).py"
-    *_, searched = grade(find("ring-lab"), str(file), "crash")
+    part = keep_only(monkeypatch, find("ring-lab"), ["ring-lab/3-crash/3-stalled-disk"])
+    *_, searched = grade(find("ring-lab"), str(file), part)
     assert (searched.is_unsafe, len(searched.story) < 40, "one save" in searched.hint) == (True, True, True)
 
 
-@pytest.mark.long
-def test_every_client_that_waits_must_be_answered(tmp_path: Path) -> None:
-    found = marks("paxos-lab", "value", "self.waiting.append(request)", "self.waiting = [request]", tmp_path)
-    assert "rivals" in [mark.name for mark in found if mark.complaint]
+@pytest.mark.slow
+def test_every_client_that_waits_must_be_answered(marks) -> None:
+    (mark,) = marks("paxos-lab/1-value/3-rivals", "self.waiting.append(request)", "self.waiting = [request]")
+    assert mark.complaint
 
 
-@pytest.mark.long
-def test_every_failure_is_told_in_a_whole_sentence_with_a_command(tmp_path: Path) -> None:
-    found = marks("ring-lab", "move", 'self.store |= message["keys"]', "pass", tmp_path)
-    told = [" ".join(" ".join(lines(mark, found[:place])).split()) for place, mark in enumerate(found[:3])]
-    assert all("consistency: at " in text and "see it: " in text and "..." not in text for text in told)
-
-
-@pytest.mark.long
 @pytest.mark.parametrize(
-    ("part", "old", "new", "words"),
-    [
-        ("place", HOME, "members[0]", "one server has everything"),
-        ("place", "POINTS = 100", "POINTS = 1", "give each server 100 or more"),
-        ("move", HOME, "members[position(key) % len(members)]", "hash mod n"),
-    ],
+    ("test", "check"), cases(slow=[("3-churn", "consistency")], long=[("2-leave", "each-key-has-one-home")])
 )
-def test_a_bad_placement_is_told_why(part: str, old: str, new: str, words: str, tmp_path: Path) -> None:
-    found = marks("ring-lab", part, old, new, tmp_path)
-    assert any(words in mark.complaint for mark in found)
-    assert not any(mark.is_unsafe for mark in found)
+def test_every_failure_is_told_in_a_whole_sentence_with_a_command(test: str, check: str, marks) -> None:
+    (mark,) = marks(f"ring-lab/2-move/{test}", 'self.store |= message["keys"]', "pass")
+    text = " ".join(" ".join(lines(mark, [])).split())
+    assert (f"{check}: at " in text, "see it: " in text, "..." in text) == (True, True, False), text
+
+
+@pytest.mark.parametrize(
+    ("test", "old", "new", "words"),
+    cases(
+        slow=[("1-place/1-three-servers", HOME, "members[0]", "one server has everything")],
+        long=[
+            ("1-place/2-eight-servers", "POINTS = 100", "POINTS = 1", "give each server 100 or more"),
+            ("2-move/1-join", HOME, "members[position(key) % len(members)]", "hash mod n"),
+        ],
+    ),
+)
+def test_a_bad_placement_is_told_why(test: str, old: str, new: str, words: str, marks) -> None:
+    (mark,) = marks(f"ring-lab/{test}", old, new)
+    assert words in mark.complaint
+    assert not mark.is_unsafe

@@ -8,6 +8,7 @@ from functools import cache
 from pathlib import Path
 
 import pytest
+from helpers.tiers import cases
 
 from playground.session.language import write
 from playground.session.language.steps import commands_in
@@ -55,6 +56,7 @@ def test_the_reply_to_each_typed_answer_quotes_it_unless_it_is_exact():
         assert (close if question.tolerance else wrong) in near
 
 
+@pytest.mark.slow
 def test_no_lesson_needs_a_shell_because_its_reader_may_be_in_a_browser() -> None:
     assert [name for name in SHIPPED if re.search(r"`playground\s", text_of(load(name)))] == []
 
@@ -64,6 +66,7 @@ def tasks_of(lesson: Lesson) -> list[tuple[type, int, type]]:
     return [(type(page.question), len(getattr(page.question, "options", ())), type(page.task)) for page in lesson.pages]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("release", sorted(file.parent.name for file in RELEASED.glob("*/lesson-records.jsonl")))
 def test_progress_in_a_released_lesson_still_counts(release: str) -> None:
     """If only the words of a lesson change, name its released edition in `replaces`. If its pages change, name none."""
@@ -75,6 +78,7 @@ def test_progress_in_a_released_lesson_still_counts(release: str) -> None:
         assert tasks_of(now) == tasks_of(then), name
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name",
     ["first-look", "modulo-and-ring", "why-a-majority", "multi-paxos", "partitions-and-order", "keeper-tree"],
@@ -84,6 +88,7 @@ def test_the_first_lesson_of_a_system_follows_a_write(name: str) -> None:
     assert re.search(r"^(put|create|produce) ", preview(followed), re.MULTILINE)
 
 
+@pytest.mark.slow
 def test_every_run_of_a_chinese_lesson_is_told_in_chinese() -> None:
     told = set()
     for lesson in (load(name) for name in SHIPPED if Course(language="zh").catalogue(name)):
@@ -126,8 +131,7 @@ def test_the_chinese_interface_has_the_same_sentences_with_the_same_gaps() -> No
     assert chinese == english
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("name", SHIPPED)
+@pytest.mark.parametrize("name", cases(slow=SHIPPED[:1], long=SHIPPED[1:]))
 def test_a_lesson_is_proved_under_five_seeds(name: str) -> None:
     proof = prove(load(name))
     assert proof.ok, proof.report()

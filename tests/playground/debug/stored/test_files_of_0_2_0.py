@@ -87,6 +87,7 @@ def test_a_file_that_powershell_has_written_opens(file, encoding):
 # ---------------------------------------------------------------- what later releases add
 
 
+@pytest.mark.slow
 def test_one_more_redis_command_changes_no_stored_run(monkeypatch):
     monkeypatch.setitem(COMMANDS, b"HSET", COMMANDS[b"SET"])
     monkeypatch.setattr(facts, "_LATEST", facts._LATEST._replace(commands=tuple(COMMANDS)))

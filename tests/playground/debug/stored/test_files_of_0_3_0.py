@@ -38,6 +38,7 @@ def test_a_recording_is_the_saved_run(file):
     assert f"\ndigest {DIGESTS[file]}" in ran.out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("arguments", "code", "words"), OTHERS, ids=[each[0] for each in OTHERS])
 def test_a_file_opens(arguments, code, words):
     ran = playground(*arguments.split())

@@ -56,6 +56,6 @@ def test_a_lesson_record_keeps_its_points():
     assert "7 of 7 points; the record replays" in playground("grade", "first-look", "lesson-record.json").out
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_lab_with_rules_keeps_its_columns_and_marks():
     assert_same_marks("./bank-lab")

@@ -60,10 +60,8 @@ def test_the_failure_of_plain_programs_repeats(file):
     assert (ran.code, f"digest {SCENARIOS[file]}" in ran.out) == (1, True), ran.both
 
 
-@pytest.mark.parametrize(
-    "file",
-    [pytest.param(file, marks=pytest.mark.long if file == IN_REAL_TIME else pytest.mark.slow) for file in FAILURES],
-)
+@pytest.mark.slow
+@pytest.mark.parametrize("file", FAILURES)
 def test_a_saved_failure_is_tried_again(file):
     if file == IN_REAL_TIME and sys.platform == "win32":
         pytest.skip("The program is a shell script.")

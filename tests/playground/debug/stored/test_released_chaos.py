@@ -7,6 +7,7 @@ import json
 from pathlib import Path
 
 import pytest
+from helpers.tiers import cases
 
 from playground.debug.stored.comparing import compare
 from playground.debug.travel.sharing import read_line, read_stored
@@ -19,6 +20,8 @@ LINES = {
     for file in sorted(RELEASED.glob("*/random-faults.json"))
     for run, line in json.loads(file.read_bytes()).items()
 }
+ONE_SEED = list({run.partition("@")[0]: run for run in LINES}.values())
+"""A run for each release and system."""
 
 
 def test_every_system_has_such_runs():
@@ -26,14 +29,14 @@ def test_every_system_has_such_runs():
     assert {run.split("-")[1].split("@")[0] for run in LINES} == set(BUILT_IN)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("run", LINES)
+@pytest.mark.parametrize("run", cases(slow=ONE_SEED, long=[run for run in LINES if run not in ONE_SEED]))
 def test_a_run_under_random_faults_keeps_its_digest(run):
     stored = read_line(LINES[run])
     assert stored.origin.digest
     assert compare(stored) is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("file", "outbids"), [("28f93e45/redis-failover.json", False), ("eb81e2bd/redis.json", True)], ids=["0.3", "0.4"]
 )

@@ -82,7 +82,7 @@ def test_a_run_that_meets_a_corrected_bug_without_a_change_is_no_divergence(seco
     assert "Bugs have since been corrected in broker (duplicates of requests; " in ran.out.splitlines()[0]
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_command_that_no_longer_applies_ends_the_run(second):
     file = "diverging/old-ring-cannot-open.json"
     ran = playground("replay", file)
@@ -92,6 +92,7 @@ def test_a_command_that_no_longer_applies_ends_the_run(second):
     assert f"Today's run ends at {run.until / 1e6:.3f} s" in saved_run[0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("arguments", "code", "words"),
     [
@@ -117,6 +118,7 @@ def test_a_file_of_0be8155_opens(second, arguments, code, words):
     assert ran.code == code or (code is None and ran.code in (1, 3))
 
 
+@pytest.mark.slow
 @patches_the_simulator
 @pytest.mark.parametrize("run", ["recording-v1.json", "LINE"])
 def test_a_file_without_digests_notices_other_random_numbers(second, run):
@@ -132,6 +134,7 @@ def fields(value, path=""):
     return {path, *(each for key, item in items for each in fields(item, f"{path}/{key}"))}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "file", ["0be8155/run-report.json", "f575810/report-raft-leader-crash.json", "49eb6c43/run-report.json"]
 )
@@ -186,12 +189,14 @@ def test_a_record_can_carry_the_learners_name(record):
     assert playground("grade", "first-look", record).out.startswith("The record of Ada L")
 
 
+@pytest.mark.slow
 def test_a_record_names_its_release(record):
     found = json.loads(Path(record).read_text())
     assert (found["version"], found["releases"][0]["code"]) == (2, this_release().code)
     assert len(found["checkpoints"]) == len(found["moves"])
 
 
+@pytest.mark.slow
 @patches_the_simulator
 def test_an_honest_record_of_another_release_is_not_called_forged(record):
     for file in (record, "lesson-record.json"):
@@ -211,6 +216,7 @@ def test_a_record_says_where_other_code_plays_it_otherwise(record):
         assert "and this one acts otherwise; the runs differ on page" in playground("grade", "first-look", record).out
 
 
+@pytest.mark.slow
 @patches_the_simulator
 def test_forged_marks_are_found_in_a_record_of_any_release(record):
     for file in (record, "lesson-record.json"):
@@ -228,6 +234,7 @@ def test_a_record_of_a_newer_format_is_refused(second):
 # ---------------------------------------------------------------- f575810
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("file", files("f575810", "recording-*.json"))
 def test_a_recording_of_f575810_says_that_it_cannot_be_reproduced(first, file):
     ran = playground("replay", file, *(("--until", "500ms") if "screen" in file else ()))
@@ -242,6 +249,7 @@ def test_a_history_of_f575810_is_checked(first, file):
     assert playground("check", file).code in codes.get(file[len("history-") : -len(".jsonl")], (1,))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("file", files("f575810", "**/[!c]*.toml"))
 def test_a_scenario_of_f575810_runs_to_a_verdict(first, file):
     assert json.loads(playground("run", file, "--json", "-").out)["verdict"] in ("pass", "fail")
@@ -251,6 +259,7 @@ def test_the_scenario_of_the_first_readme_passes(first):
     assert playground("run", "cut-off.toml").code == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("file", ["first-look.md", "losing-data-on-purpose.md"])
 def test_a_lesson_of_f575810_plays_to_its_end(first, monkeypatch, file):
     type_in(monkeypatch, ["", "solution"] * 20)

@@ -24,6 +24,7 @@ def test_the_two_rules_give_different_runs(name):
     assert len({read_line(lines[name]).origin.digest for lines in LINES.values()}) == 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("release", "name"), RUNS)
 def test_a_run_keeps_its_digest(release, name):
     assert compare(read_line(LINES[release][name])) is None

@@ -49,16 +49,17 @@ def test_it_holds_hashes_and_versions_but_no_absolute_path(saved, tmp_path):
     assert tmp_path.name not in saved.read_text()
 
 
-@pytest.mark.parametrize("command", ["replay", "why", "open"])
+@pytest.mark.slow
 @pytest.mark.parametrize(("is_missing", "why"), [(True, '"worker.py" is missing'), (False, f"set {RUN_PROGRAMS}=1")])
-def test_it_shows_its_verdict_and_output_without_running_the_program(saved, command, is_missing, why):
+def test_it_shows_its_verdict_and_output_without_running_the_program(saved, is_missing, why):
     if is_missing:
         Path("worker.py").unlink()
-    ran = playground(command, saved)
-    assert (ran.code, why in ran.both) == (3, True)
-    assert "verdict: pass" in ran.both
-    assert "hello from the worker" in ran.both
-    assert "Today's run" not in ran.both
+    for command in ("replay", "why", "open"):
+        ran = playground(command, saved)
+        assert (ran.code, why in ran.both) == (3, True), command
+        assert "verdict: pass" in ran.both
+        assert "hello from the worker" in ran.both
+        assert "Today's run" not in ran.both
 
 
 @pytest.mark.slow
@@ -72,6 +73,7 @@ def test_a_divergence_names_the_file_and_the_library_that_have_changed(saved, mo
     assert f"because pauses.py has changed, and trio was 0.1 and is {version('trio')} now." in ran.out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "code",
     [
@@ -89,6 +91,7 @@ def test_a_trio_program_that_starts_a_subprocess_runs_with_a_warning(code):
     assert "starts a subprocess (tools.py, line 3), which is not simulated" in ran.err
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", [("run", "s.toml"), ("sweep", "s.toml", "--seeds", "1", "--jobs", "1")])
 def test_a_subprocess_that_only_a_library_starts_makes_the_command_begin_again(command):
     main = "async def main():\n    assert library.check_output([sys.executable, '-V'])\n    await trio.sleep_forever()"

@@ -51,6 +51,7 @@ def edit(change, file="run.json"):
 # ---------------------------------------------------------------- the same release
 
 
+@pytest.mark.slow
 def test_a_recording_holds_its_release_verdict_and_typed_commands():
     digest = saved(STALE, "--history", "history.jsonl", "--events-to", "events.jsonl")
     recording, found = read(Path("run.json").read_bytes(), "run.json")
@@ -65,6 +66,7 @@ def test_a_recording_holds_its_release_verdict_and_typed_commands():
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [(), ("--as-typed",), ("--until", "300ms"), ("--until", "2s")])
 def test_the_same_release_repeats_the_run(options):
     digest = saved(CRASH)
@@ -93,6 +95,7 @@ def test_a_stored_run_plants_its_own_bug(form):
     assert playground("diff", run, "raft-deposed-leader-read-index").code == 1
 
 
+@pytest.mark.slow
 def test_a_bug_that_the_run_did_not_have_makes_another_run():
     saved("raft-deposed-leader-read-index")
     ran = playground("replay", "run.json", "--plant", BUG)
@@ -100,6 +103,7 @@ def test_a_bug_that_the_run_did_not_have_makes_another_run():
     assert f'because it was saved without the planted bug "{BUG}".' in ran.out
 
 
+@pytest.mark.slow
 def test_a_bug_that_no_longer_exists_is_named():
     saved("raft-deposed-leader-read-index", "--plant", BUG)
     edit(lambda found: found.update(plant="gone"))
@@ -108,6 +112,7 @@ def test_a_bug_that_no_longer_exists_is_named():
     assert 'the planted bug "gone", which this playground does not have' in ran.out
 
 
+@pytest.mark.slow
 def test_an_edited_recording_is_another_run():
     saved(CRASH)
     edit(lambda found: found["interventions"][3].update(at=found["interventions"][3]["at"] + 1))
@@ -116,6 +121,7 @@ def test_an_edited_recording_is_another_run():
     assert re.match(rf"{ANOTHER}: it diverges between 0\.4\d+ s and 0\.4\d+ s, because the file was changed", ran.out)
 
 
+@pytest.mark.slow
 def test_a_scenario_only_notes_its_origin():
     saved("raft-deposed-leader-read-index", "--plant", BUG)
     Path("s.toml").write_text(as_scenario(load(Path("run.json").read_bytes(), ""), "T"))
@@ -148,6 +154,7 @@ def stale(tmp_path_factory):
     return {"file": file, "line": playground("share", STALE).out.strip()}
 
 
+@pytest.mark.slow
 @patches_the_simulator
 @pytest.mark.parametrize("form", ["file", "line"])
 @pytest.mark.parametrize("command", OPENERS)
@@ -185,6 +192,7 @@ def test_a_page_holds_the_origin_of_its_run(stale):
     assert found["checkpoints"][-1][2] == read_line(stale["line"]).origin.digest
 
 
+@pytest.mark.slow
 @patches_the_simulator
 def test_the_saved_history_and_events_are_handed_out_instead_of_todays():
     saved(STALE, "--history", "history.jsonl", "--events-to", "events.jsonl")
@@ -201,6 +209,7 @@ def test_other_code_with_the_same_run_is_no_divergence(stale):
     assert (ran.code, "otherwise" in ran.out) == (0, False)
 
 
+@pytest.mark.slow
 @patches_the_simulator
 def test_a_check_that_has_changed_its_mind_is_reported_beside_the_saved_verdict():
     saved(STALE)
@@ -221,6 +230,7 @@ def test_the_place_of_a_divergence_is_between_two_checkpoints(stale):
     assert f"saved by another release ({this_release()}), and this one ({VERSION}+0000beef) acts otherwise" in ran.out
 
 
+@pytest.mark.slow
 @patches_the_simulator
 @pytest.mark.parametrize(("version", "is_named"), [("0.1.0", True), (VERSION, False)])
 def test_a_divergence_names_only_later_corrections_of_the_runs_systems(version, is_named):
@@ -233,6 +243,7 @@ def test_a_divergence_names_only_later_corrections_of_the_runs_systems(version, 
     assert "broker" not in first
 
 
+@pytest.mark.slow
 @patches_the_simulator
 @pytest.mark.parametrize(
     "steps", ["kill leader(raft); after 100ms restart it", "let old = leader(raft)\nkill old\nrestart old"]
@@ -248,6 +259,7 @@ def test_as_typed_chooses_its_nodes_anew(steps):
     assert re.findall(r'is now "(.*)"', ran.out) == [f"{verb} {session.leader('raft')}" for verb in ("kill", "restart")]
 
 
+@pytest.mark.slow
 @patches_the_simulator
 def test_a_command_that_another_run_cannot_take_is_no_bad_input():
     session = Session(Spec(), 1)
@@ -289,6 +301,7 @@ def as_a_line(content):
     return "playground1:" + urlsafe_b64encode(zlib.compress(content, 9)).decode()
 
 
+@pytest.mark.slow
 def test_a_line_and_the_transcript_in_it_have_a_limit():
     with pytest.raises(BadInput, match="the line is too large: it unpacks to more than 4 MB"):
         read_line(as_a_line(b" " * 5_000_000))
@@ -298,6 +311,7 @@ def test_a_line_and_the_transcript_in_it_have_a_limit():
         read_line(as_a_line(json.dumps(found).encode()))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("content", "sentence"), [(b" " * 9_000_000, "is too large"), (b"[1", "is damaged")], ids=["large", "damaged"]
 )
@@ -314,6 +328,7 @@ def test_the_saved_history_and_events_are_not_believed(part, content, sentence):
     assert (ran.code, sentence in ran.err) == (2, True)
 
 
+@pytest.mark.slow
 def test_no_text_of_a_file_begins_a_line():
     saved(STALE)
     text = "\n::warning::injected"
