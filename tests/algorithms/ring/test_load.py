@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections import Counter
 
-from helpers.ring.values import A_QUARTER, at_random
+from helpers.few_examples import few_examples
+from helpers.ring.values import at_random
 from hypothesis import given
 
 from algorithms.ring.load import COUNTERS, SHOWN, Load
@@ -45,7 +46,7 @@ def test_the_hottest_keys_come_first_and_ties_are_sorted_by_name() -> None:
     assert len(load.hottest()) == SHOWN
 
 
-@A_QUARTER
+@few_examples
 @given(at_random(lambda rng: [rng.randrange(rng.choice([5, 200])) for _ in range(rng.randrange(250))]))
 def test_a_frequent_key_is_never_missed_and_never_counted_too_low(requests: list[int]) -> None:
     """A key with more than 1/`COUNTERS` of all requests has a counter (Space-Saving, 2005, theorem 2)."""

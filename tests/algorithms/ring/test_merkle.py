@@ -5,7 +5,8 @@ from __future__ import annotations
 from random import Random
 
 import pytest
-from helpers.ring.values import A_QUARTER, at_random
+from helpers.few_examples import few_examples
+from helpers.ring.values import at_random
 from hypothesis import given
 
 from algorithms.ring.merkle import LEAVES, ROOT, Tree, children
@@ -37,7 +38,7 @@ def leaves_below(path: int) -> list[int]:
 PATHS = [ROOT, *children(ROOT), *leaves_below(ROOT)]
 
 
-@A_QUARTER
+@few_examples
 @given(CONTENTS)
 def test_roots_are_equal_if_the_contents_are_in_whatever_order(content: Content) -> None:
     root = tree(content).digest(ROOT)
@@ -47,7 +48,7 @@ def test_roots_are_equal_if_the_contents_are_in_whatever_order(content: Content)
     assert tree(content | {"renamed": held}).digest(ROOT) != root
 
 
-@A_QUARTER
+@few_examples
 @given(CONTENTS)
 def test_a_changed_key_changes_only_the_digests_above_it(content: Content) -> None:
     key, (position, digest) = next(iter(content.items()))
@@ -59,7 +60,7 @@ def test_a_changed_key_changes_only_the_digests_above_it(content: Content) -> No
     assert all(key in dict(after.under(path)) for path in changed)
 
 
-@A_QUARTER
+@few_examples
 @given(CONTENTS, CONTENTS)
 def test_a_tree_changed_in_steps_equals_one_made_at_once(content: Content, steps: Content) -> None:
     """A step with the digest 0 drops its key."""
@@ -84,7 +85,7 @@ def test_all_digests_of_an_empty_tree_are_0() -> None:
     assert empty.under(ROOT) == []
 
 
-@A_QUARTER
+@few_examples
 @given(CONTENTS)
 def test_the_digest_of_a_key_is_never_0_and_fits_into_63_bits(content: Content) -> None:
     full = tree(content)
@@ -92,7 +93,7 @@ def test_the_digest_of_a_key_is_never_0_and_fits_into_63_bits(content: Content) 
     assert 0 < full.digest(ROOT) < 2**63
 
 
-@A_QUARTER
+@few_examples
 @given(CONTENTS)
 def test_every_key_is_below_one_leaf_and_every_node_on_the_way_to_it(content: Content) -> None:
     full = tree(content)

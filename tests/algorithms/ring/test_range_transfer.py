@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from helpers.few_examples import few_examples
 from helpers.ring.server_talk import NODES, booted, fired, saves, sent, told
-from helpers.ring.values import A_QUARTER, at_random
+from helpers.ring.values import at_random
 from hypothesis import given
 
 from algorithms.machine import Cell, Saved
@@ -57,7 +58,7 @@ def test_a_range_is_taken_from_the_owner_that_loses_it() -> None:
 MEMBERS = at_random(lambda rng: tuple(sorted(rng.sample(SIX, rng.randint(3, 5)), key=lambda each: each.name)))
 
 
-@A_QUARTER
+@few_examples
 @given(MEMBERS, MEMBERS)
 def test_each_gainer_of_a_key_takes_the_place_of_another_loser(
     old: tuple[Member, ...], new: tuple[Member, ...]

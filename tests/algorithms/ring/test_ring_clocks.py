@@ -5,7 +5,8 @@ from __future__ import annotations
 from functools import reduce
 from itertools import pairwise
 
-from helpers.ring.values import A_QUARTER, EVERY_DOT, at_random, clock, some_dots
+from helpers.few_examples import few_examples
+from helpers.ring.values import EVERY_DOT, at_random, clock, some_dots
 from hypothesis import given
 
 from algorithms.ring.versions import Dot, Interval, VectorClock, add, covers, union
@@ -18,7 +19,7 @@ def of(dots: list[Dot]) -> VectorClock:
     return reduce(add, dots, VectorClock())
 
 
-@A_QUARTER
+@few_examples
 @given(LISTS)
 def test_a_clock_covers_exactly_its_dots_in_whatever_order_they_were_added(lists: list[list[Dot]]) -> None:
     for dots in lists:
@@ -27,7 +28,7 @@ def test_a_clock_covers_exactly_its_dots_in_whatever_order_they_were_added(lists
         assert {dot for dot in EVERY_DOT if covers(made, dot)} == set(dots)
 
 
-@A_QUARTER
+@few_examples
 @given(LISTS)
 def test_a_union_has_the_dots_of_both_clocks_in_sorted_intervals_that_do_not_touch(lists: list[list[Dot]]) -> None:
     for one, other in pairwise(lists):

@@ -6,9 +6,9 @@ import subprocess
 import sys
 
 import pytest
+from helpers.few_examples import few_examples
 from helpers.ring.server_talk import booted, saves
 from helpers.ring.values import (
-    A_QUARTER,
     at_random,
     deleted,
     disk,
@@ -98,7 +98,7 @@ def test_only_keys_are_loaded_whatever_their_names() -> None:
     assert list(storage.keys) == ["a/b", ""]
 
 
-@A_QUARTER
+@few_examples
 @given(PAIRS.map(dict), PAIRS)
 def test_keys_and_bytes_are_counted_correctly(before: dict[str, str], later: list[tuple[str, str]]) -> None:
     state = fresh({key: written(value) for key, value in before.items()})
@@ -112,7 +112,7 @@ def test_keys_and_bytes_are_counted_correctly(before: dict[str, str], later: lis
     assert len(state.storage) == len(state.storage.keys)
 
 
-@A_QUARTER
+@few_examples
 @given(KEYS, SPANS, KEYS)
 def test_the_keys_of_a_span_are_in_the_order_of_the_ring(keys: list[str], span: Span, later: list[str]) -> None:
     state = fresh({key: written("x") for key in keys})

@@ -6,8 +6,8 @@ from functools import reduce
 from itertools import product
 
 import pytest
+from helpers.few_examples import few_examples
 from helpers.ring.values import (
-    A_QUARTER,
     EVERY_DOT,
     at_random,
     clock,
@@ -49,7 +49,7 @@ def joined_late(one: Versions, other: Versions) -> Versions:
 
 
 @pytest.mark.parametrize(("joined", "drawn"), [(join, STATES), (joined_late, LATEST)], ids=["siblings", "latest"])
-@A_QUARTER
+@few_examples
 @given(data=st.data())
 def test_a_join_is_commutative_associative_and_idempotent(joined, drawn, data) -> None:
     states = [*data.draw(drawn), NOTHING]
@@ -65,7 +65,7 @@ def test_a_join_is_commutative_associative_and_idempotent(joined, drawn, data) -
 # ---------------------------------------------------------------- meaning
 
 
-@A_QUARTER
+@few_examples
 @given(WRITES)
 def test_a_version_is_replaced_exactly_by_writes_that_had_seen_it(writes: list[Versions]) -> None:
     known = [join(NOTHING, each).clock for each in writes]
@@ -79,7 +79,7 @@ def test_a_version_is_replaced_exactly_by_writes_that_had_seen_it(writes: list[V
     assert list(found.siblings) == sorted(left, key=lambda each: (each.dot.actor, each.dot.counter))
 
 
-@A_QUARTER
+@few_examples
 @given(STATES)
 def test_the_clock_of_a_join_is_the_union_and_has_each_sibling(states: list[Versions]) -> None:
     for one, other in product(states, repeat=2):
@@ -89,7 +89,7 @@ def test_the_clock_of_a_join_is_the_union_and_has_each_sibling(states: list[Vers
         assert all(covers(both.clock, each.dot) for each in both.siblings)
 
 
-@A_QUARTER
+@few_examples
 @given(STATES)
 def test_a_sibling_stays_unless_the_other_side_knows_that_it_was_replaced(states: list[Versions]) -> None:
     for one, other in product(states, repeat=2):

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import pytest
+from helpers.few_examples import few_examples
 from helpers.ring.change_talk import FOUR, STEADY, server
 from helpers.ring.quorum_talk import dead, to
 from helpers.ring.server_talk import NODES, booted, cancelled, explained, fired, notes, sent, timers, told
-from helpers.ring.values import A_QUARTER, at_random, written
+from helpers.ring.values import at_random, written
 from hypothesis import given
 
 from algorithms.lives import Life
@@ -151,7 +152,7 @@ def test_a_late_answer_from_another_node_is_not_passed_on() -> None:
 STEPS = ["publish", "take", "take", "withdraw"]
 
 
-@A_QUARTER
+@few_examples
 @given(at_random(lambda rng: [(rng.choice(STEPS), rng.choice("abcde")) for _ in range(30)]))
 def test_news_that_was_sent_least_often_goes_first(steps: list[tuple[str, str]]) -> None:
     news = News()

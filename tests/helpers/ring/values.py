@@ -7,7 +7,6 @@ from functools import reduce
 from random import Random
 from typing import TypeVar
 
-from hypothesis import settings
 from hypothesis import strategies as st
 
 from algorithms.machine import Cell, Saved
@@ -18,8 +17,6 @@ MOST = 4
 """The most dots of one actor in drawn histories."""
 EVERY_DOT = tuple(Dot(actor, counter) for actor in ACTORS for counter in range(1, MOST + 1))
 Made = TypeVar("Made")
-A_QUARTER = settings(max_examples=settings().max_examples // 4)
-"""Of the profile's examples. Those of `at_random` are full from the first, where Hypothesis begins with empty ones."""
 
 
 def at_random(make: Callable[[Random], Made]) -> st.SearchStrategy[Made]:
