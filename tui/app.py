@@ -420,7 +420,7 @@ async def _show(app: PlaygroundApp, ending: Ending) -> int:
     try:
         await app.run_async()
     finally:
-        ending.leave = None
+        ending.screen_closed()
         app.close()
     if app.failure is not None:
         raise app.failure

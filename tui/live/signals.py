@@ -51,6 +51,11 @@ class Ending:
             finally:
                 _alarm(0)
 
+    def screen_closed(self) -> None:
+        """Stop waiting for the screen, so that a busy machine has time to save the run."""
+        _alarm(0)
+        self.leave = None
+
     def _heard(self, number: int) -> None:
         again, self.number = self.number != 0, self.number or number
         if self.leave is None:
