@@ -16,6 +16,7 @@ from concurrent.futures.process import BrokenProcessPool
 from contextlib import suppress
 from itertools import zip_longest
 from multiprocessing import active_children, get_context
+from pathlib import Path
 from typing import NamedTuple
 
 import msgspec
@@ -48,7 +49,7 @@ class FirstRun:
     def __init__(self) -> None:
         descriptor, self._path = tempfile.mkstemp(prefix="playground-first-run-")
         os.close(descriptor)
-        weakref.finalize(self, os.remove, self._path)
+        weakref.finalize(self, Path(self._path).unlink, missing_ok=True)  # A forked worker may collect it first.
         self._batch: list[Observation] = []
 
     def observe(self, observation: Observation) -> None:
