@@ -46,7 +46,7 @@ test-ci: test
 # Further seeds and sizes, the README's installs, real servers, and many more hostile inputs, other ones each time.
 test-long: $(VENV)/.installed-test $(VENV)/.installed-install $(CLIENTS)/.installed
 	NODE_PATH="$(abspath $(CLIENTS))/node_modules" QUIX_PYTHON="$(abspath $(CLIENTS))/bin/python" $(BIN)/python $(PYTEST) -m long
-	$(BIN)/python -m pytest --hypothesis-profile=long tests/playground/cli/test_hostile_input.py
+	$(BIN)/python -m pytest --numprocesses auto -m '' --hypothesis-profile=long tests/playground/cli/test_hostile_input.py
 
 # What each test, fixture and file costs, and which tests have the wrong mark: make costs TESTS='-m long tests/tui'
 TESTS ?= -m 'not long'

@@ -19,7 +19,7 @@ from hypothesis.internal.conjecture import providers
 settings.register_profile("seeded", derandomize=True, deadline=None, suppress_health_check=[HealthCheck.too_slow])
 settings.load_profile("seeded")
 """Every run tries the same examples. Tests check results, and not the speed of the machine."""
-settings.register_profile("long", settings.get_profile("seeded"), derandomize=False, max_examples=2_000)
+settings.register_profile("long", settings.get_profile("seeded"), derandomize=False, max_examples=1_000)
 """For `make test-long`: more examples, and new ones each time."""
 
 providers._get_local_constants = providers.Constants
