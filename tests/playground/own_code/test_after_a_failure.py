@@ -75,6 +75,8 @@ def test_a_failure_recurs_until_it_is_fixed_and_when_the_fix_is_undone(command, 
 
     skip_shrinking(monkeypatch)
     monkeypatch.setattr(options, "SEEDS", 4 if code == PEERS else 1)
+    if code == COUNTER:
+        monkeypatch.setattr(options, "STEPS", 1_000)
     assert outcome("--to", "bug.toml") == (1, None, "searched")
     assert outcome() == (1, "still-fails", "at once")
     edit(code, *unrelated)

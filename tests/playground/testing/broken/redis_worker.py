@@ -14,7 +14,7 @@ def housekeeping():
 
 
 threading.Thread(target=housekeeping, daemon=True).start()
-address = os.environ["REDIS_URL"] if flaws.connects() else "redis://localhost:1"
+address = os.environ["REDIS_URL"] if flaws.connects() else "unix:///missing.sock"  # Any port would be redirected.
 server = redis.Redis.from_url(address, socket_timeout=1, socket_connect_timeout=1)
 store = flaws.Store(time.monotonic())
 while True:
