@@ -190,12 +190,12 @@ class Log:
 """
 
 
-@pytest.mark.parametrize("seeds", cases(slow=[1], long=[4]))
+@pytest.mark.parametrize("seeds", cases(slow=[1], long=[6]))
 def test_a_log_that_is_cut_under_an_unknown_name_is_skipped_and_the_pass_says_so(command, seeds):
     plant("raft.py", "class Server", f"{SNAPSHOTS}class Server")
     plant("raft.py", "self.log], file", "self.log[:]], file")
     plant("raft.py", "= Role.FOLLOWER, -1", "= Role.FOLLOWER, -1; self.log = Log(self.log)")
     plant("raft.py", "sleep(HEARTBEAT)", "sleep(HEARTBEAT); self.log.compact(self.commit_index + 1)")
-    code, report = command("raft.py", *WRITE, *SHORT, seeds=seeds)
+    code, report = command("raft.py", *WRITE, seeds=seeds)
     assert (code, "cut by snapshots" in report) == (0, True), report
     assert "no committed entry lost" not in report
