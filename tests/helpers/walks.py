@@ -22,15 +22,18 @@ FAULTS = (
 )  # fmt: skip
 
 
-def started(kind, seed=1, until=1_500_000, **settings):
-    """The dashboard's cluster with only this service, and its load."""
+def started(kind, seed=1, until=1_500_000, is_idle=False, **settings):
+    """The dashboard's cluster with only this service, and its load unless it `is_idle`.
+
+    Without a leader, the clients' retries make most of the instants at which a walk looks.
+    """
     spec = showcase()
     service = next((each for each in spec.services if each.kind == kind), None) or service_of(kind)
     service = replace(service, settings=replace(service.settings, **settings))
     loads = (replace(spec.workload, service=spec.services[0].name), *spec.workloads)
     load = next((replace(each, service="") for each in loads if each.service == service.name), None)
     load = load or (spec.workload if "put" in system_of(kind).requests.verbs else None)
-    session = Session(replace(spec, services=(service,), workload=load, workloads=()), seed)
+    session = Session(replace(spec, services=(service,), workload=None if is_idle else load, workloads=()), seed)
     session.run_until(until)
     return session
 

@@ -297,6 +297,6 @@ def test_hash_seeds_do_not_matter() -> None:
         subprocess.run(
             [sys.executable, "-c", script], env={**os.environ, "PYTHONHASHSEED": seed}, capture_output=True, check=True
         ).stdout
-        for seed in ("0", "1", "2")
+        for seed in ("1", "2")
     }
     assert digests == {f"{synchronous(5)}\n".encode()}

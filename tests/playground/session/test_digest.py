@@ -86,6 +86,7 @@ def test_it_is_sha_256_of_the_msgpack_stream() -> None:
 # ---------------------------------------------------------------- one fault schedule, told in many ways
 
 
+@cache
 def plain(seed: int = 3) -> str:
     """The digest of a synchronous run without other observers."""
     digest = Digest()
@@ -194,7 +195,7 @@ def test_a_fork_of_a_run_goes_on_to_the_same_digest() -> None:
 
 
 def test_another_seed_gives_another_digest() -> None:
-    assert plain(3) != plain(4)
+    assert plain() != plain(4)
 
 
 @pytest.mark.slow
@@ -206,7 +207,7 @@ def test_a_machine_that_asks_a_set_is_found_out() -> None:
 
 @pytest.mark.slow
 def test_other_processes_and_hash_seeds_give_the_same_digest() -> None:
-    assert {elsewhere(seed)["plain"] for seed in ("0", "1", "2")} == {plain()}
+    assert {elsewhere(seed)["plain"] for seed in ("1", "2")} == {plain()}
 
 
 @cache

@@ -7,9 +7,9 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
+from helpers.tiers import cases
 
 from playground.io.errors import BadInput
-from playground.runs.scenarios.scenario import built_in, load
 from playground.session.default_cluster import side_by_side, working
 from playground.session.recording import Recording, must_be_possible, save
 from playground.session.recording import load as load_recording
@@ -20,18 +20,13 @@ from playground.teaching.lessons.library import names as lessons
 
 USUAL_CLIENT = {"type": "LogClientSettings"}
 
-SPECS = {
-    **{name: lambda name=name: load(name).spec for name in built_in()},
-    **{name: lambda name=name: load_lesson(name).spec for name in lessons()},
-    "default": Spec,
-    "play": side_by_side,
-    "working": working,
-}
+SPECS = {"default": Spec, "play": side_by_side, "working": working}
 
 
-@pytest.mark.parametrize("name", SPECS)
+@pytest.mark.parametrize("name", cases(quick=SPECS, slow=lessons()))
 def test_every_cluster_that_we_ship_can_be_told_as_a_scenario(name: str) -> None:
-    must_be_possible(SPECS[name](), name)
+    """test_scenario_files.py has those of the built-in scenarios."""
+    must_be_possible(SPECS[name]() if name in SPECS else load_lesson(name).spec, name)
 
 
 def recorded() -> dict[str, Any]:

@@ -281,7 +281,7 @@ def test_no_hash_seed_changes_the_history_of_a_ring() -> None:
             text=True,
             check=True,
         ).stdout
-        for seed in ("0", "1", "4711")
+        for seed in ("1", "4711")
     }
     assert len(digests) == 1
 

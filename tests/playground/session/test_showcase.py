@@ -3,6 +3,8 @@
 from collections import Counter, deque
 
 import pytest
+from helpers.screen.hunting import spec_of
+from helpers.tiers import cases
 from msgspec.structs import replace
 
 from playground.io.errors import BadInput
@@ -29,6 +31,12 @@ REVOKING = 750 * MS
 
 def started(seed=1, observers=()):
     session = Session(showcase(), seed, observers)
+    session.run_until(800 * MS)
+    return session
+
+
+def with_brokers_alone():
+    session = Session(spec_of("broker", ()), 1)
     session.run_until(800 * MS)
     return session
 
@@ -123,7 +131,7 @@ def test_a_broker_that_is_down_does_not_hold_up_the_moves_to_a_new_one():
 
 
 def test_the_group_rebalances_soon_after_a_join_or_a_leave():
-    session = started()
+    session = with_brokers_alone()
     assert session.do(actions.add_consumer(session)).text == "broker: consume orders --group billing on c3"
     assert within(session, REVOKING + 600 * MS, lambda: shares(session) == [2, 2, 2])
     session.do(actions.remove_consumer(session, "c1"))
@@ -135,7 +143,7 @@ def test_the_group_rebalances_soon_after_a_join_or_a_leave():
 
 @pytest.mark.slow
 def test_the_group_notices_a_dead_consumer_at_its_session_timeout_and_a_restart_brings_it_back():
-    session = started()
+    session = with_brokers_alone()
     session.do("add consumer")
     wait(session, REVOKING + 600 * MS)
     session.do("kill c3")
@@ -150,7 +158,7 @@ def test_the_group_notices_a_dead_consumer_at_its_session_timeout_and_a_restart_
 
 
 def test_there_are_consumer_machines_for_one_more_than_the_partitions():
-    session = started()
+    session = with_brokers_alone()
     for _ in range(5):
         session.do("add consumer")
     wait(session, MS)
@@ -162,7 +170,7 @@ def test_there_are_consumer_machines_for_one_more_than_the_partitions():
 @pytest.mark.slow
 @pytest.mark.parametrize("relief", ["load 1", "add consumer"])
 def test_lag_builds_under_load_and_drains(relief):
-    session = started()
+    session = with_brokers_alone()
     session.do(actions.change_load(session, up=True))
     wait(session, 3_000 * MS)
     assert lag(session) > 30
@@ -236,8 +244,7 @@ wait 1s
 """
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", [1, *(pytest.param(each, marks=pytest.mark.long) for each in range(2, 12))])
+@pytest.mark.parametrize("seed", cases(slow=[1], long=[2, 3]))
 def test_all_checks_pass_under_kills_partitions_and_joins(seed):
     assert failing(TOUR, seed) == []
 

@@ -10,6 +10,7 @@ The table follows the systems' own documents:
 """
 
 import pytest
+from helpers.tiers import cases
 
 from playground.runs.narration.story.monitor import Monitor
 from playground.session.default_cluster import APPLICATION, showcase
@@ -29,7 +30,6 @@ TABLE = [
     ("kill n1 n2 n3", ALL, NOBODY, NOBODY),
     ("kill n1 n2 n3 n4", NOBODY, NOBODY, NOBODY),
 ]
-QUICK = ("kill leader(raft)", "kill n1 n2 n3")
 
 
 def started():
@@ -53,11 +53,7 @@ def who_is_served(session, monitor, service, before):
     return LARGE_SIDE if large >= session.spec.work(service).rate - 1 else SOME_ON_LARGE_SIDE
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    ("fault", "ring", "majority", "broker"),
-    [pytest.param(*row, marks=() if row[0] in QUICK else pytest.mark.slow, id=row[0]) for row in TABLE],
-)
+@pytest.mark.parametrize(("fault", "ring", "majority", "broker"), cases(slow=TABLE[1::2], long=TABLE[::2]))
 def test_each_system_serves_those_whom_its_documents_promise(fault, ring, majority, broker):
     session = started()
     monitor = Monitor(session.world, session.spec)

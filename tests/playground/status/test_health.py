@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+from itertools import product
+
 import pytest
+from helpers.tiers import cases
 
 from playground.checks.histories.history import HistoryRecorder
 from playground.runs.narration.story.monitor import Monitor
@@ -96,9 +99,18 @@ class Watched:
         return any(status.health is Health.OK for status in self.watch(20 * SECOND))
 
 
-@pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(2, 4))])
-@pytest.mark.parametrize("fault", FAULTS)
-@pytest.mark.parametrize("kind", WORK)
+QUICK = list(zip(WORK, FAULTS, strict=False))
+"""Each kind of service, with another fault."""
+
+
+@pytest.mark.parametrize(
+    ("kind", "fault", "seed"),
+    cases(
+        quick=[(*pair, 1) for pair in QUICK],
+        slow=[(*pair, 1) for pair in product(WORK, FAULTS) if pair not in QUICK],
+        long=product(WORK, FAULTS, [2]),
+    ),
+)
 def test_no_service_is_healthy_during_a_fault_and_each_is_afterwards(kind, fault, seed):
     watched = Watched(kind, seed)
     watched.strike(FAULTS[fault])
@@ -110,6 +122,7 @@ def test_no_service_is_healthy_during_a_fault_and_each_is_afterwards(kind, fault
     assert all(line.text.endswith(".") and len(line.text) <= 110 for line in watched.monitor.story)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", WORK)
 def test_a_service_without_faults_stays_healthy_and_has_no_news(kind):
     watched = Watched(kind)
@@ -119,7 +132,7 @@ def test_a_service_without_faults_stays_healthy_and_has_no_news(kind):
     assert watched.monitor.told == told
 
 
-@pytest.mark.parametrize("kind", WORK)
+@pytest.mark.parametrize("kind", cases(quick=["raft"], slow=[kind for kind in WORK if kind != "raft"]))
 def test_the_monitor_and_the_report_measure_the_same_outage(kind):
     watched = Watched(kind)
     watched.strike(FAULTS["clients alone"])
@@ -219,6 +232,7 @@ def test_the_only_client_that_asks_does_not_speak_for_a_store_that_others_reach(
     assert (monitor.status(kind).health, monitor.status(kind).headline) == (Health.DEGRADED, "c1 is not served")
 
 
+@pytest.mark.slow
 def test_the_strip_of_requests_has_those_that_no_history_has():
     session = Session(read_scenario('title = "t"\n[cluster]\nservices = ["redis_server"]', "t", "t.toml").spec, 1)
     monitor = Monitor(session.world, session.spec)

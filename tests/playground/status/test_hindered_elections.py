@@ -166,6 +166,7 @@ def test_a_follower_that_times_out_with_the_whole_log_is_not_behind():
     assert (hunt.wrong, hunt.monitor.status("raft").sentence) == ([], "n3 leads term 1; n2 is not following.")
 
 
+@pytest.mark.slow
 def test_a_controller_with_a_full_disk_is_no_vacancy():
     hunt = after(kind="broker")
     controller = hunt.session.state("broker").leader
@@ -217,6 +218,7 @@ def test_a_client_that_has_a_new_session_loses_only_an_old_one():
     assert "The session of app2 expires" in story(hunt)
 
 
+@pytest.mark.slow
 def test_hints_are_not_named_as_the_cause_of_an_outage():
     status = after("slow * -- * 200ms", then=3_000, kind="ring").monitor.status("ring")
     assert (status.health.value, status.headline) == ("down", "outage")

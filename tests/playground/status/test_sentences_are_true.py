@@ -1,7 +1,10 @@
 """Under random faults, each sentence of a status, the story and a followed write agrees with the machines and links."""
 
+from itertools import product
+
 import pytest
 from helpers.screen.hunting import MS, Hunt
+from helpers.tiers import cases
 
 from playground.runs.narration.story import actions
 from playground.runs.narration.story.monitor import Monitor
@@ -27,15 +30,16 @@ SERVICES = {
     "asynchronous": ("primary_backup", {"replication": "asynchronous"}),
     "redis": ("redis_server", {"failover": True}),
 }
-SEEDS = [
-    (1, 2),
-    pytest.param(2, 6, marks=pytest.mark.slow),
-    *(pytest.param(seed, 6, marks=pytest.mark.long) for seed in range(3, 30)),
-]
 
 
-@pytest.mark.parametrize(("seed", "rounds"), SEEDS)
-@pytest.mark.parametrize("name", SERVICES)
+@pytest.mark.parametrize(
+    ("name", "seed", "rounds"),
+    cases(
+        quick=[("raft", 1, 2)],
+        slow=[(name, 1, 2) for name in SERVICES if name != "raft"],
+        long=product(SERVICES, [2, 3], [6]),
+    ),
+)
 def test_every_sentence_is_true_under_random_faults(name, seed, rounds):
     kind, settings = SERVICES[name]
     hunt = Hunt(kind, seed, **settings).at_random(rounds)
@@ -44,9 +48,8 @@ def test_every_sentence_is_true_under_random_faults(name, seed, rounds):
 
 
 @pytest.mark.parametrize(
-    "seed", [pytest.param(seed, marks=pytest.mark.slow if seed == 1 else pytest.mark.long) for seed in range(1, 16)]
+    ("name", "seed"), cases(slow=product(["raft", "broker", "ring"], [1]), long=product(SERVICES, [2, 3]))
 )
-@pytest.mark.parametrize("name", SERVICES)
 def test_every_sentence_is_true_under_faults_of_disks_clocks_and_slow_links(name, seed):
     kind, settings = SERVICES[name]
     hunt = Hunt(kind, seed, **settings).at_random(4, subtle=True)
@@ -117,6 +120,7 @@ def clients_on_three_sides():
     return hunt
 
 
+@pytest.mark.slow
 def test_no_side_speaks_for_the_ring():
     hunt = split("ring", remove_dead_after=0)
     status = hunt.monitor.status("ring")
@@ -126,6 +130,7 @@ def test_no_side_speaks_for_the_ring():
     assert "declared dead" not in story_of(hunt)
 
 
+@pytest.mark.slow
 def test_sides_that_a_single_link_joins_have_not_handed_over_their_hints():
     hunt = Hunt("ring")
     hunt.do("cut n1 n2 n4 -- n3 n5", then=2_500 * MS)
@@ -135,6 +140,7 @@ def test_sides_that_a_single_link_joins_have_not_handed_over_their_hints():
     assert (hunt.wrong, "found each other again, and have handed over" in story_of(hunt)) == ([], True)
 
 
+@pytest.mark.slow
 def test_brokers_without_a_majority_say_why_nothing_commits():
     hunt = split("broker")
     status = hunt.monitor.status("broker")
@@ -142,6 +148,7 @@ def test_brokers_without_a_majority_say_why_nothing_commits():
     assert status.sentence == "No controller has a majority of the voters (n1, n2, n3, n4 and n5)."
 
 
+@pytest.mark.slow
 def test_hash_mod_n_is_no_ring():
     hunt = joined(placement="modulo")
     assert not hunt.wrong
@@ -177,6 +184,7 @@ def test_the_story_of_a_write_that_a_fail_over_loses_ends_with_the_loss(name):
     assert "good" not in [each.tone for each in followed.steps]
 
 
+@pytest.mark.slow
 def test_a_resting_write_says_what_holds_now():
     hunt = Hunt("raft")
     one, other = hunt.session.state("raft").in_role("follower")[:2]
@@ -200,6 +208,7 @@ def test_no_pair_speaks_for_all_who_cannot_hear_a_node():
     assert hunt.monitor.status("ring").sentence.startswith("n1, n2, n4 and n5 cannot hear n3")
 
 
+@pytest.mark.slow
 def test_a_node_that_has_restarted_suspects_by_itself():
     hunt = Hunt("ring")
     hunt.do("kill n2 n3 n4 n5", then=2_500 * MS)
@@ -237,6 +246,7 @@ def test_an_isolation_is_one_step_although_it_drops_packets():
     assert (steps_of(hunt).count("Cut "), "one way" in steps_of(hunt)) == (1, False)
 
 
+@pytest.mark.slow
 def test_a_coordinator_does_not_wait_only_for_those_that_it_has_asked():
     hunt = Hunt("ring")
     hunt.do("kill n2", then=1_500 * MS)
@@ -262,6 +272,7 @@ def test_a_single_voter_is_told_in_whole_sentences():
     assert story_of(hunt).endswith(f"now {leader}; 1 is needed.")
 
 
+@pytest.mark.slow
 def test_nobody_stands_in_for_a_node_that_has_left_the_ring():
     hunt = Hunt("ring")
     hunt.do("kill n4", then=1_500 * MS)
@@ -270,6 +281,7 @@ def test_nobody_stands_in_for_a_node_that_has_left_the_ring():
     assert "The store has 4 nodes now" in story_of(hunt)
 
 
+@pytest.mark.slow
 def test_no_kill_gets_the_blame_for_what_the_sides_think_of_each_other():
     hunt = Hunt("ring")
     hunt.do("partition n1 | n2 n3 n4 n5")

@@ -25,6 +25,8 @@ from playground.systems.synod.state import SynodState
 from tui.input.actions import add_machine
 
 MS, SECOND = 1_000, 1_000_000
+BROKERS = spec_of("broker", ())
+"""The dashboard's cluster without its other services."""
 
 
 def watched(spec, until=600 * MS):
@@ -102,7 +104,7 @@ def test_a_join_says_how_many_copies_move_and_what_the_machine_is_to_the_others(
 
 @pytest.mark.slow
 def test_a_group_tells_who_comes_and_goes_and_who_reads_what():
-    session, monitor = watched(showcase())
+    session, monitor = watched(BROKERS)
     assert after(session, monitor, "consume orders --group billing on c3", 1_250 * MS)["broker"] == [
         'c3 joins the group "billing", which rebalances.',
         "c1 and c2 have given up all partitions (an eager rebalance), and need 750 ms to clean up and rejoin.",
@@ -127,7 +129,7 @@ def test_a_reassignment_has_a_beginning_and_an_end():
 
 @pytest.mark.slow
 def test_a_replica_that_is_dropped_is_told_with_its_partitions_and_nobody_else_catches_up():
-    session, monitor = watched(showcase())
+    session, monitor = watched(BROKERS)
     told = after(session, monitor, "cut n2 -- n3", 3 * SECOND)["broker"]
     assert "n3 had fallen behind in p1, and no longer counts as in sync." in told
     after(session, monitor, "heal")
@@ -138,7 +140,7 @@ def test_a_replica_that_is_dropped_is_told_with_its_partitions_and_nobody_else_c
 
 @pytest.mark.slow
 def test_a_stray_success_is_no_recovery_while_partitions_cannot_commit():
-    session, monitor = watched(showcase())
+    session, monitor = watched(BROKERS)
     after(session, monitor, "kill n3")
     told = after(session, monitor, "kill n1 n2", 7 * SECOND)["broker"]
     assert not [line for line in told if "served again" in line or "No request" in line]
@@ -147,7 +149,7 @@ def test_a_stray_success_is_no_recovery_while_partitions_cannot_commit():
 
 @pytest.mark.slow
 def test_a_consumer_that_is_cut_off_does_not_keep_its_group_rebalancing():
-    session, monitor = watched(showcase())
+    session, monitor = watched(BROKERS)
     after(session, monitor, "cut c1 -- n1 n2 n3 n4 n5", 4 * SECOND)
     assert re.fullmatch(r"c1 cannot reach n\d, the coordinator of \"billing\".", monitor.status("broker").sentence)
 
@@ -161,7 +163,7 @@ def test_a_consumer_that_is_cut_off_does_not_keep_its_group_rebalancing():
     ],
 )
 def test_a_group_that_falls_behind_is_told_with_the_cause(fault, cause):
-    session, monitor = watched(showcase())
+    session, monitor = watched(BROKERS)
     told = after(session, monitor, fault, 4 * SECOND)["broker"]
     assert (monitor.status("broker").sentence, told[-1].endswith(cause)) == (cause, True)
 
@@ -211,7 +213,7 @@ def test_why_explains_the_very_turn_that_a_line_tells_of():
     ],
 )
 def test_a_command_is_one_sentence(command, sentence):
-    run = watched(showcase(), MS)
+    run = watched(spec_of("raft", ()), MS)
     assert [after(*run, each, 0)[""] for each in command.split("; ")][-1] == [sentence]
 
 
@@ -266,7 +268,7 @@ def test_the_next_step_is_the_next_command_with_its_time():
 
 @pytest.mark.slow
 def test_a_group_that_falls_behind_is_degraded_until_it_has_caught_up():
-    session, monitor = watched(showcase())
+    session, monitor = watched(BROKERS)
     assert "records behind." in after(session, monitor, "load 3", 5 * SECOND)["broker"][0]
     assert monitor.status("broker").headline == "consumers lag"
     (told,) = after(session, monitor, "load 1", 4 * SECOND)["broker"]
@@ -277,7 +279,7 @@ def test_a_group_that_falls_behind_is_degraded_until_it_has_caught_up():
 
 @pytest.mark.slow
 def test_a_group_without_consumers_is_degraded_while_records_pile_up():
-    session, monitor = watched(showcase())
+    session, monitor = watched(BROKERS)
     consumers = [each.client for each in groups(session.world, "broker")["billing"].members.values()]
     after(session, monitor, "load 1", 2 * SECOND)
     after(session, monitor, f"kill {' '.join(consumers)}", 8 * SECOND)

@@ -131,6 +131,7 @@ class OldReporter(ElectionReporter):
     voter = RaftState.voter
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("inspection", "messaging"), [(Inspection(), Crowning()), (Inspection(), OfLeaders()), (Roles(), Messaging())]
 )

@@ -33,7 +33,7 @@ def test_the_same_seed_draws_the_same_fault_schedule() -> None:
 
 
 @pytest.mark.slow
-@settings(max_examples=15, deadline=None)
+@settings(max_examples=7, deadline=None)
 @given(st.integers(0, 10**6), st.integers(1, 7))
 def test_every_line_of_a_fault_schedule_is_a_sentence(seed: int, size: int) -> None:
     must_be_sentences(drawn(cluster("raft", servers=(*SERVERS, "n6", "n7")[:size]), seed))

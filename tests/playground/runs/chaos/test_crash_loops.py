@@ -46,6 +46,7 @@ def failed(found):
     return {each.name for each in found.checks if each.verdict != "pass"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_late_copies", [False, True])
 def test_the_primary_restarts_until_it_is_replaced_and_so_does_its_successor(monkeypatch, has_late_copies):
     found = result(monkeypatch, has_late_copies=has_late_copies)
@@ -54,6 +55,7 @@ def test_the_primary_restarts_until_it_is_replaced_and_so_does_its_successor(mon
     assert failed(found) == set()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("bug", "has_late_copies"), [("backups-not-awaited", False), ("old-state-taken", True), ("epoch-not-raised", True)]
 )

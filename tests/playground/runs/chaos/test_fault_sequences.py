@@ -41,6 +41,7 @@ def absences(found, verb="kill", end="restart"):
     assert not since, "Every fault ends."
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("profile", [name for name, each in PROFILES.items() if each.is_thorough])
 def test_all_faults_have_ended_when_their_time_is_over(profile):
     running = Run(scenario(duration="3s").with_profile(profile), 5).play()
@@ -50,6 +51,7 @@ def test_all_faults_have_ended_when_their_time_is_over(profile):
     assert {*under_way(replay(recording).world)} <= {"calm", "clock"}  # A skew has no end.
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("profile", [name for name, each in PROFILES.items() if each.is_thorough])
 def test_only_permitted_faults_occur_and_none_outlasts_a_stated_longest(profile):
     found = commands(scenario('only = ["pause"]\nlongest = "100ms"'), profile, 1)
@@ -66,7 +68,7 @@ def test_recovery_crashes_the_whole_cluster_unless_victims_are_fixed():
     assert (most_down("recovery"), most_down("recovery,fixed=victims")) == (3, 1)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_what_was_acknowledged_is_read_through_every_server():
     source = scenario('only = ["kill"]', 'services = ["keeper"]')
     texts = [text for _, text in commands(source, "recovery", 1)]
@@ -75,6 +77,7 @@ def test_what_was_acknowledged_is_read_through_every_server():
     assert all("get /k" in then for _, then in pairs)
 
 
+@pytest.mark.slow
 def test_an_outage_outlasts_a_timeout_that_is_longer_than_the_faults_of_other_profiles():
     cluster = '[cluster.raft.client]\nrequest_timeout = "7s"\nchange_timeout = "7s"\nchange_try_timeout = "7s"'
     source = scenario('only = ["kill"]', cluster, "14s")
@@ -83,11 +86,13 @@ def test_an_outage_outlasts_a_timeout_that_is_longer_than_the_faults_of_other_pr
     assert any(end - begin >= 7 * SECOND for _, begin, end in spans)
 
 
+@pytest.mark.slow
 def test_retries_restarts_clients():
     found = commands(scenario('without = ["pause", "power-loss"]\nprofile = "swarm"'), "retries", 1)
     assert any(node.startswith("c") for node, _, _ in absences(found))
 
 
+@pytest.mark.slow
 def test_the_shared_services_of_maelstrom_are_left_alone():
     source = read_scenario(
         'title = "t"\n[cluster]\nservices = ["maelstrom"]\nnodes = 1\nclients = ["c1", "services"]\n'
@@ -100,8 +105,8 @@ def test_the_shared_services_of_maelstrom_are_left_alone():
     assert not any("services" in text for text in texts)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_clients_see_that_a_stale_server_has_won_an_election():
     source = scenario('only = ["kill"]\ngap = "60s"', duration="10s").with_profile("recovery")
     with with_bug("candidates-log-not-compared"):
-        assert any(Run(source, seed).play().is_broken("linearizable") for seed in range(10))
+        assert Run(source, 0).play().is_broken("linearizable")

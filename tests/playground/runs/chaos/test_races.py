@@ -46,6 +46,7 @@ def stage(monkeypatch, race, *, choosing=0):
     choose(monkeypatch, choosing, chances_above=0.4)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("race", "bug", "system", "nodes", "choosing"),
     [
@@ -81,6 +82,7 @@ def test_a_race_reaches_a_guard_against_late_or_missing_messages(monkeypatch, ra
         assert failed(Run(scenario(system), 1)) & {"lemmas", "linearizable"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("is_with_leader", "bug", "check"),
     [(True, "new-leader-acknowledged-early", "committed-is-kept"), (False, "newer-history-ignored", "lemmas")],
@@ -120,6 +122,7 @@ def test_a_cluster_that_does_not_recover_in_a_rest_gets_no_further_fault(monkeyp
     assert (result.faults, [each.name for each in result.checks if each.verdict != "pass"]) == ((), ["liveness"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("step", ["kill n3", "pause n3", "isolate n3"])
 def test_a_server_that_the_steps_keep_out_does_not_end_the_faults(monkeypatch, step):
     def play(rounds):

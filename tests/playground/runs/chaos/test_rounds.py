@@ -57,6 +57,7 @@ def test_the_cluster_gets_no_time_to_heal_between_rounds(monkeypatch):
     assert {*verbs} == {"partition", "heal"}
 
 
+@pytest.mark.slow
 def test_clients_read_what_they_have_appended():
     """The workload itself never reads those keys."""
     operations = Run(scenario('only = ["delay"]', workload="append = 20"), 1).play().operations
@@ -70,6 +71,7 @@ def test_the_load_is_light_unless_the_scenario_states_one():
     assert scenario().under(1).spec.work("raft") == scenario().spec.work("raft")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("bug", "verdict"), [(None, "pass"), ("deaf-leader-stays", "fail")])
 def test_a_healthy_majority_must_serve_although_the_leader_hears_nothing(monkeypatch, bug, verdict):
     def deafen_the_leader(rounds):

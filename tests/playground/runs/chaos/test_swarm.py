@@ -152,6 +152,7 @@ def test_a_sweep_is_vacuous_unless_one_run_in_ten_uses_the_budget(used: int, com
         assert len(store.end("complete").totals[0].never) == complaints
 
 
+@pytest.mark.slow
 def test_a_seed_that_is_like_another_keeps_most_of_its_draws() -> None:
     def alike(profile: str) -> int:
         scenario = chaotic().with_profile(profile)
@@ -200,6 +201,7 @@ def test_without_a_profile_a_swarm_draws_only_what_the_file_leaves_open() -> Non
     assert len({each.swarm_draw.gap for each in drawn}) > 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("profile", "is_drawn"), [("recovery", True), ("outages", False)])
 def test_outages_do_not_outlast_the_tombstones_of_a_ring(profile: str, is_drawn: bool) -> None:
     scenario = load("ring-random-chaos").with_profile(profile)

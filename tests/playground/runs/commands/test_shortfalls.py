@@ -25,6 +25,7 @@ def refusal(text):
     return str(refused.value)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("steps", "shortfall"),
     [
@@ -48,6 +49,7 @@ def test_a_step_that_does_less_than_it_seems_gets_one_line(steps, shortfall):
     assert str(result.shortfalls[0]) in flowing(result)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "steps",
     [
@@ -62,6 +64,7 @@ def test_steps_that_do_what_they_say_get_none(steps):
     assert found(steps) == []
 
 
+@pytest.mark.slow
 def test_the_remedy_for_a_bridge_leaves_none():
     (bridge,) = script(f"{RAFT}partition n1 n2 app1 | n3 app2")[1].shortfalls
     assert bridge.remedy == "partition n1 n2 app1 | rest app2"
@@ -87,6 +90,7 @@ def test_a_loop_that_never_runs_is_refused_and_one_that_runs_once_is_not():
     assert read_script("every 5s for 5s kill n1", "t").lines
 
 
+@pytest.mark.slow
 def test_a_figure_below_a_loop_is_that_of_the_whole_loop():
     loop = f"{RAFT}every 1s for 2s kill leader for 500ms\n"
     (_, alone), (_, judged) = script(loop), script(f"{loop}expect outage(raft) > 0\n")
@@ -94,11 +98,13 @@ def test_a_figure_below_a_loop_is_that_of_the_whole_loop():
     assert judged.digest == alone.digest
 
 
+@pytest.mark.slow
 def test_another_expectation_that_fails_there_names_the_missing_wait():
     _, result = script(f"{RAFT}every 1s for 2s kill n1 for 500ms\nexpect leader(raft)\n")
     assert 'put "wait 2.5s" before this line' in flowing(result)
 
 
+@pytest.mark.slow
 def test_a_failed_wait_for_health_says_what_is_amiss():
     _, result = script(f"{RAFT}kill n5\nwait until health() == ok within 100ms\n")
     assert "n5 is down" in result.checks[-1].detail.partition("health() is degraded; raft: ")[2]
@@ -132,10 +138,12 @@ def test_a_setting_may_have_the_spelling_of_the_real_system():
     assert refusal("set enable.idempotence=false\nkill n1").endswith("broker.client.enable_idempotence=false")
 
 
+@pytest.mark.slow
 def test_a_loop_is_not_taken_apart():
     assert refusal("every 2s for 4s kill n1; wait 1s; restart n1")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("line", "advice"),
     [
@@ -155,6 +163,7 @@ def test_advice_does_the_same(line, advice):
     assert refusal(line).endswith(f"did you mean: {advice}")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("line", "topic"),
     [

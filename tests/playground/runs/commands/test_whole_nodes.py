@@ -2,6 +2,7 @@
 
 import pytest
 from helpers.measured import flowing, script, toml
+from helpers.tiers import cases
 
 from nodes.faults import GRACE
 from playground.session.session import Session, replay
@@ -9,6 +10,8 @@ from playground.session.spec import Spec, service_of
 from playground.systems.broker import lookup
 
 SECOND = 1_000_000
+
+BROKERS = 'set services=["broker"]\n'
 
 
 def replicas(run):
@@ -40,7 +43,7 @@ def test_a_node_that_cannot_hand_over_is_killed_after_its_grace():
 @pytest.mark.slow
 @pytest.mark.parametrize("who", ["controller", "partition-leader(orders/0)"])
 def test_a_shutdown_spares_the_broker_the_session_timeout_that_a_kill_costs(who):
-    outages = [script(f"{verb} {who}\n")[1].figures["broker"].longest_outage for verb in ("shut down", "kill")]
+    outages = [script(f"{BROKERS}{verb} {who}\n")[1].figures["broker"].longest_outage for verb in ("shut down", "kill")]
     assert outages[0] < 700_000 <= outages[1]
 
 
@@ -58,8 +61,7 @@ def test_with_a_service_in_front_or_in_toml_only_that_service_is_asked():
     assert toml("wait 1s\nshut down n2\nwait 1s\nexpect up(n2)\n", "").verdict == "pass"
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("pause", ["wait 1s\n", "wait 3s\n"])
+@pytest.mark.parametrize("pause", cases(slow=["wait 1s\n"], long=["wait 3s\n"]))
 def test_nodes_that_are_removed_keep_no_replica(pause):
     run, result = script(f"add node\nadd node\n{pause}remove node n6\nremove node n7\nremove node n1\nwait 5s\n")
     assert result.verdict == "pass"

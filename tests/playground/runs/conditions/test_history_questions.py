@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from helpers.tiers import cases
 
 from playground.io.errors import BadInput
 from playground.runs.conditions.evaluation import evaluate
@@ -45,8 +46,9 @@ def test_the_rate_forgets_after_a_second_and_the_latency_does_not() -> None:
     assert holds(session, "rate(raft) == 0 and latency(raft, p100) > 5ms and latency(raft, p0) < 20ms")
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("name", ["broker-leader-crash", "broker-transaction", "ring-join", "keeper-leader-crash"])
+@pytest.mark.parametrize(
+    "name", cases(slow=["broker-leader-crash", "ring-join", "keeper-leader-crash"], long=["broker-transaction"])
+)
 def test_no_check_is_broken_in_the_middle_of_a_sound_run(name: str) -> None:
     run, asked_at = Run(load(name)), 0
     for now in run.go_on():

@@ -4,6 +4,7 @@ import re
 from functools import cache
 
 import pytest
+from helpers.tiers import cases
 
 from algorithms.machine import Ok
 from playground.io.errors import BadInput
@@ -90,6 +91,7 @@ def test_healing_says_that_it_revives_nobody():
     assert offers(said(situation, "heal")) == ["restart n1"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("selected", ["ring", "raft", "paxos"])
 def test_a_request_goes_to_the_selected_service_and_means_the_same_in_a_file(selected):
     situation, other = console(selected), console().session
@@ -104,6 +106,7 @@ def test_a_result_says_where_it_came_from():
     assert answered(situation.session, "keeper: get /a on app1: 5", True) == 'The keeper answers "get /a": 5'
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("line", "words", "suggested"),
     [
@@ -138,8 +141,7 @@ WRONG = (
 )
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(("scenario", "selected"), [("", "raft"), ("file-on-three-nodes", "ring")])
+@pytest.mark.parametrize(("scenario", "selected"), cases(slow=[("", "raft")], long=[("file-on-three-nodes", "ring")]))
 def test_whatever_is_suggested_is_carried_out(scenario, selected):
     situation = console(selected, scenario)
     situation.session.do(f"kill {situation.servers[1]}")

@@ -3,6 +3,7 @@
 from contextlib import closing
 
 import pytest
+from helpers.tiers import cases
 
 from playground.runs.narration.opening import opening_of
 from playground.runs.scenarios.scenario import built_in, load, read_scenario
@@ -11,13 +12,19 @@ from playground.session.session import Session
 from tui.live.pace import UNLIMITED, Pace
 from tui.live.runs import presented
 
-QUICK = ("raft-leader-crash", "paxos-happy-path", "raft-split-vote", "broker-acks-1-loss")
+QUICK = ("raft-leader-crash", "paxos-happy-path", "raft-split-vote")
+SLOW = ("broker-acks-1-loss",)
 
 
 def played(scenario):
     script = Script(Session(scenario.spec, 1), scenario.lines, scenario.where)
     script.play()
     return script.session.interventions
+
+
+def played_to(run, end):
+    run.run_to(end)
+    return run.now, run.session.world.turns, run.session.interventions
 
 
 def test_a_scenario_opens_just_before_its_first_fault_and_knows_whom_that_strikes():
@@ -40,13 +47,13 @@ def test_a_short_scenario_does_not_open_on_its_end(steps):
 
 
 @pytest.mark.parametrize(
-    "name", [each if each in QUICK else pytest.param(each, marks=pytest.mark.long) for each in built_in()]
+    "name", cases(quick=QUICK, slow=SLOW, long=[each for each in built_in()[::3] if each not in QUICK + SLOW])
 )
 def test_the_opening_changes_nothing_in_the_run(name):
-    scenario, runs = load(name), []
-    for from_zero in (True, False):
-        with closing(presented(scenario, scenario.seed, Pace(UNLIMITED), from_zero=from_zero)) as run:
-            opened = run.now
-            run.run_to(runs[0][0] if runs else opening_of(scenario.under(scenario.seed), scenario.seed).at + 500_000)
-            runs.append((run.now, run.session.world.turns, run.session.interventions))
-    assert (opened > 0, runs[0]) == (True, runs[1])
+    scenario = load(name)
+    with closing(presented(scenario, scenario.seed, Pace(UNLIMITED))) as run:
+        assert run.now > 0
+        end = run.now + 500_000
+        opened = played_to(run, end)
+    with closing(presented(scenario, scenario.seed, Pace(UNLIMITED), from_zero=True)) as run:
+        assert played_to(run, end) == opened

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Iterator
 
 import msgspec
 import pytest
 from digests import DIGITS, OTHER_SEEDS, TABLE
 from helpers.catching import first_finding
+from helpers.tiers import cases
 
 from algorithms.raft.settings import RaftSettings
 from algorithms.replicated.client_settings import LogClientSettings
@@ -50,31 +50,23 @@ QUICK = (
 """One for each system."""
 
 
-def stories() -> Iterator[object]:
-    """Other seeds than a scenario's own are long tests."""
-    for name in built_in():
-        for seed in (None, *OTHER_SEEDS):
-            marks = [pytest.mark.long] if seed or name in HEAVY else [] if name in QUICK else [pytest.mark.slow]
-            yield pytest.param((name, seed), marks=marks, id=f"{name}-{seed or 'its own seed'}")
-
-
-@pytest.fixture(scope="module", params=list(stories()))
-def result(request: pytest.FixtureRequest, story: Callable[..., RunResult]) -> RunResult:
-    """The scope keeps the two tests of a run next to each other, so that one process gets both."""
-    return story(*request.param)
+STORIES = cases(
+    quick=[(name, None) for name in QUICK],
+    slow=[(name, None) for name in built_in() if name not in QUICK],
+    long=((name, seed) for name in built_in() if name not in HEAVY for seed in OTHER_SEEDS),
+)
+"""A seed of None is the scenario's own."""
 
 
 def test_the_quick_scenarios_cover_every_system() -> None:
     assert {service.kind for name in QUICK for service in load(name).spec.services} == set(BUILT_IN)
 
 
-def test_a_story_is_true(result: RunResult) -> None:
-    """A scenario must hold for other seeds than its own. `make stories` tries fifty."""
+@pytest.mark.parametrize(("name", "seed"), STORIES)
+def test_a_story_is_true_and_has_the_same_history_as_before(story, name, seed):
+    """If a change of history is intended, `make digests` updates the table, and the commit says why."""
+    result = story(name, seed)
     assert (result.verdict, failed(result)) == ("pass", [])
-
-
-def test_a_story_has_the_same_history_as_before(result: RunResult) -> None:
-    """If a change is intended, `make digests` updates the table, and the commit says why."""
     assert result.digest[:DIGITS] == DIGESTS[result.scenario][str(result.seed)]
 
 
@@ -91,13 +83,13 @@ def shortened(service: ServiceSpec, seconds: int = 15) -> Scenario:
 SAFE = load("raft-random-chaos").spec.services[0]
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", [1, 2])
+@pytest.mark.parametrize("seed", cases(slow=[1], long=[2]))
 def test_a_fault_schedule_passes_where_nothing_is_planted(seed: int) -> None:
     result = result_of(shortened(SAFE), seed)
     assert (result.verdict, failed(result)) == ("pass", [])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "service",
     [

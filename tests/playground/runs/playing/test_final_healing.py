@@ -56,11 +56,11 @@ def test_a_join_that_stalls_fails(monkeypatch):
     assert result.virtual_time < 15 * SECOND
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_replica_that_catches_up_slowly_is_awaited(monkeypatch):
     steps = (
-        "set expect.settle=2s; set broker.replica_fetch_max_bytes=100; set broker.retention_bytes=0; "
-        'set network.latency="20ms"; set ring.remove_dead_after="0s"; set workload.broker.rate=30; kill n2; wait 10s'
+        'set services=["broker"]; set expect.settle=2s; set broker.replica_fetch_max_bytes=100; '
+        'set broker.retention_bytes=0; set network.latency="20ms"; set workload.broker.rate=30; kill n2; wait 10s'
     )
     monkeypatch.setattr(type(BROKER.checking), "repair_time", lambda *_: 0)
     assert "liveness" not in broken(script_run(steps).play().result())

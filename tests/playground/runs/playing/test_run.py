@@ -79,8 +79,13 @@ def test_the_report_says_why_there_is_no_leader(service: str) -> None:
 
 
 @pytest.fixture(scope="module")
-def busy_result() -> RunResult:
-    return run(BUSY, 4)
+def busy_run() -> Run:
+    return Run(BUSY, 4).play()
+
+
+@pytest.fixture(scope="module")
+def busy_result(busy_run: Run) -> RunResult:
+    return busy_run.result()
 
 
 @pytest.mark.slow
@@ -100,13 +105,11 @@ def test_looking_while_it_goes_on_changes_nothing(busy_result: RunResult) -> Non
 
 
 @pytest.mark.slow
-def test_the_recording_of_a_run_replays_to_its_digest() -> None:
-    running, digest = Run(BUSY, 4), Digest()
-    for _ in running.go_on():
-        pass
-    again = replay(running.recording, observers=(digest.observe,))
-    assert digest.hexdigest() == running.result().digest
-    assert again.interventions == running.session.interventions
+def test_the_recording_of_a_run_replays_to_its_digest(busy_run: Run) -> None:
+    digest = Digest()
+    again = replay(busy_run.recording, observers=(digest.observe,))
+    assert digest.hexdigest() == busy_run.result().digest
+    assert again.interventions == busy_run.session.interventions
 
 
 @pytest.mark.slow
@@ -349,22 +352,19 @@ def test_a_report_fits_its_terminal_and_cuts_no_heading(story, width: int) -> No
 
 
 @pytest.mark.slow
-def test_a_piped_report_keeps_its_sentences_on_their_lines() -> None:
+def test_a_piped_report_keeps_its_sentences_on_their_lines(busy_result: RunResult) -> None:
     """This way grep finds them."""
-    assert any(line.startswith("  clients: ") and "outage" in line for line in printed(run(BUSY), 80).split("\n"))
+    assert any(line.startswith("  clients: ") and "outage" in line for line in printed(busy_result, 80).split("\n"))
 
 
 @pytest.mark.slow
-def test_the_numbers_of_a_report_are_those_of_the_run() -> None:
-    running = Run(BUSY, 4)
-    for _ in running.go_on():
-        pass
-    stats, done = running.result().stats, running.operations
+def test_the_numbers_of_a_report_are_those_of_the_run(busy_run: Run) -> None:
+    stats, done = busy_run.result().stats, busy_run.operations
     outcomes = [each.outcome for each in done]
     assert stats.operations_ok == outcomes.count("ok") + outcomes.count("refused")
     assert stats.operations_unknown + stats.operations_under_way == outcomes.count("info")
-    assert stats.messages_sent == running.session.world.messages
-    assert stats.leaders == len(running.result().leaders) == stats.highest_term
+    assert stats.messages_sent == busy_run.session.world.messages
+    assert stats.leaders == len(busy_run.result().leaders) == stats.highest_term
 
 
 def test_the_answer_to_a_fresh_write_is_ok() -> None:

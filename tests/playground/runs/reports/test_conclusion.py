@@ -43,6 +43,7 @@ def test_two_designs_stand_side_by_side_and_an_expected_loss_is_still_a_loss():
     assert any(each.text.startswith("Checks that fail as expected: lost-write") for each in conclusion.notes)
 
 
+@pytest.mark.slow
 def test_the_result_begins_with_one_sentence_and_does_not_repeat_it():
     conclusion = of("two-designs-acks-all-and-acks-1")
     assert conclusion.sentence == ("acks=1 lost 11 acknowledged records; acks=all lost none.", "bad")
@@ -274,6 +275,7 @@ def test_a_run_that_goes_otherwise_tells_only_where_it_first_did():
     assert [each.text for each in conclusion.notes[1:]] == ["At 0.00 s, the scenario could not find the leader."]
 
 
+@pytest.mark.slow
 def test_the_share_of_moved_bytes_includes_a_server_that_is_down():
     cluster = '[cluster]\nservices = ["ring"]\nnodes = 3\n[cluster.ring]\npreloaded_keys = 10'
     steps = "wait 100ms\nadd node n4\nwait until member(n4) within 5s\nwait 100ms\n"

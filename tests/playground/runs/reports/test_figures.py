@@ -6,6 +6,7 @@ import re
 
 import pytest
 from helpers.measured import report, script, toml
+from helpers.tiers import cases
 
 from playground.debug.event_report import story_of
 from playground.debug.reports.page import chapter
@@ -53,7 +54,7 @@ def stale_bounds(history):
     return certain, possible
 
 
-@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, 12))])
+@pytest.mark.parametrize("seed", cases(slow=[0, 1], long=range(2, 8)))
 def test_the_figures_agree_with_the_clients_history(seed):
     run, result = script(random_script(random.Random(seed)), *["broker.client.acks=1"][: seed % 2], seed=seed)
     end, table = run.recording_before_settling.until, json.loads(as_json(result, 1.0))["figures"]
@@ -112,6 +113,7 @@ def test_an_outage_ends_when_its_last_client_is_killed():
 # ---------------------------------------------------------------- weaknesses
 
 
+@pytest.mark.slow
 def test_a_sloppy_quorums_stale_reads_are_a_finding_in_a_script():
     _, result = script(SPLIT)
     assert (result.outcome, result.excused) == ("pass", ["fresh-reads"])
@@ -120,6 +122,7 @@ def test_a_sloppy_quorums_stale_reads_are_a_finding_in_a_script():
     assert (strict.outcome, strict.by_design, strict.overview.figures["ring"].stale_reads) == ("pass", (), 0)
 
 
+@pytest.mark.slow
 def test_both_lines_that_a_toml_scenario_is_offered_make_it_pass():
     rest = TWO + "[workload]\nrate = 10\n"
     result = toml(SPLIT, rest)
@@ -128,6 +131,7 @@ def test_both_lines_that_a_toml_scenario_is_offered_make_it_pass():
     assert [toml(SPLIT, f"{rest}{table}\n{line}").outcome for table, line in offers] == ["pass", "pass"]
 
 
+@pytest.mark.slow
 def test_the_settle_phases_own_stale_read_fails_nothing():
     scenario = read_scenario(f'title = "T"\nsteps = """\n{SPLIT}"""\n[cluster]\nservices = ["ring"]', "t", "t.toml")
     runs = [Run(scenario, seed).play() for seed in range(8)]
@@ -181,9 +185,9 @@ def test_a_fault_lasts_until_all_of_it_is_repaired(commands, spans):
     assert [(span.since, span.until) for span in fault_spans(given, 9)] == spans
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
-    "text", [SPLIT, ALL_DEAD, "wait 1ms", "every 100ms for 2s restart random", f"use dashboard\n{SPLIT}"]
+    "text",
+    cases(slow=[SPLIT, "wait 1ms", f"use dashboard\n{SPLIT}"], long=[ALL_DEAD, "every 100ms for 2s restart random"]),
 )
 def test_a_report_fits_80_by_24_cells_and_has_a_form_in_ascii(text):
     *lines, _ = report(script(text)[1]).splitlines()

@@ -4,6 +4,7 @@ import re
 import shlex
 
 import pytest
+from helpers.tiers import cases
 from msgspec.structs import replace
 from rich.console import Console
 
@@ -51,7 +52,6 @@ def test_a_plain_fault_of_the_network_is_reported_in_words(story, command: str, 
     assert brief_lines(result)[0] == f"faults: {said} at 1.500 s"
 
 
-@pytest.mark.slow
 def test_a_run_without_faults_says_what_was_done_instead(story) -> None:
     commands, moved = brief_lines(story("ring-join"))[1:3]
     assert commands.startswith("commands: client c1 sends `add node n5` to the ring service at")
@@ -114,7 +114,9 @@ def test_a_count_of_what_was_checked_is_not_taken_for_a_promise() -> None:
     assert check_lines(CheckResult("x", "fail", "a: b", promise="12 tokens seen"))[0] == "this check fails."
 
 
-@pytest.mark.parametrize("name", ["one-cut-five-reactions", "raft-deposed-leader-read", "broker-acks-1-loss"])
+@pytest.mark.parametrize(
+    "name", cases(quick=["raft-deposed-leader-read", "broker-acks-1-loss"], slow=["one-cut-five-reactions"])
+)
 def test_the_promise_of_a_built_in_check_is_a_clause_without_counts(story, name: str) -> None:
     (check,) = (each for each in story(name).checks if each.holds is False)
     assert re.fullmatch(
@@ -172,6 +174,7 @@ def test_a_failure_under_random_faults_is_shrunk_first(story) -> None:
     assert next_command(story("raft-deposed-leader-read")) == ""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "command", "code"),
     [

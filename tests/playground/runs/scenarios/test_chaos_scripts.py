@@ -108,6 +108,7 @@ def test_english_with_one_meaning_is_accepted(typed, meant):
     assert steps(script(typed))[1] == meant
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("typed", "meant"),
     [
@@ -126,6 +127,7 @@ def test_a_mistake_gives_its_line_and_what_it_may_mean(typed, meant):
     assert re.fullmatch(rf"my.chaos, line 2\b.*; did you mean: {re.escape(meant)}", mistake(f"wait 1s\n{typed}"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("typed", ["echo hello", "remove node", "expect peace", "repeat 3 times:"])
 def test_any_other_mistake_gives_lines_that_work(typed):
     offered = re.findall(r'"([^"]+)"', mistake(typed).partition("lines that work: ")[2])
@@ -141,6 +143,7 @@ def test_play_adds_the_random_faults_that_run_does(monkeypatch):
     assert shown == [expected]
 
 
+@pytest.mark.slow
 def test_a_sweep_begins_with_the_given_seed():
     script("wait 1ms")
     ran = playground("sweep", "my.chaos", "--seed", 7, "--seeds", 1, "--jobs", 1, "--json")
@@ -154,11 +157,13 @@ def test_one_run_names_several_mistakes():
     assert 'line 3, column 8: there is no question "duplicates"; lines that work: "expect doubled(orders)' in second
 
 
+@pytest.mark.slow
 def test_a_service_in_the_place_of_a_group_gets_the_form_of_the_question():
     (claim,) = played(script("wait 1ms\nexpect lag(broker) == 0")).script.claims
     assert claim.detail.endswith("the form is lag(GROUP[, TOPIC/N])")
 
 
+@pytest.mark.slow
 def test_a_command_waits_for_its_leader_and_a_request_for_its_answer():
     run = played(script("at 0s kill leader\nkill leader\nraft: put x 1\nraft: get x\nexpect answer() == 1\nwait 1ms"))
     first, second = run.result().leaders[:2]
@@ -166,6 +171,7 @@ def test_a_command_waits_for_its_leader_and_a_request_for_its_answer():
     assert [claim.held for claim in run.script.checked_claims()] == [True]
 
 
+@pytest.mark.slow
 def test_health_follows_the_faults():
     text = "expect health() == ok\nkill n1\nexpect health(raft) == degraded\nkill all\nexpect raft available\nwait 1ms"
     claims = played(script(text)).script.claims

@@ -8,10 +8,12 @@ import pytest
 
 from playground.io.errors import BadInput
 from playground.runs.chaos.schedule import Chaos, kinds_for
+from playground.runs.scenarios.built_in import source_of
 from playground.runs.scenarios.scenario import Expectations, Scenario, built_in, load, read_scenario
 from playground.runs.steps.line import Line
 from playground.session.language import write_step
 from playground.session.language.steps import At, Let, Wait
+from playground.session.recording import must_be_possible
 from playground.session.spec import Spec
 
 SOURCE = '''
@@ -69,6 +71,7 @@ def test_the_scenarios_that_everybody_expects_are_there() -> None:
     assert set(built_in()) >= NEEDED
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", built_in())
 def test_a_built_in_scenario_tells_a_story_and_does_something(name: str) -> None:
     scenario = load(name)
@@ -78,13 +81,14 @@ def test_a_built_in_scenario_tells_a_story_and_does_something(name: str) -> None
     assert scenario.lines or scenario.chaos
     weak = scenario.expect.fails or scenario.expect.may_fail
     assert bool(scenario.expect.fails) <= bool(scenario.expect.because) <= bool(weak)
+    must_be_possible(scenario.spec, name)
 
 
-@pytest.mark.parametrize("name", built_in())
-def test_a_built_in_scenario_is_well_printed(name: str) -> None:
-    text = (Path(__file__).parents[4] / "playground" / "scenarios" / f"{name}.toml").read_text(encoding="utf-8")
-    assert text.endswith("\n")
-    assert max(len(line) for line in text.splitlines()) <= 120
+def test_the_built_in_scenarios_are_well_printed() -> None:
+    for name in built_in():
+        text = source_of(name)
+        assert text.endswith("\n"), name
+        assert max(len(line) for line in text.splitlines()) <= 120, name
 
 
 def test_random_chaos_is_a_minute_of_everything() -> None:

@@ -55,6 +55,7 @@ def test_a_profile_does_not_draw_what_was_set():
     assert {edited(scenario, ["disk.sync=7ms"]).under(seed).spec.disk.sync for seed in range(8)} == {7_000}
 
 
+@pytest.mark.slow
 def test_a_saved_run_and_its_repeat_line_have_the_settings(tmp_path, capsys):
     def playground(*arguments):
         app.main([*map(str, arguments)], standalone_mode=False)

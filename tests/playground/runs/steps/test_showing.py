@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 
+import pytest
 from rich.console import Console
 
 from playground.runs.playing.evidence import run_scenario as run
@@ -59,6 +60,7 @@ def test_holdings_before_and_after_a_join_and_what_moved() -> None:
     ]
 
 
+@pytest.mark.slow
 def test_the_report_has_the_tables_where_they_belong() -> None:
     text = printed(run(scenario(GROWING)))
     assert text.index("three nodes, as of ") < text.index("four nodes, as of ") < text.index('"keys of D" is ')
@@ -66,6 +68,7 @@ def test_the_report_has_the_tables_where_they_belong() -> None:
     assert "hash mod N would have moved" in text
 
 
+@pytest.mark.slow
 def test_the_json_report_has_what_was_shown() -> None:
     report = json.loads(as_json(run(scenario(GROWING)), 1.0))
     assert [each["label"] for each in report["shown"]][:2] == ["three nodes", "four nodes"]

@@ -8,6 +8,7 @@ from itertools import pairwise
 from pathlib import Path
 
 import pytest
+from helpers.tiers import cases
 from msgspec.structs import replace
 
 import algorithms
@@ -284,6 +285,7 @@ def missing_values(source, rules):
                 yield name
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_every_note_has_the_values_of_its_sentence(system):
     rules = import_module(f"algorithms.{system}.rules")
@@ -297,8 +299,10 @@ def test_a_missing_value_is_found():
     assert list(missing_values("def f(state):\n    state.explain(rules.VOTE, term=1)", raft)) == ["VOTE"]
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("system", [each for each in BUILT_IN if each not in ("maelstrom", "redis_server")])
+@pytest.mark.parametrize(
+    "system",
+    cases(slow=["synod"], long=[each for each in BUILT_IN if each not in ("synod", "maelstrom", "redis_server")]),
+)
 def test_every_event_under_random_faults_has_all_its_words(system):
     scenario = load(f"{system.replace('_', '-')}-random-chaos")
     log = RunLog(scenario.spec.services)

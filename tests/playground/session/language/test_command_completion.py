@@ -6,6 +6,7 @@ from functools import cache
 from typing import Any
 
 import pytest
+from helpers.tiers import cases
 
 from playground.io.errors import BadInput
 from playground.session.language import COMMANDS, complete, parse
@@ -161,10 +162,12 @@ def begins_a_sentence(text: str) -> bool:
     return True
 
 
-@pytest.mark.parametrize("example", [each.example for each in COMMANDS])
+EXAMPLES = list(dict.fromkeys(each.example for each in COMMANDS))
+
+
+@pytest.mark.parametrize("example", cases(quick=EXAMPLES[:1], slow=EXAMPLES[1:30], long=EXAMPLES[30:]))
 def test_every_completion_leaves_the_beginning_of_a_sentence(example: str) -> None:
-    for end in range(len(example) + 1):
-        word = WORD.search(example[:end])
-        assert word
-        for offer in offered(example[:end]):
-            assert begins_a_sentence(example[: word.start()] + offer), (example[:end], offer)
+    """Within a word, only some of the offers for its beginning are left, so the beginnings are enough."""
+    for start in sorted({WORD.search(example[:end]).start() for end in range(len(example) + 1)}):
+        for offer in offered(example[:start]):
+            assert begins_a_sentence(example[:start] + offer), (example[:start], offer)

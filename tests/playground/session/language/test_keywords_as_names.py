@@ -30,6 +30,7 @@ def test_the_reserved_words_are_frozen():
     assert list(RESERVED) == frozen.split()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "line",
     ["put zzz 1", "delete zzz", "produce zzz zzz 1", "topic create zzz", "group zzz add c1 zzz", "kill owner(zzz)"],
@@ -39,6 +40,7 @@ def test_every_keyword_is_a_key_a_topic_and_a_group(line):
         assert_reads_as_a_name(line, word)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "line",
     [

@@ -25,6 +25,7 @@ def test_shipped_tables_read_as_new_ones_do() -> None:
         assert shipped.parse(example, start="step") == new.parse(example, start="step")
 
 
+@pytest.mark.slow
 def test_tables_of_another_grammar_are_not_used(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(parser_tables, "fingerprint", lambda source: "another")
     assert load_parser().parse("heal", start="command").data == "heal_all"

@@ -173,6 +173,7 @@ def test_a_node_keeps_a_name_that_is_otherwise_a_filler() -> None:
     assert parse_step("kill server N1", names=names) == parse_step("kill server N1")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("typed", ["put x a b --w", "put " + "a, " * 300, "kill " + "'" * 900, "wait" + " 1" * 400])
 def test_the_search_for_a_spelling_ends(typed: str) -> None:
     with pytest.raises(BadInput):

@@ -5,6 +5,7 @@ from contextlib import suppress
 from functools import cache
 
 import pytest
+from helpers.tiers import cases
 from msgspec.structs import replace
 
 from playground.io.errors import BadInput
@@ -79,6 +80,17 @@ def test_a_write_that_followers_have_survives_its_leader(kind):
     session.do("kill leader")
     run_to(session, follower)
     assert_told(follower, "Killed", "does not reach", "commit it", "Now the write is safe", "ok")
+
+
+def test_a_lost_message_is_told_from_its_sender_to_its_receivers():
+    session = started("raft")
+    follow(session, "put y 1")
+    leader = session.leader("raft")
+    one, other, *_ = session.state("raft").in_role("follower")
+    session.do(f"kill {one} {other}")
+    (loss,) = (each for each in follow(session, "put x 5").steps if "does not reach" in each.text)
+    assert loss.text == f'The message "x=5" from {leader} does not reach {one} and {other}: {one} and {other} are down.'
+    assert loss.nodes == (leader, one, other)
 
 
 def test_a_write_that_only_a_deposed_leader_has_is_dropped():
@@ -214,7 +226,7 @@ def under_faults(kind, seed, is_followed):
     return digest.hexdigest(), followers, session
 
 
-@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize("seed", cases(quick=[0], slow=[1, 2]))
 @pytest.mark.parametrize("kind", KINDS)
 def test_following_under_any_fault_keeps_the_history_and_tells_the_true_outcome(kind, seed):
     digest, followers, session = under_faults(kind, seed, is_followed=True)
@@ -322,6 +334,7 @@ def test_a_joint_configuration_counts_its_old_and_its_new_members_apart():
     assert_told(follower, waits, f"{others[2]} confirms it: 2 of 3", "the loss of any 1 of the 3")
 
 
+@pytest.mark.slow
 def test_a_server_that_has_committed_lost_entries_is_not_said_to_apply_the_write_in_their_place():
     session = started("raft")
     *liars, honest = sorted(session.spec.nodes, key=lambda name: name != session.leader("raft"))

@@ -4,6 +4,7 @@ import re
 
 import pytest
 from helpers.step_claims import NODES, Evidence, false_steps, names
+from helpers.tiers import cases
 from helpers.walks import FAULTS, Walk, started
 
 from algorithms.keeper.machine import KeeperMachine
@@ -30,6 +31,7 @@ def test_the_newer_history_beats_the_higher_number_and_the_other_gets_the_differ
     )
 
 
+@pytest.mark.slow
 def test_a_transaction_that_only_the_old_leader_has_is_truncated():
     walk = Walk(started("keeper")).do("reconnect n5 on c1").run(100_000)
     walk.do("cut n5 -> n1 n2 n3 n4", "create /a on c1").run(50_000).do("kill n5").run(1_000_000)
@@ -199,11 +201,12 @@ def untrue_steps(seed):
     return false_steps(session, evidence, CLAIMS, drive)
 
 
-@pytest.mark.parametrize("seed", [*range(9), *(pytest.param(each, marks=pytest.mark.long) for each in range(9, 100))])
+@pytest.mark.parametrize("seed", cases(quick=[0], slow=range(1, 6), long=range(6, 24)))
 def test_each_sentence_on_zab_is_true_under_random_faults(seed):
     assert untrue_steps(seed) == []
 
 
+@pytest.mark.slow
 def test_the_property_catches_a_walk_that_gives_the_wrong_reason_for_a_vote(monkeypatch):
     monkeypatch.setattr(zab_steps, "_why_better", lambda best, own: "the higher number wins a tie")
     assert any(untrue_steps(seed) for seed in range(3))

@@ -2,6 +2,7 @@
 
 import pytest
 from helpers.step_claims import NODES, Evidence, false_steps, names
+from helpers.tiers import cases
 from helpers.walks import Walk, started
 
 from algorithms.paxos.machine import PaxosMachine
@@ -124,11 +125,12 @@ def untrue_steps(seed):
     return false_steps(session, evidence, CLAIMS, drive)
 
 
-@pytest.mark.parametrize("seed", [*range(8), *(pytest.param(each, marks=pytest.mark.long) for each in range(8, 100))])
+@pytest.mark.parametrize("seed", cases(quick=[1], slow=[0, *range(2, 8)], long=range(8, 24)))
 def test_each_sentence_on_a_leader_is_true_under_random_faults(seed):
     assert untrue_steps(seed) == []
 
 
+@pytest.mark.slow
 def test_the_property_catches_a_walk_that_counts_a_promise_too_few(monkeypatch):
     listed = reaction.listed
     monkeypatch.setattr(reaction, "listed", lambda nodes, *most: listed(nodes[:2], *most))

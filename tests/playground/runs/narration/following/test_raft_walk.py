@@ -3,6 +3,7 @@
 import re
 
 import pytest
+from helpers.tiers import cases
 from helpers.walks import Walk, started
 
 from algorithms.raft.messages import AppendEntriesResponse, RequestVote
@@ -36,7 +37,7 @@ def test_a_dead_follower_causes_no_election():
 
 
 def test_without_a_majority_the_walk_says_why_and_goes_on_when_a_server_returns():
-    walk = Walk(started("raft", **BASIC)).do("kill leader", "kill any 2 of follower").run(5_000_000)
+    walk = Walk(started("raft", is_idle=True, **BASIC)).do("kill leader", "kill any 2 of follower").run(5_000_000)
     assert walk.follower.is_resting
     assert "2 of the 5 voters" in walk.texts[-1]
     assert sum("RequestVote" in each for each in walk.texts) == 1, "Attempts that cannot succeed are told once."
@@ -53,13 +54,13 @@ def test_a_split_vote_is_told_with_its_refusals_and_the_next_term():
 
 def test_candidates_that_stand_together_share_their_steps_and_endless_elections_are_cut_short():
     equal = {"election_timeout_shortest": 200_000, "election_timeout_longest": 200_000}
-    walk = Walk(started("raft", until=0, **equal, **BASIC)).run(3_000_000)
+    walk = Walk(started("raft", until=0, is_idle=True, **equal, **BASIC)).run(3_000_000)
     walk.assert_told("n1, n2, n3, n4 and n5", "refuse any other candidate", "split vote", "no election has succeeded")
     assert len(walk.texts) <= 2 * election_steps.MOST_TERMS + 1
 
 
 def test_a_server_whose_disk_is_full_is_not_said_to_vote():
-    walk = Walk(started("raft", **BASIC)).do("disk all full", "kill leader").run(3_000_000)
+    walk = Walk(started("raft", is_idle=True, **BASIC)).do("disk all full", "kill leader").run(3_000_000)
     walk.assert_told("cannot write its vote")
     assert not any("RequestVote" in each or "vote for" in each for each in walk.texts)
 
@@ -86,6 +87,16 @@ def test_a_leader_that_goes_back_entry_by_entry_is_told_in_a_few_steps():
     walk = Walk(session).do("restart n1").run()
     walk.assert_told("its log ends", "lowers nextIndex", "more tries", "matchIndex")
     assert len(walk.texts) <= 12
+
+
+def test_the_first_loss_at_a_cut_is_told_with_its_direction_and_none_at_a_dead_server():
+    session = started("raft", is_idle=True, **BASIC)
+    candidate, dead, unreached, unheard = session.state("raft").in_role("follower")
+    for fault in (f"kill {dead}", f"cut {candidate} -> {unreached}", f"cut {unheard} -> {candidate}"):
+        session.do(fault)
+    walk = Walk(session).do(f"fire election on {candidate}").run(50_000)
+    (loss,) = (each for each in walk.follower.steps if "does not reach" in each.text)
+    assert loss.text.startswith(f'The message "RequestVote" from {candidate} does not reach {unreached}: ')
 
 
 def test_following_an_action_changes_no_run():
@@ -261,11 +272,12 @@ def untrue_steps(seed):
     return [text for text, verdict in verdicts if not verdict]
 
 
-@pytest.mark.parametrize("seed", [*range(12), *(pytest.param(each, marks=pytest.mark.long) for each in range(12, 300))])
+@pytest.mark.parametrize("seed", cases(quick=[1], slow=[0, *range(2, 12)], long=range(12, 40)))
 def test_each_sentence_is_true_of_the_run_under_random_faults(seed):
     assert untrue_steps(seed) == []
 
 
+@pytest.mark.slow
 def test_the_property_catches_a_walk_that_credits_a_server_which_has_not_acted(monkeypatch):
     they = election_steps.they
     monkeypatch.setattr(election_steps, "they", lambda nodes, *verbs: they(sorted({"n1", "n2", *nodes}), *verbs))

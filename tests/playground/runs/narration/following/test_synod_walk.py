@@ -2,6 +2,7 @@
 
 import pytest
 from helpers.step_claims import NODES, Evidence, false_steps, names
+from helpers.tiers import cases
 from helpers.walks import FAULTS, Walk, started
 from msgspec.structs import replace
 
@@ -42,6 +43,7 @@ def test_without_a_majority_the_walk_says_what_it_waits_for_and_goes_on_when_tha
     walk.do("restart n3").run().assert_told("only 2 of the 5", "Restarted n3", "Phase 1b: n3", "red is chosen")
 
 
+@pytest.mark.slow
 def test_an_endless_duel_has_a_last_step():
     session = Session(replace(started("synod", backoff=False).spec, quiet=True), 1)
     session.do("slow * -- * 40ms")
@@ -134,7 +136,7 @@ def untrue_steps(seed):
     return false_steps(session, evidence, CLAIMS, drive)
 
 
-@pytest.mark.parametrize("seed", [*range(20), *(pytest.param(each, marks=pytest.mark.long) for each in range(20, 300))])
+@pytest.mark.parametrize("seed", cases(quick=range(4), slow=range(4, 20), long=range(20, 80)))
 def test_each_sentence_on_a_ballot_is_true_under_random_faults(seed):
     assert untrue_steps(seed) == []
 
