@@ -342,6 +342,7 @@ def test_a_slow_run_says_how_slow_it_was(wall: float, words: str) -> None:
     assert f"({words})" in printed(result, verbose=True, wall_seconds=wall)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("width", [80, 120])
 def test_a_report_fits_its_terminal_and_cuts_no_heading(story, width: int) -> None:
     text = printed(story("one-cut-five-reactions"), width, terminal=True)
