@@ -116,15 +116,31 @@ def pytest_make_collect_report(collector: pytest.Collector) -> Iterator[None]:
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> Iterator[None]:
+def pytest_collection_modifyitems(items: list[pytest.Item], config: pytest.Config) -> Iterator[None]:
     """Tests of the screen wait for half of their time, so one worker begins with them while the others compute.
 
     At the end of the list, all workers would share them, and wait together.
     """
+    _refuse_functions_that_ci_never_runs(items, config)
     yield
     if _is_worker():
         screen = f"{Path(__file__).parent / 'tui'}{os.sep}"
         items.sort(key=lambda item: not str(item.path).startswith(screen))
+
+
+def _refuse_functions_that_ci_never_runs(items: list[pytest.Item], config: pytest.Config) -> None:
+    """Only a test that needs an install or a real server may have nothing but long cases."""
+    if any("::" in argument for argument in config.args):  # Then we see only some cases of a function.
+        return
+    functions = {item.nodeid.partition("[")[0] for item in items}
+    for item in items:
+        has_no_cases = any("empty parameter set" in mark.kwargs.get("reason", "") for mark in item.iter_markers("skip"))
+        if item.get_closest_marker("outside") or not (has_no_cases or item.get_closest_marker("long")):
+            functions.discard(item.nodeid.partition("[")[0])
+    if functions:
+        raise pytest.UsageError(
+            f"Give each a case that is not long, or mark it `outside`: {', '.join(sorted(functions))}"
+        )
 
 
 @pytest.fixture(autouse=True, scope="module")

@@ -179,9 +179,9 @@ def test_a_pass_says_if_maelstrom_would_fail_a_stale_final_read(command, is_fres
     assert ("Maelstrom would fail it" in said) != is_fresh
 
 
-@pytest.mark.long
-@pytest.mark.outside
-def test_runs_in_real_time_have_overlapping_requests_and_outlast_the_time_limit(command):
+@pytest.mark.slow
+def test_runs_in_real_time_have_overlapping_requests_and_outlast_the_time_limit(command, monkeypatch):
+    skip_shrinking(monkeypatch)
     code, said = command(*COUNTER, "--real-time", "--jobs", "2", "--time", "8s")
     assert code == 1
     assert "breaks consistency" in said
