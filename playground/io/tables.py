@@ -198,7 +198,7 @@ class Table:
 
     def settings(self, kind: type[Settings], ranges: Ranges, usual: Settings | None = None) -> Settings:
         """The whole table as a record of settings, each within its range. Missing ones have the value in `usual`."""
-        hints = _types_of_fields(kind)
+        hints = types_of_fields(kind)
         found = {name: self._setting(name, hint) for name, hint in hints.items() if self.has(name)}
         self.finish()
         for key, value in found.items():
@@ -267,7 +267,7 @@ def _these(known: Iterable[str]) -> str:
 
 
 @cache
-def _types_of_fields(kind: type[msgspec.Struct]) -> dict[str, Any]:
-    """Evaluating the annotations takes longer than reading the rest of a scenario."""
+def types_of_fields(kind: type[msgspec.Struct]) -> dict[str, Any]:
+    """The annotation of each field. Evaluating it takes longer than reading the rest of a scenario."""
     hints = get_type_hints(kind, include_extras=True)
     return {name: hints[name] for name in kind.__struct_fields__}

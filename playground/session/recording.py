@@ -11,7 +11,7 @@ import tomllib
 from codecs import BOM_UTF8
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
-from typing import Any, NamedTuple, get_type_hints
+from typing import Any, NamedTuple
 
 import msgspec
 
@@ -21,7 +21,7 @@ from playground.io.escaping import brief, written
 from playground.io.input_file import RECORDING
 from playground.io.ranges import TIME_OR_NONE, WHOLE
 from playground.io.release import RELEASE_0BE8155, RELEASE_F575810, Release, this_release
-from playground.io.tables import Table
+from playground.io.tables import Table, types_of_fields
 from playground.session import editions
 from playground.session.language import write_duration, write_latency
 from playground.session.language.draws import write_draw
@@ -341,7 +341,7 @@ def _service(service: ServiceSpec) -> dict[str, Any]:
 
 def _settings(settings: Record, usual: Record) -> dict[str, Any]:
     """The settings that differ from their defaults. The service of a workload follows from the name of its table."""
-    hints = get_type_hints(type(settings), include_extras=True)
+    hints = types_of_fields(type(settings))
     found = {name: getattr(settings, name) for name in settings.__struct_fields__ if name != "service"}
     return {
         name: write_duration(value) if hints[name] == Microseconds else msgspec.to_builtins(value)
