@@ -95,9 +95,20 @@ def test_a_fragment_of_a_line_is_no_transcript() -> None:
 
 
 TRANSCRIPTS = pages()
-QUICK = ("docs/guide/reports-and-verdicts.md",)
-LONG = ("docs/guide/python-services.md", "docs/guide/your-own-cluster.md", "docs/guide/what-if.md")
-"""Their commands search for failures or compare many runs, which takes half a minute or more."""
+QUICK = ("docs/guide/random-faults.md",)
+LONG = (
+    "docs/guide/python-services.md",
+    "docs/guide/your-own-cluster.md",
+    "docs/guide/your-own-nodes.md",
+    "docs/guide/what-if.md",
+    "docs/guide/scenarios.md",
+    "docs/guide/sweeps.md",
+    "docs/guide/reports-and-verdicts.md",
+    "docs/guide/pytest-plugin.md",
+    "docs/teaching.md",
+    "examples/README.md",
+)
+"""Their commands search for failures, or play many runs."""
 
 
 @pytest.mark.parametrize(

@@ -6,6 +6,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from helpers.tiers import cases
 
 TESTS = Path(__file__).parents[1]
 PROGRAM = """
@@ -30,8 +31,7 @@ sys.exit(_main(["run", sys.argv[2]]))
 """
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("release", ["49eb6c43", "28f93e45"])
+@pytest.mark.parametrize("release", cases(slow=["49eb6c43"], long=["28f93e45"]))
 @pytest.mark.parametrize(
     ("folder", "name", "scenario"),
     [("counters", "counters", "counters/forgotten.toml"), ("package", "token_ring", "token-ring.toml")],

@@ -12,6 +12,7 @@ from random import Random
 
 import pytest
 from helpers.screen.piloting import main_screen
+from helpers.tiers import cases
 
 from playground.debug.travel.landmarks import landmark
 from playground.debug.travel.sharing import played
@@ -49,19 +50,18 @@ def state(run: LiveRun) -> object:
     return seen, digest.hexdigest()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "name",
-    [
-        pytest.param("one-cut-five-reactions", marks=pytest.mark.long),
-        "raft-random-chaos",
-        pytest.param("raft-no-leader-stays", marks=pytest.mark.long),
-        "synod-random-chaos",
-        "primary-backup-split-brain",
-        "file-on-three-nodes",
-        "keeper-recipes-at-work",
-        "broker-transaction",
-    ],
+    cases(
+        slow=["raft-random-chaos", "primary-backup-split-brain", "file-on-three-nodes"],
+        long=[
+            "one-cut-five-reactions",
+            "raft-no-leader-stays",
+            "synod-random-chaos",
+            "keeper-recipes-at-work",
+            "broker-transaction",
+        ],
+    ),
 )
 def test_any_order_of_moments_shows_what_straight_play_shows(name: str) -> None:
     rng = Random(name)

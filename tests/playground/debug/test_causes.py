@@ -50,8 +50,7 @@ def after(*commands: str) -> Recording:
     return Recording(Spec(), 1, tuple(Intervention(SECOND, each) for each in commands), 2 * SECOND)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("name", CRASHES)
+@pytest.mark.parametrize("name", cases(slow=CRASHES[:2], long=CRASHES[2:]))
 def test_every_message_and_timer_has_the_turn_that_made_it(name: str) -> None:
     graph = graph_of(name)
     assert list(graph.flights) == list(range(1, graph.session.world.messages + 1))

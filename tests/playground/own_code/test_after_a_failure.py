@@ -61,7 +61,12 @@ def edit(code, old, new):
             LOCKING,
             marks=pytest.mark.long,
         ),
-        (PEERS, ("while True:", "print('up', random.random())\ntime.sleep(0.3)\nwhile True:"), MAJORITY),
+        pytest.param(
+            PEERS,
+            ("while True:", "print('up', random.random())\ntime.sleep(0.3)\nwhile True:"),
+            MAJORITY,
+            marks=pytest.mark.long,
+        ),
     ],
     ids=["class", "program", "cluster"],
 )
@@ -147,8 +152,7 @@ def test_run_without_code_names_the_commands_for_a_recording(capsys):
 DYING_THREAD = "import sys, threading\nthreading.Timer(0, lambda: 1 / 0).start()\n"
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(("code", "check"), [(COUNTER, "consistency"), (PEERS, "one-leader")], ids=["node", "cluster"])
+@pytest.mark.parametrize(("code", "check"), cases(slow=[(PEERS, "one-leader")], long=[(COUNTER, "consistency")]))
 def test_a_crash_in_the_background_does_not_hide_a_worse_failure(command, monkeypatch, code, check):
     skip_shrinking(monkeypatch)
     edit(code, "import sys\n", DYING_THREAD)

@@ -6,6 +6,7 @@ import json
 from pathlib import Path
 
 import pytest
+from helpers.programs import skip_shrinking
 
 from algorithms.units import SECOND
 from playground.checks.verdict import CheckResult, Finding
@@ -204,7 +205,8 @@ def test_a_known_cause_hides_what_follows_from_it_and_nothing_else():
 
 
 @pytest.mark.slow
-def test_a_search_goes_past_one_bug_to_the_next(capsys):
+def test_a_search_goes_past_one_bug_to_the_next(capsys, monkeypatch):
+    skip_shrinking(monkeypatch)
     Path("two.py").write_text(
         "import os, time\n"
         "if os.path.exists('began'):\n"

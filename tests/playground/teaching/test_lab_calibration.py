@@ -24,7 +24,7 @@ def all_of(lab: Lab) -> list[str]:
 
 RAFT = all_of(find("raft-lab"))
 LABS = [lab.name for lab in built_in()]
-PARTS = [tests for lab in built_in() for tests in lab.parts().values()]
+TESTS = [all_of(lab) for lab in built_in()]
 
 
 def failing(source: str, tests: Sequence[str], seeds: Sequence[int]) -> dict[str, tuple[int, str]]:
@@ -33,7 +33,7 @@ def failing(source: str, tests: Sequence[str], seeds: Sequence[int]) -> dict[str
 
 
 @pytest.mark.parametrize(
-    "test", cases(slow=[tests[0] for tests in PARTS], long=[test for tests in PARTS for test in tests[1:]])
+    "test", cases(slow=[tests[0] for tests in TESTS], long=[test for tests in TESTS for test in tests[1:]])
 )
 def test_the_solution_passes_every_test(test: str) -> None:
     lab = find(test.partition("/")[0])
@@ -48,8 +48,7 @@ def test_the_skeleton_runs_and_fails_the_first_test(name: str) -> None:
     assert complaint.startswith(("availability", "steps"))
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("mistake", WRONG)
+@pytest.mark.parametrize("mistake", cases(slow=list(WRONG)[::2], long=list(WRONG)[1::2]))
 def test_a_wrong_raft_fails_in_its_part_under_a_visible_seed(mistake: str) -> None:
     test, *change = WRONG[mistake]
     assert failing(changed(change), [f"raft-lab/{test}"], VISIBLE)

@@ -41,11 +41,11 @@ SLOW = {
     "test a class": FLAWS,
     "test a machine": ("none", "crashes-in-the-background"),
     "test a program with threads": ("stalls-late",),
-    "test a program with tasks": ("none", "half-mute"),
-    "test three terminals": ("none", "never-connected"),
+    "test a program with tasks": ("none",),
+    "test three terminals": ("never-connected",),
     "test a client of Redis": ("none",),
     "explore a class": ("none", *FLAWS),
-    "explore a program": ("none", "stalls-early"),
+    "explore a program": ("none",),
     "sweep a class": ("none", "never-connected"),
     "sweep a program": ("mute",),
     "run a class": ("none", *FLAWS),
@@ -53,9 +53,13 @@ SLOW = {
     "maelstrom test": ("none", "stalls-late"),
 }
 """The flaws that each way meets in these tiers. All other cells are `long`."""
-SAMPLED = ("test a program with tasks", "explore a program", "sweep a program")
-"""These costly ways meet no further flaw. "test a program with threads" meets all, with the same search and sweep."""
-CELLS = [(flaw, way) for flaw in FLAWS for way in WAYS if way not in SAMPLED or flaw in SLOW[way]]
+SAMPLED = {
+    "test a program with tasks": ("half-mute",),
+    "explore a program": ("stalls-early",),
+    "sweep a program": ("mute",),
+}
+"""These costly ways meet only one flaw. "test a program with threads" meets all, with the same search and sweep."""
+CELLS = [(flaw, way) for flaw in FLAWS for way in WAYS if flaw in SAMPLED.get(way, FLAWS)]
 
 
 @pytest.fixture

@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 from helpers.releases import playground
 from helpers.surface import fields
+from helpers.tiers import cases
 
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.player import LessonPlayer
@@ -60,8 +61,7 @@ def test_the_failure_of_plain_programs_repeats(file):
     assert (ran.code, f"digest {SCENARIOS[file]}" in ran.out) == (1, True), ran.both
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("file", FAILURES)
+@pytest.mark.parametrize("file", cases(slow=[file for file in FAILURES if file != IN_REAL_TIME], long=[IN_REAL_TIME]))
 def test_a_saved_failure_is_tried_again(file):
     if file == IN_REAL_TIME and sys.platform == "win32":
         pytest.skip("The program is a shell script.")
