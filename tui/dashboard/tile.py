@@ -9,6 +9,7 @@ from playground.status.patience import LONG
 from playground.status.values import Health, RequestCounts, Status
 from playground.status.words import lasting
 from tui.dashboard.about import wrapped
+from tui.dashboard.layout import RESULT
 from tui.dashboard.modulo import draw_modulo
 from tui.dashboard.picture import Picture, badge, draw_box, draw_hint, gateways_of, is_planned
 from tui.dashboard.status_line import draw_status_line
@@ -44,6 +45,8 @@ def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
     rows = 1 if inner.width >= 72 or inner.height < 9 else 2 if inner.width >= 34 else 3
     is_quiet = status.health is Health.OK and not status.episode
     sentence, ink = status.sentence, canvas.colors.dim if is_quiet else canvas.colors.bright
+    if view.telling == RESULT and len(sentence) > inner.width:
+        rows = max(rows, 2)  # Time stands still, so the picture does not jump when it gives up a row.
     if "captions" in view.hidden:
         sentence, rows = "", 0
     elif picture.followed is not None and picture.followed.service == service and (step := picture.followed.latest):

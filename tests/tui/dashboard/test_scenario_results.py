@@ -110,7 +110,9 @@ def test_a_built_in_scenario_plays_from_its_description_to_its_result_with_nothi
         assert tuple(tiles) == view.tiles
         for service, text in tiles.items():
             harm = conclusion.harm.get(service)
-            assert has_whole(text, run.monitor.services[service].told().sentence) or (harm and has_whole(text, harm))
+            status = run.monitor.services[service].told()
+            sentence = Board().take(run, view).offered(service, status.offer) or status.sentence
+            assert has_whole(text, sentence) or (harm and has_whole(text, harm))
             assert not (harm and health_of(text) == "✓")
 
 
