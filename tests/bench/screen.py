@@ -144,7 +144,9 @@ async def frame(speed: float | None, key: str, frames: int) -> float:
             app.main.console.answer(line)
         before, began = app.main.playback.frames, process_time() - app.worked
         while app.main.playback.frames < before + frames:
-            assert not app.main.run.paused, "No breakpoint is hit in a calm cluster."
+            if app.main.run.paused:
+                assert key == "x", "No breakpoint is hit in a calm cluster."
+                app.simulate_key("space")  # Time stops to show what a kill has led to.
             await asyncio.sleep(0.1)
         return (process_time() - app.worked - began) * 1_000 / (app.main.playback.frames - before)
 

@@ -29,6 +29,10 @@ class Truth:
         self.committed = max((state.commit_index for state in self.states("raft").values()), default=0)
         self.leaders = {state.current_term: name for name, state in self.states("raft").items() if state.leading}
         self.world.add_observer(Watch(self._observe, "raft"))
+        self.watermarks = Counter()
+        for state in self.states("broker").values():
+            self._note_watermarks(state)
+        self.world.add_observer(Watch(self._observe_broker, "broker"))
 
     def _observe(self, seen):
         if type(seen) is Turn and seen.node in self.servers:
@@ -36,6 +40,14 @@ class Truth:
             self.committed = max(self.committed, state.commit_index)
             if state.role == "leader":
                 self.leaders[state.current_term] = seen.node
+
+    def _observe_broker(self, seen):
+        if type(seen) is Turn and seen.node in self.servers and (machine := self.world.machine(seen.node, "broker")):
+            self._note_watermarks(machine.state)
+
+    def _note_watermarks(self, state):
+        for key, replica in state.replicas.items():
+            self.watermarks[key] = max(self.watermarks[key], replica.high_watermark)
 
     # ------------------------------------------------------------ the world
 
@@ -88,8 +100,14 @@ class Truth:
         coordinated = (each for state in self.states("broker").values() for each in state.groups.coordinated.values())
         return [each["billing"] for each in coordinated if "billing" in each]
 
+    def is_leaderless(self, record):
+        return not record.leader or not self.runs(record.leader) or self.has_restarted(record)
+
     def lag_bounds(self, group):
-        """Records beyond the furthest reader, and beyond the committed offsets."""
+        """Records beyond the furthest reader, and beyond the committed offsets.
+
+        A leader may die before its followers learn its high watermark. The records below it are still to be read.
+        """
         least = most = 0
         clients = (self.world.view(name, "broker") for name in self.session.spec.clients)
         read = [each for view in clients for each in getattr(view, "consumed", ())]
@@ -100,7 +118,7 @@ class Truth:
             )
             committed = group.offsets[key].offset if key in group.offsets else 0
             least += max(0, end - max([committed, *(each.position for each in read if each.partition == key)]))
-            most += max(0, end - committed)
+            most += max(0, end - committed, self.watermarks[key] - committed if self.is_leaderless(record) else 0)
         return least, most
 
     # ------------------------------------------------------------ the screen
@@ -221,7 +239,7 @@ class Truth:
             if row and len(self.reach(each.leader, each.in_sync_replicas)) < len(each.in_sync_replicas):
                 self.claim("stuck", re.search("wait|needs|stuck|paused", row[0]), row[0])
         for count, whole in re.findall(r"(\d+) of (\d+) leaderless", border):
-            dead = sum(not each.leader or not self.runs(each.leader) or self.has_restarted(each) for each in partitions)
+            dead = sum(map(self.is_leaderless, partitions))
             is_whole = all(self.linked(one, other) for one in self.servers for other in self.servers)
             has_controller = any(state.active.epoch for state in self.states("broker").values())
             holds = int(count) == dead if is_whole and has_controller else int(count) > 0

@@ -14,6 +14,7 @@ from helpers.tiers import cases
 
 from playground.cli.main import _main
 from playground.io.errors import BadInput
+from playground.own_code.options import SEEDS
 from playground.own_code.programs.patterns import processed_pattern
 from playground.own_code.programs.setup import RECORD, Setup, scenario_of
 from playground.own_code.programs.transcript import Printed
@@ -229,7 +230,7 @@ def test_plain_tests_run_as_programs(folder):
     ),
 )
 def test_the_default_faults_find_the_bug_of_each_example(command, arguments, check):
-    code, report = command(*arguments)
+    code, report = command(*arguments, "--seeds", SEEDS)  # The usual number, but without the limit of real time.
     assert code == 1
     assert f"breaks {check}" in report
     assert faults_in(report) <= 3
