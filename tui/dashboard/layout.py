@@ -24,6 +24,9 @@ UPRIGHT = 3 * NARROWEST
 COMFORTABLE = 38
 """Columns in which a tile shows all of its picture."""
 
+ROOMY = 50, 28
+"""A tile among others shows details only if it has so many columns and rows."""
+
 TWO_ROWS = 50
 """A board of this many rows has room for tiles above each other."""
 

@@ -99,6 +99,8 @@ class Viewpoint(Struct):
     """Whether the story and the timeline have made room for it, too."""
     is_upright: bool = False
     """Whether the screen is so narrow, as a phone's, that it shows one of the tiles at a time."""
+    is_lesson: bool = False
+    """A lesson keeps the details that it teaches, however small its tiles are."""
     link: tuple[str, str] | None = None
     events: EventPlace = field(default_factory=EventPlace)
     inspector: NodePlace = field(default_factory=NodePlace)

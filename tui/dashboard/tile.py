@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from algorithms.machine import counted
 from playground.io.escaping import visible
 from playground.status.backlog import LONG_UNREAD
@@ -9,7 +11,7 @@ from playground.status.patience import LONG
 from playground.status.values import Health, RequestCounts, Status
 from playground.status.words import lasting
 from tui.dashboard.about import wrapped
-from tui.dashboard.layout import RESULT
+from tui.dashboard.layout import RESULT, ROOMY
 from tui.dashboard.modulo import draw_modulo
 from tui.dashboard.picture import Picture, badge, draw_box, draw_hint, gateways_of, is_planned
 from tui.dashboard.status_line import draw_status_line
@@ -60,9 +62,17 @@ def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
         rows += 1
         _connected(inner.part(0, inner.height - rows, inner.width, 1), connected)
     if inner.height - rows >= 3 and inner.width >= 16:
-        picture.run.log.displays[service].picture(
-            inner.part(0, 0, inner.width, inner.height - rows), picture.scene(service)
-        )
+        scene = replace(picture.scene(service), is_calm=_is_calm(canvas, picture))
+        picture.run.log.displays[service].picture(inner.part(0, 0, inner.width, inner.height - rows), scene)
+
+
+def _is_calm(canvas: Canvas, picture: Picture) -> bool:
+    """Whether details wait for a zoom or a larger screen."""
+    view = picture.view
+    if view.zoom or view.is_lesson or len(view.tiles) == 1:
+        return False
+    columns, rows = ROOMY
+    return canvas.width < columns or canvas.height < rows
 
 
 def _real_clients(picture: Picture, service: str) -> dict[str, list[str]]:

@@ -72,6 +72,7 @@ class LessonView:
         self._commands = 0
         board.widgets[TUTOR], board.place = self.tutor, self._place
         board.viewpoint.zoom = layout.TILE
+        board.viewpoint.is_lesson = True
         controls.playback.before_new_run.append(self._forget_commands)
 
     @property
