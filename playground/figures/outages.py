@@ -249,6 +249,18 @@ class Outages:
         """All outages so far. Those of different shards overlap."""
         return [found.outage for found in self._found(now)]
 
+    def certain(self, now: int) -> list[Outage]:
+        """As `all`, but an open one ends where it is known to have lasted. So its length never falls.
+
+        A request that has only just begun may get a prompt answer, and the outage then ends with the last failure.
+        """
+        unfinished = [self._full_outage(self.full.unfinished(now), self.full.asked)]
+        for part, stretch in self._stretches.items():
+            has_overdue = any(now - began >= self._patience for began in stretch.open.values())
+            unfinished.append(self._outage_of(part, stretch, now if has_overdue else stretch.last_end))
+        still_open = [replace(found.outage, is_open=True) for found in unfinished if found is not None]
+        return [*(found.outage for found in self._ended), *still_open]
+
     def longest(self, now: int) -> Outage | None:
         """The longest outage so far, with all shards that were down with it."""
         return _longest_of(self._found(now))

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from msgspec import Struct, field
 
 if TYPE_CHECKING:
+    from playground.figures.history import RequestHistory
     from playground.runs.narration.story.monitor import Monitor
     from playground.session.events.happening import Sort
     from playground.status.values import Health, Line
@@ -23,13 +24,21 @@ class Chronicle(Struct, frozen=True):
     losses: Mapping[str, Sequence[int]] = field(default_factory=dict)
     """By service: when data turned out to be lost or stale."""
     outcomes: Sequence[Line] = ()
+    requests: Mapping[str, RequestHistory] = field(default_factory=dict)
+    """By service: what its clients got."""
 
     @classmethod
     def of(cls, monitor: Monitor, faults: Iterable[tuple[int, Sort, str]], now: int) -> Chronicle:
         """What the monitor has seen. The result does not change when the run goes on."""
-        lanes = {name: monitor.lane(name) for name in monitor.services}
-        losses = {name: tuple(each.losses.marks) for name, each in monitor.services.items()}
-        return cls(now, lanes, tuple(faults), losses, tuple(line for line in monitor.story if line.is_outcome))
+        services = monitor.services
+        return cls(
+            until=now,
+            lanes={name: monitor.lane(name) for name in services},
+            faults=tuple(faults),
+            losses={name: tuple(each.losses.marks) for name, each in services.items()},
+            outcomes=tuple(line for line in monitor.story if line.is_outcome),
+            requests={name: each.past.history(now) for name, each in services.items()},
+        )
 
     def instants_of_outcomes(self, services: Container[str]) -> list[int]:
         """In order, and each once."""

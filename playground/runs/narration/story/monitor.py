@@ -18,6 +18,7 @@ from nodes.faults import Fault, Kill, LinkFault, Pause, PowerLoss, Restart, Stop
 from nodes.observation import Booted, Crashed, Injected, Observation, Turn, Watch
 from nodes.world import World
 from playground.checks.harm import Harm
+from playground.figures.history import HistoryKeeper
 from playground.figures.meter import ServiceMeter
 from playground.figures.recent import RecentRequests
 from playground.figures.record import Outage
@@ -192,6 +193,7 @@ class ServiceMonitor:
         self.narrator = narrator_of(self.system, timeline, monitor.tell)
         self.meter = ServiceMeter(timeline, workload)
         self.requests, self.trend = RecentRequests(self.meter), Trend(self.meter)
+        self.past = HistoryKeeper(self.meter)
         self.harm, self.losses = harm, Losses(harm, self.narrator)
         self.latest = Status(Health.DOWN, "starting", "The servers are starting.", is_starting=True)
         """The status at the last look, which costs nothing to read."""
@@ -240,6 +242,7 @@ class ServiceMonitor:
         for request in self.meter.observe(seen):
             self.requests.add(request)
             self.trend.add(request)
+            self.past.add(request)
         if type(seen) is Turn and not self.harm.counts_reads:
             for _ in range(self.meter.stale_reads - stale):
                 self.harm.read_stale(seen.node)

@@ -1,0 +1,85 @@
+"""A strip of what the clients of one service got over time.
+
+In a tile it spans the whole run, and a click on it goes to that moment. After going back, it still shows all that has
+been seen of the branch.
+"""
+
+from __future__ import annotations
+
+from itertools import groupby
+
+from playground.figures.history import RequestHistory, Service
+from tui.dashboard.picture import Picture
+from tui.drawing.canvas import Canvas
+from tui.drawing.theme import mix
+
+SHORTEST = 4_000_000
+"""The time that a tile's strip spans at first (us). It doubles whenever the run reaches its end."""
+
+CALM = 0.45
+"""Requests that were served have this share of their colour, so that trouble stands out."""
+
+TO_COME = 0.5
+"""After going back, the future has this share of its colour."""
+
+SIGNS = {
+    Service.NOT_ASKED: ("·", "no request ended in this time"),
+    Service.SERVED: ("▆", "clients got their answers at once"),
+    Service.TROUBLED: ("▃", "some requests were slow or failed"),
+    Service.OUTAGE: ("▁", "no request was served"),
+}
+
+
+def draw_strip(row: Canvas, history: RequestHistory, since: int, until: int, now: int | None = None) -> None:
+    """Draw the time from `since` to `until` on the whole row, as far as the history goes. What follows `now` is dim."""
+    if row.width < 2 or until <= since:
+        return
+    known = (history.until - since) * row.width // (until - since) + 1
+    past = known if now is None else (now - since) * row.width // (until - since) + 1
+    slices = history.slices(row.width, since, until)[: max(0, known)]
+    x = 0
+    for (service, is_past), same in groupby((each, place < past) for place, each in enumerate(slices)):
+        sign, meaning = SIGNS[service]
+        color = _color(row, service)
+        if not is_past:
+            color = mix(row.ground, color, TO_COME)
+            meaning = f"{meaning}, after the moment shown"
+        row.explain(sign, color, f"in the strip of requests: {meaning}")
+        x = row.text(x, 0, sign * len(list(same)), color)
+
+
+def _color(row: Canvas, service: Service) -> str:
+    colors = row.colors
+    if service is Service.SERVED:
+        return mix(row.ground, colors.mint, CALM)
+    return {Service.NOT_ASKED: colors.faint, Service.TROUBLED: colors.gold, Service.OUTAGE: colors.vermilion}[service]
+
+
+def draw_tile_strip(row: Canvas, picture: Picture, service: str) -> None:
+    """Draw the strip of the whole run into a tile's lower border, after its name."""
+    run = picture.run
+    has_focus = picture.view.focus == "time"
+    x = row.text(0, 0, " requests ", row.colors.bright if has_focus else "", bold=has_focus)
+    strip = row.part(x, 0, row.width - x - 1, 1)
+    if strip.width < 2:
+        return
+    span = SHORTEST
+    while span < run.end * 1.02:
+        span *= 2
+    seen = run.branches.current.seen
+    watched = run.monitor.services[service]
+    if seen.until > run.now:
+        history = seen.requests[service]
+        losses = seen.losses[service]
+    else:
+        history = watched.past.history(run.now)
+        losses = watched.losses.marks
+    draw_strip(strip, history, 0, span, run.now)
+    marks = [(at, "!", "data was lost or stale", row.colors.vermilion) for at in losses]
+    if (parting := run.branches.diverges_at) is not None:
+        marks.append((parting, "≠", "from here on, this is not the saved run", row.colors.gold))
+    if has_focus or seen.until > run.now:
+        marks.append((run.now, row.look.glyphs.head, "the moment shown", row.colors.bright))
+    for at, sign, meaning, color in marks:
+        strip.sign(at * strip.width // span, 0, sign, color, f"in the strip of requests: {meaning}")
+    strip.target(0, 0, strip.width, "instant", str(span))
