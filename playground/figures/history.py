@@ -16,7 +16,7 @@ MOST_SPANS = 500
 Span = tuple[int, int]
 
 
-class Service(IntEnum):
+class Quality(IntEnum):
     """What clients got in a slice of time, from best to worst."""
 
     NOT_ASKED = 0
@@ -28,17 +28,17 @@ class Service(IntEnum):
 
 
 class RequestHistory(Struct, frozen=True):
-    """The times from 0 to `until` in which clients got each kind of service. They overlap."""
+    """The times from 0 to `until` in which clients got each quality of service. They overlap."""
 
     until: int = 0
     served: tuple[Span, ...] = ()
     troubled: tuple[Span, ...] = ()
     outages: tuple[Span, ...] = ()
 
-    def slices(self, count: int, since: int, until: int) -> list[Service]:
+    def slices(self, count: int, since: int, until: int) -> list[Quality]:
         """The worst of each of `count` equal slices, so that a short outage does not vanish."""
-        found = [Service.NOT_ASKED] * count
-        kinds = {Service.SERVED: self.served, Service.TROUBLED: self.troubled, Service.OUTAGE: self.outages}
+        found = [Quality.NOT_ASKED] * count
+        kinds = {Quality.SERVED: self.served, Quality.TROUBLED: self.troubled, Quality.OUTAGE: self.outages}
         for kind, spans in kinds.items():
             for began, ended in spans:
                 first = max(0, (began - since) * count // (until - since))

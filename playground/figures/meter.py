@@ -195,6 +195,10 @@ class ServiceMeter:
             self._count(request)
         return request
 
+    def is_request(self, command: Record) -> bool:
+        """Whether histories record such a command. The others manage the service, as by creating a topic."""
+        return self._reading.call(command) is not None
+
     def counts(self, request: Request) -> bool:
         """Whether it is one of the figures' requests. An open one is too young to tell until it is slow."""
         if request.end is End.WAITING:

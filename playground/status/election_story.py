@@ -8,7 +8,9 @@ from msgspec.structs import replace
 
 from algorithms.machine import TimerFired
 from nodes.observation import Turn
+from playground.status.election_response import Office, election_response, office_of
 from playground.status.elections import ASKING, CANDIDATE, LEADER, ElectionState, spare
+from playground.status.response import Response
 from playground.status.servers import CUT_OFF
 from playground.status.story import Narrator
 from playground.status.values import Health, Offer, Status
@@ -78,6 +80,12 @@ class ElectionNarrator(Narrator):
         if state.leader or state.eligible:
             return state.status
         return replace(state.status, sentence=f"{self._shortage(state)}.")
+
+    def note_standing(self, state: ElectionState) -> Office:
+        return office_of(state)
+
+    def response(self, state: ElectionState, before: Office | None) -> Response:
+        return election_response(state, before)
 
     def _shortage(self, state: ElectionState) -> str:
         """Why nobody can be elected.

@@ -181,7 +181,7 @@ class ElectionState(ServiceState):
         return Status(Health.DOWN, f"no {self.quorum_noun}", f"{self.shortage}.")
 
     @property
-    def _electorate(self) -> Servers:
+    def electorate(self) -> Servers:
         """The voters alone, so that one counts as cut off even if it reaches servers that have no vote."""
         return Servers(self.world, self.service, [name for name in self.world.names if name not in self.voters])
 
@@ -208,10 +208,10 @@ class ElectionState(ServiceState):
         if self.leader:
             return {}
         if not self.eligible:
-            return {WHOLE: self._shortage_with("; ")}
+            return {WHOLE: self.shortage_with("; ")}
         old = self.timeline.seat.last
         if old in self.voters and old not in self.eligible:
-            return {WHOLE: f"the leader {self._electorate.absence([old])}, and no other is elected yet"}
+            return {WHOLE: f"the leader {self.electorate.absence([old])}, and no other is elected yet"}
         return {WHOLE: f"{old} no longer leads, and no other is elected yet" if old else "no leader is elected yet"}
 
     def _led(self) -> Status:
@@ -250,31 +250,32 @@ class ElectionState(ServiceState):
         """The status while the leader reaches the voters `names`, and has yet to end their `trouble`."""
         clause = f"{they(names, 'is', 'are')} {trouble}"
         headline = clause if len(clause) <= HEADLINE else f"{len(names)} are {trouble}"
-        absence = f"; {self._electorate.absence(missing)}" if len(missing) == len(names) == 1 else ""
+        absence = f"; {self.electorate.absence(missing)}" if len(missing) == len(names) == 1 else ""
         return Status(Health.DEGRADED, headline, f"{self._leads}; {clause}{absence}.", "repair")
 
     def _led_without(self, missing: Sequence[str], present: Sequence[str]) -> Status:
         is_tight = spare(self.everyone[self.leader].to_work, present) <= 0
-        headline = f"just enough {self.voters_noun}" if is_tight else self._electorate.short_absence(missing)
+        headline = f"just enough {self.voters_noun}" if is_tight else self.electorate.short_absence(missing)
         deposed = [old.node for old in self.leaders if old.node in missing and self.servers.runs(old.node)]
-        trouble = f"{deposed[0]} still thinks that it leads" if deposed else self._electorate.absence(missing)
+        trouble = f"{deposed[0]} still thinks that it leads" if deposed else self.electorate.absence(missing)
         return Status(Health.DEGRADED, headline, f"{self._leads}; {trouble}.")
 
     @property
-    def _outsiders(self) -> list[str]:
+    def outsiders(self) -> list[str]:
+        """The servers that take no part, according to the leader."""
         own = self.everyone[self.leader]
         inside = (self.leader, *own.voters, *own.learners)
         return [name for name, member in self.members.items() if name not in inside and member.role != "observing"]
 
     def _vote_offer(self) -> Offer | None:
-        match self._outsiders:
+        match self.outsiders:
             case [name] if self.can_add_voters and name not in self.everyone[name].voters:
                 return Offer("voter", f"{self._leads}. To let {name} vote, {{press}}.")
             case _:
                 return None
 
     def _healthy_sentence(self, present: Sequence[str]) -> str:
-        outsiders = self._outsiders
+        outsiders = self.outsiders
         if outsiders and all(name in self.everyone[name].voters for name in outsiders):  # They are seen to campaign.
             mistaken = they(outsiders, "has no vote, but thinks it does", "have no vote, but think they do")
             return f"{self._leads}; {mistaken}."
@@ -289,10 +290,10 @@ class ElectionState(ServiceState):
     def _election(self) -> Status:
         """The status while no leader works, and one could be elected."""
         due, first = self.servers.first_timer(self.timer, self.eligible)
-        if name := self._favourite():
+        if name := self.favourite():
             own = self.everyone[name]
             headline = "election, pre-vote" if own.role == ASKING else f"election, {self.term_noun} {own.aim}"
-            return Status(Health.DOWN, headline, self._campaign(name), "election", due=due)
+            return Status(Health.DOWN, headline, self.campaign(name), "election", due=due)
         old = self.timeline.seat.last
         thinks_it_leads = old in self.members and self.members[old].leads
         if thinks_it_leads and first and self.servers.hears(first, old):
@@ -301,13 +302,13 @@ class ElectionState(ServiceState):
         is_lost = old in self.voters and old not in self.eligible
         still_leads = is_lost and thinks_it_leads  # The picture shows its crown.
         title = "The leader" if still_leads else "The old leader"
-        cause = f"{title} {self._electorate.absence([old])}" if is_lost else "Nobody leads"
+        cause = f"{title} {self.electorate.absence([old])}" if is_lost else "Nobody leads"
         left = max(0, due - self.world.now)  # No forecast: a heartbeat that is under way may refill the timer.
         wait = f"; {first}'s timer has {lasting(left)} left" if first and left <= FAR_OFF else ""
         headline = f"leader is {self.servers.trouble(old)}" if still_leads else "no leader"
         return Status(Health.DOWN, headline, f"{cause}{wait}.", "election", due=due)
 
-    def _favourite(self) -> str:
+    def favourite(self) -> str:
         """The candidate that is furthest in its campaign; empty if there is none."""
         stages = (ASKING, CANDIDATE, ELECTED)
         ranks = {
@@ -333,7 +334,7 @@ class ElectionState(ServiceState):
         best_cases = ([voter for voter, choice in choices.items() if choice in (rival, None)] for rival in rivals)
         return len(rivals) > 1 and all(spare(everyone[name].to_win, votes) < 0 for votes in best_cases)
 
-    def _campaign(self, name: str) -> str:
+    def campaign(self, name: str) -> str:
         """A sentence on how far this candidate has come."""
         own = self.everyone[name]
         if own.role == ASKING:
@@ -356,10 +357,11 @@ class ElectionState(ServiceState):
     @property
     def shortage(self) -> str:
         """Why nobody is eligible, as a sentence without its full stop."""
-        clause = self._shortage_with(", and ")
+        clause = self.shortage_with(", and ")
         return clause[0].upper() + clause[1:]
 
-    def _shortage_with(self, joint: str) -> str:
+    def shortage_with(self, joint: str) -> str:
+        """The `shortage` as a clause. `joint` stands before the number that is needed."""
         if not any(map(self.servers.runs, self.members)):
             return "no server is running"
         quorums = next((own.to_work for own in self.everyone.values() if own.to_win == self.quorums), self.quorums)

@@ -52,6 +52,13 @@ class Leader(NamedTuple):
     works: bool
 
 
+class Heading(NamedTuple):
+    """What a system is, as the title of its tile, and the real system that it is like."""
+
+    title: str
+    model: str
+
+
 class ServiceState:
     """The members, leaders, progress and health of a service at one moment.
 
@@ -88,6 +95,11 @@ class ServiceState:
     def title_with(cls, settings: Any) -> str:
         """The `title` of a service with these settings. One that runs a user's code is called after that."""
         return cls.title
+
+    @classmethod
+    def heading_with(cls, settings: Any) -> Heading | None:
+        """The heading of a tile with these settings; None if the `title` says enough."""
+        return None
 
     # ------------------------------------------------------------ one machine
 

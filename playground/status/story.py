@@ -8,6 +8,7 @@ from typing import Any, ClassVar
 from algorithms.machine import Note, Record, Rule
 from nodes.agenda import Arrival
 from nodes.observation import Turn
+from playground.status.response import Response
 from playground.status.timeline import Timeline
 from playground.status.values import Health, Line, LineKind, Offer, Status
 
@@ -47,6 +48,17 @@ class Narrator:
         """What the screen says of the servers now."""
         found: Status = state.status
         return found
+
+    def note_standing(self, state: Any) -> Any:
+        """What `response` will get as `before`. It is taken at each action, before that has any effect."""
+        return ()
+
+    def response(self, state: Any, before: Any) -> Response | None:
+        """What the servers have done since the latest action; `before` is None if there was none.
+
+        The default leaves that to the sentence of the status.
+        """
+        return None
 
     def episode_of(self, packet: Arrival, payload: Record) -> str:
         """What a message under way is part of; empty for routine. `payload` is the message without its envelopes."""

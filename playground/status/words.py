@@ -34,6 +34,11 @@ def lasting(microseconds: int) -> str:
     return f"{microseconds / 1e6:,.1f} s".replace(".0 s", " s")
 
 
+def in_tenths(microseconds: int) -> str:
+    """`0.2 s`, `12.0 s`: for a time that is watched while it grows, and so keeps its unit."""
+    return f"{max(0.1, microseconds / 1e6):,.1f} s"
+
+
 def fitted(text: str, room: int) -> str:
     """The text in at most `room` characters. Names can be long, so no wording alone can promise that."""
     return text if len(text) <= room else f"{text[: room - 3].rstrip(' ,;:')}..."

@@ -13,7 +13,6 @@ from tui.dashboard.about import draw_about
 from tui.dashboard.charts import draw_charts
 from tui.dashboard.events import draw_events
 from tui.dashboard.header import draw_header
-from tui.dashboard.lanes import draw_lanes
 from tui.dashboard.machines import draw_machines
 from tui.dashboard.node import draw_node
 from tui.dashboard.picture import Picture, Viewpoint, machines_of, topology_on_screen
@@ -52,7 +51,6 @@ PAINTERS: dict[str, Callable[[Canvas, Picture], None]] = {
     layout.ABOUT: draw_about,
     layout.MACHINES: draw_machines,
     layout.STORY: draw_telling,
-    layout.LANES: draw_lanes,
     layout.TABS: draw_tabs,
     layout.NODE: draw_node,
     layout.CHARTS: draw_charts,
@@ -166,7 +164,7 @@ class Board:
 
 def paint_part(name: str, picture: Picture, size: tuple[int, int], look: Look) -> Canvas:
     """One part, by its name in the layout."""
-    grounds = {layout.HEADER: look.palette.bar, layout.LANES: look.palette.ground, layout.TABS: look.palette.ground}
+    grounds = {layout.HEADER: look.palette.bar, layout.TABS: look.palette.ground}
     canvas = Canvas.blank(*size, look, picture.machines, grounds.get(name, ""))
     if name in PAINTERS:
         PAINTERS[name](canvas, picture)

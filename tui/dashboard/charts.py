@@ -10,12 +10,10 @@ from itertools import pairwise
 from math import ceil
 from typing import NamedTuple
 
-from playground.debug.travel.chronicle import Chronicle
 from playground.figures.trend import OUTCOMES, Performance, Stretch
 from playground.io.amounts import duration
-from playground.status.values import Health
-from tui.dashboard.lanes import FAULTS, healths
-from tui.dashboard.picture import Picture, badge, draw_box, draw_scrolled
+from playground.session.events.happening import Sort
+from tui.dashboard.picture import Picture, draw_box, draw_scrolled, outcome_badge
 from tui.drawing.canvas import Canvas
 from tui.drawing.names import color_names
 
@@ -24,6 +22,8 @@ FIGURE = 9
 
 TALLEST = 4
 """Rows of a chart."""
+
+FAULTS = {Sort.DOWN: "✕", Sort.TROUBLE: "╳", Sort.UP: "↑", Sort.HEALED: "↺"}
 
 
 class Chart(NamedTuple):
@@ -53,7 +53,7 @@ CHARTS = (
         duration,
     ),
 )
-UNAVAILABLE = "unavailable", "the share of the time in which the timeline has the service as down"
+UNAVAILABLE = "unavailable", "the share of the time in which no request was served"
 
 
 def draw_charts(canvas: Canvas, picture: Picture) -> None:
@@ -73,7 +73,7 @@ def draw_charts(canvas: Canvas, picture: Picture) -> None:
 
 
 def _name(canvas: Canvas, y: int, picture: Picture, service: str) -> None:
-    (sign, color), is_selected = badge(canvas, picture.status(service)), service == picture.view.service
+    (sign, color), is_selected = outcome_badge(canvas, picture, service), service == picture.view.service
     x = canvas.text(0, y, f"{sign} ", color, bold=True)
     x = canvas.text(x, y, picture.called(service), canvas.colors.bright if is_selected else "", bold=is_selected)
     canvas.target(0, y, x, "service", service)
@@ -98,7 +98,7 @@ def _charts(canvas: Canvas, picture: Picture, performances: Mapping[str, Perform
         canvas.text(canvas.text(x, 1, "─" * cells, colors.line), 1, " overall")
         for at, sort, _ in picture.run.log.faults:
             if sort in FAULTS and at > 0:
-                canvas.text(x + at * cells // (now + 1), 1, FAULTS[sort][0], colors.bright, bold=True)
+                canvas.text(x + at * cells // (now + 1), 1, FAULTS[sort], colors.bright, bold=True)
         for place, (service, performance) in enumerate(performances.items()):
             part = canvas.part(x, 2 + place * tall, cells + FIGURE, tall)
             if chart:
@@ -109,8 +109,7 @@ def _charts(canvas: Canvas, picture: Picture, performances: Mapping[str, Perform
 
 def _unavailable(canvas: Canvas, picture: Picture, service: str, cells: int) -> None:
     run = picture.run
-    seen = Chronicle(run.now, {service: run.monitor.lane(service)}, run.log.faults, {})
-    down = [(begin, end) for begin, end, health in healths(seen, service) if health is Health.DOWN]
+    down = run.monitor.services[service].past.history(run.now).outages
     edges = pairwise((run.now + 1) * cell / cells for cell in range(cells + 1))
     shares = [sum(max(0, min(end, to) - max(begin, at)) for begin, end in down) / (to - at) for at, to in edges]
     whole = sum(shares) / cells

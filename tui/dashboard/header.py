@@ -4,18 +4,16 @@ from __future__ import annotations
 
 from rich.cells import cell_len
 
-from playground.status.values import Health, Status
-from playground.status.words import listed
 from tui.dashboard.followed import SIGNS
-from tui.dashboard.layout import RESULT
-from tui.dashboard.picture import Picture, badge, is_planned, tone_color
+from tui.dashboard.layout import RESULT, ROOMY
+from tui.dashboard.picture import Picture, tone_color
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink
 
 
 def draw_header(canvas: Canvas, picture: Picture) -> None:
-    """The health of the services is left to their tiles while all of those are in sight."""
+    """The health of the services is left to their tiles and tabs."""
     run, colors, glyphs = picture.run, canvas.colors, canvas.look.glyphs
     icon, color = (glyphs.paused, colors.gold) if run.standing else (glyphs.playing.strip(), colors.text)
     end = canvas.right(0, f"{icon} {_shortened(picture.view.pace, canvas.width // 2)} ", color, bold=True)
@@ -33,10 +31,8 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
             ink(colors.ink, colors.vermilion, True),
         )
         return
-    worst, words = _health(picture)
-    sign, color = badge(canvas, worst)
-    checks = {0: "", 1: "1 safety check passes"}.get(verdict.watched, f"{verdict.watched} safety checks pass")
-    checks = "" if run.expects_failure else checks  # The one that fails may need the whole run.
+    sign, color, words = "", "", ""
+    checks = "" if run.expects_failure else _checks(canvas, picture)  # The one that fails may need the whole run.
     if conclusion is not None and (run.is_at_the_end or not _harm(picture)):
         (words, tone), checks = conclusion.headline, ""
         sign, color = SIGNS[tone], tone_color(canvas, tone)
@@ -44,10 +40,7 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
     elif run.is_at_the_end:
         sign, color, words, checks = "…", colors.sky, "checking", ""
     elif harm := _harm(picture):
-        words = harm if worst.health is Health.OK else f"{harm}; {words}"
-        sign, color, checks = SIGNS["bad"], colors.vermilion, ""
-    elif not (picture.view.zoom or picture.view.is_upright):
-        words = ""
+        sign, color, words, checks = SIGNS["bad"], colors.vermilion, harm, ""
     words, checks = ("", "") if "status" in picture.view.hidden else (words, checks)
     title = picture.view.title or "cluster playground"
     for name in (title, "what if" if title.startswith("what if ") else "playground"):
@@ -56,9 +49,22 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
             break
     if words:
         x = left.fitted(x, 0, f"{sign} {words}", color, bold=True) + 2
-    for fact in (checks, f"seed {run.session.seed}"):
+    for fact in (checks, "" if _is_calm(canvas, picture) else f"seed {run.session.seed}"):
         if fact and x + len(fact) <= left.width:
             x = left.text(x, 0, fact) + 2
+
+
+def _is_calm(canvas: Canvas, picture: Picture) -> bool:
+    """Whether the seed and the number of checks wait for a zoom or a larger screen. A scenario is known by its seed."""
+    view = picture.view
+    return not (view.zoom or view.title) and canvas.width < 3 * ROOMY[0]
+
+
+def _checks(canvas: Canvas, picture: Picture) -> str:
+    count = picture.run.verdict.watched
+    if count and _is_calm(canvas, picture):
+        return "✓ checks pass"
+    return {0: "", 1: "1 safety check passes"}.get(count, f"{count} safety checks pass")
 
 
 def _harm(picture: Picture) -> str:
@@ -78,31 +84,3 @@ def _shortened(pace: str, room: int) -> str:
 def _failure(picture: Picture) -> str:
     how = f" ({picture.view.keys['help']} explains it)" if picture.view.keys else ""
     return f"{'As expected, a' if picture.run.expects_failure else 'A'} check failed{how}"
-
-
-def _health(picture: Picture) -> tuple[Status, str]:
-    """The worst status of the services that are shown, and who has it, in the words of their tiles if those agree."""
-    monitor = picture.run.monitor
-    statuses = {name: monitor.services[name].told() for name in picture.shown}
-    worst = max(statuses.values(), key=_severity)
-    names = [name for name, each in statuses.items() if _severity(each) == _severity(worst)]
-    if worst.health is Health.OK and all(
-        each.latest.health is Health.OK for name, each in monitor.services.items() if name not in statuses
-    ):
-        return worst, "all healthy" if len(monitor.services) > 1 else "healthy"
-    many = f"{len(names)} services{' on screen' if len(statuses) < len(monitor.services) else ''}"
-    who = listed([picture.called(each) for each in names]) if len(names) < 4 else many
-    if worst.is_starting or worst.health is Health.OK:
-        return worst, f"{who} {'starting' if worst.is_starting else 'healthy'}"
-    if is_planned(worst):
-        return worst, f"{who} rebalancing"
-    if all(statuses[each].headline == worst.headline for each in names):
-        return worst, f"{who}: {worst.headline}"
-    # "Down" would be taken for machines that are down, and some parts of such a service may well work.
-    return worst, f"{who} {'unavailable' if worst.health is Health.DOWN else 'degraded'}"
-
-
-def _severity(status: Status) -> int:
-    if status.is_starting or is_planned(status):
-        return 1 if status.is_starting else 2
-    return {Health.OK: 0, Health.DEGRADED: 3, Health.DOWN: 4}[status.health]

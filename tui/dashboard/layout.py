@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-HEADER, MACHINES, ABOUT, STORY, LANES = "header", "machines", "about", "story", "lanes"
+HEADER, MACHINES, ABOUT, STORY = "header", "machines", "about", "story"
 TABS, NODE, CHARTS, EVENTS, DIAGRAM = "tabs", "node", "charts", "events", "diagram"
 
 TILE = "tile"

@@ -11,11 +11,13 @@ from msgspec.structs import replace
 from algorithms.machine import Record, counted
 from playground.debug.travel.keyframes import progress_of
 from playground.runs.commands.topology import Topology, topology_of
+from playground.runs.narration.story.outcome import Outcome
 from playground.session.plugin.adapter import WithClients
 from playground.session.plugin.followed import Followed, Tone
 from playground.session.session import Session
 from playground.session.zones import nodes_in, zone_names
 from playground.status.details import Detail
+from playground.status.response import Stage
 from playground.status.values import Health, Line, Offer, Status
 from tui.capture.happenings import Happenings
 from tui.capture.tree import Path, Row
@@ -163,6 +165,8 @@ class Picture(Struct, frozen=True):
     followed: Followed | None = None
     progress: tuple[int, ...] = ()
     """The run's `progress_of` when the picture was taken."""
+    outcomes: dict[str, Outcome] = field(default_factory=dict)
+    """Those that have been asked for."""
 
     @property
     def is_outdated(self) -> bool:
@@ -195,6 +199,12 @@ class Picture(Struct, frozen=True):
             return replace(status, health=Health.DOWN, headline="see the result")
         sentence = f"It runs, but the harm is done: {harm}." if status.health is Health.OK else status.sentence
         return replace(status, health=Health.DOWN, headline=harm, sentence=sentence)
+
+    def outcome(self, service: str) -> Outcome:
+        """The service's answer to the latest action."""
+        if service not in self.outcomes:
+            self.outcomes[service] = self.run.monitor.services[service].outcome()
+        return self.outcomes[service]
 
     def offered(self, service: str, offer: Offer | None) -> str:
         """The offer's sentence with the user's key; empty if no key does that here, as on an exported page."""
@@ -271,6 +281,18 @@ def badge(canvas: Canvas, status: Status) -> tuple[str, str]:
     if status.is_starting or is_planned(status):
         return "…", canvas.colors.sky
     return HEALTH_SIGNS[status.health], health_color(canvas, status.health)
+
+
+def outcome_badge(canvas: Canvas, picture: Picture, service: str) -> tuple[str, str]:
+    """The sign and the colour of a service's outcome. One that has done its part is well, even if a node is down."""
+    colors = canvas.colors
+    outcome = picture.outcome(service)
+    stage = outcome.response.stage
+    if picture.harm(service) or (stage is Stage.STUCK and picture.run.monitor.status(service).health is Health.DOWN):
+        return "✕", colors.vermilion
+    if stage is Stage.WORKING:
+        return "…", colors.gold if outcome.needs_help else colors.sky
+    return ("!", colors.gold) if outcome.needs_help else ("✓", colors.mint)
 
 
 def draw_box(canvas: Canvas, title: str, color: str = "", is_selected: bool = False) -> int:

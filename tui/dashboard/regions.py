@@ -14,7 +14,6 @@ from tui.dashboard.layout import (
     COMFORTABLE,
     EVENTS,
     HEADER,
-    LANES,
     LOW,
     MACHINES,
     NARROWEST,
@@ -40,9 +39,6 @@ SHORTEST_TILE = 6
 SHORTEST_STEPS = 4
 """The fewest rows for a scenario's steps below its description."""
 
-ALL_LANES, ANY_LANE = 34, 21
-"""A board with fewer rows has the timelines of all services in one row; below the second, tiles take that row too."""
-
 ONE_ROW_OF_TABS = 64
 """With fewer columns, the services and the machines have a row each."""
 
@@ -66,7 +62,7 @@ def regions(width: int, height: int, view: Viewpoint) -> dict[str, Region]:
     has_about, rows = bool(view.description) and not is_scene, view.telling_rows
     if view.zoom or view.is_upright:
         part = tile_id(view.tiles.index(view.service)) if view.zoom in (TILE, "") else view.zoom
-        found = enlarge(width, height, part, len(view.tiles), has_about, view.focus == NODE, view.is_full, rows)
+        found = enlarge(width, height, part, has_about, view.focus == NODE, view.is_full, rows)
     else:
         found = arrange(width, height, len(view.tiles), has_about, rows)
     room = telling_width(width, height)
@@ -86,7 +82,7 @@ def regions(width: int, height: int, view: Viewpoint) -> dict[str, Region]:
 
 @lru_cache(maxsize=16)
 def enlarge(
-    width: int, height: int, part: str, lanes: int, has_about: bool, has_node: bool, is_full: bool, telling: int = 0
+    width: int, height: int, part: str, has_about: bool, has_node: bool, is_full: bool, telling: int = 0
 ) -> dict[str, Region]:
     """As `arrange`, with one part in place of the tiles. The machines share one row with the names of the services."""
     rows = {
@@ -95,7 +91,7 @@ def enlarge(
         ABOUT: 1 if has_about and not is_full else 0,
         part: 0,
     }
-    rows |= {STORY: 1} if is_full else _below(height, lanes, telling, sum(rows.values()))
+    rows[STORY] = 1 if is_full else _story_rows(height, telling, sum(rows.values()))
     found = _stacked(width, height, rows, part)
     room = found[part]
     if has_node and width >= BESIDE_NODE:
@@ -114,8 +110,8 @@ def arrange(width: int, height: int, tiles: int, has_about: bool = False, tellin
     """
     beside = has_about and width // (tiles + 1) >= COMFORTABLE and not (height >= TWO_ROWS and tiles > 2)
     rows = {HEADER: 1, ABOUT: 1 if has_about and not beside else 0, MACHINES: 4, "tiles": 0}
-    lanes = 0 if height < ANY_LANE else 1 if width // tiles < NARROWEST and height < TWO_ROWS else tiles
-    found = _stacked(width, height, rows | _below(height, lanes, telling, sum(rows.values())), "tiles")
+    rows[STORY] = _story_rows(height, telling, sum(rows.values()))
+    found = _stacked(width, height, rows, "tiles")
     room = found.pop("tiles")
     if beside:
         found[ABOUT], room = room.split_vertical(min(50, width // max(3, tiles + 1)))
@@ -137,13 +133,12 @@ def with_events(found: dict[str, Region]) -> dict[str, Region]:
     return found | shrunk | {EVENTS: events, STORY: Region(0, story.bottom - 1, story.width, 1)}
 
 
-def _below(height: int, lanes: int, telling: int, above: int) -> dict[str, int]:
-    """The rows of the story and of the timeline. `above` rows are taken already, without those of the tiles."""
-    lanes = min(lanes, 1) if height < ALL_LANES else lanes
-    room = max(0, height - above - lanes)
+def _story_rows(height: int, telling: int, above: int) -> int:
+    """`above` rows are taken already, without those of the tiles."""
+    room = max(0, height - above)
     if telling:
-        return {STORY: telling if room - telling >= SHORTEST_TILE else room, LANES: lanes}
-    return {STORY: 2 if height < LOW else 5 if height < 32 else 6 if height < 44 else 8, LANES: lanes}
+        return telling if room - telling >= SHORTEST_TILE else room
+    return 2 if height < LOW else 5 if height < 32 else 6 if height < 44 else 8
 
 
 def _stacked(width: int, height: int, rows: dict[str, int], rest: str) -> dict[str, Region]:

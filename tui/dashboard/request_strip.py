@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from itertools import groupby
 
-from playground.figures.history import RequestHistory, Service
+from playground.figures.history import Quality, RequestHistory
 from tui.dashboard.picture import Picture
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import mix
@@ -23,10 +23,10 @@ TO_COME = 0.5
 """After going back, the future has this share of its colour."""
 
 SIGNS = {
-    Service.NOT_ASKED: ("·", "no request ended in this time"),
-    Service.SERVED: ("▆", "clients got their answers at once"),
-    Service.TROUBLED: ("▃", "some requests were slow or failed"),
-    Service.OUTAGE: ("▁", "no request was served"),
+    Quality.NOT_ASKED: ("·", "no request ended in this time"),
+    Quality.SERVED: ("▆", "clients got their answers at once"),
+    Quality.TROUBLED: ("▃", "some requests were slow or failed"),
+    Quality.OUTAGE: ("░", "no request was served"),
 }
 
 
@@ -38,9 +38,9 @@ def draw_strip(row: Canvas, history: RequestHistory, since: int, until: int, now
     past = known if now is None else (now - since) * row.width // (until - since) + 1
     slices = history.slices(row.width, since, until)[: max(0, known)]
     x = 0
-    for (service, is_past), same in groupby((each, place < past) for place, each in enumerate(slices)):
-        sign, meaning = SIGNS[service]
-        color = _color(row, service)
+    for (quality, is_past), same in groupby((each, place < past) for place, each in enumerate(slices)):
+        sign, meaning = SIGNS[quality]
+        color = _color(row, quality)
         if not is_past:
             color = mix(row.ground, color, TO_COME)
             meaning = f"{meaning}, after the moment shown"
@@ -48,11 +48,11 @@ def draw_strip(row: Canvas, history: RequestHistory, since: int, until: int, now
         x = row.text(x, 0, sign * len(list(same)), color)
 
 
-def _color(row: Canvas, service: Service) -> str:
+def _color(row: Canvas, quality: Quality) -> str:
     colors = row.colors
-    if service is Service.SERVED:
+    if quality is Quality.SERVED:
         return mix(row.ground, colors.mint, CALM)
-    return {Service.NOT_ASKED: colors.faint, Service.TROUBLED: colors.gold, Service.OUTAGE: colors.vermilion}[service]
+    return {Quality.NOT_ASKED: colors.faint, Quality.TROUBLED: colors.gold, Quality.OUTAGE: colors.vermilion}[quality]
 
 
 def draw_tile_strip(row: Canvas, picture: Picture, service: str) -> None:

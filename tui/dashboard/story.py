@@ -1,13 +1,10 @@
-"""What happened: the latest sentences about the services that are shown, and about what was done to them.
-
-A sentence stays until it scrolls off the top. The latest election then stays in the border.
-"""
+"""What happened: the latest sentences about the services that are shown, and about what was done to them."""
 
 from __future__ import annotations
 
-from itertools import islice, takewhile
+from itertools import islice
 
-from playground.status.values import Line, LineKind
+from playground.status.values import Line
 from tui.dashboard.about import wrapped
 from tui.dashboard.narrative import actor_of, is_action, lines_of
 from tui.dashboard.picture import Picture, Viewpoint, draw_box, draw_hint, health_color
@@ -18,9 +15,6 @@ NEW = 1.5
 
 MOST_ROWS = 2
 """For one sentence."""
-
-LATEST = 200
-"""An election is looked for among so many lines."""
 
 
 def draw_story(canvas: Canvas, picture: Picture) -> None:
@@ -36,28 +30,18 @@ def draw_story(canvas: Canvas, picture: Picture) -> None:
             draw_hint(canvas, 0, "Enter: go there", "Esc: leave", after=17)
         inner = canvas.part(2, 1, canvas.width - 4, canvas.height - 1 - max(1, taken))
     told = (line for line in lines_of(picture.run, view.tiles) if view.line is not None or view.tells(line))
-    latest = list(islice(told, LATEST if view.line is None else None))
+    latest = list(islice(told, inner.height if view.line is None else None))
     lines = _window(view, latest, inner.height)
     who = max(3, *map(len, (*map(picture.called, view.tiles), *(_subject(picture, line) for line in lines))))
     when = len(f"{picture.run.now / 1e6:.2f} s")
     room = inner.width - when - who - 2
     while len(lines) > 1 and sum(len(wrapped(_text(picture, line), room, MOST_ROWS)) for line in lines) > inner.height:
         lines = _window(view, latest, len(lines) - 1)  # Fewer whole sentences say more than their beginnings.
-    if is_boxed and view.line is None and (election := _last_election(latest)) and election not in lines:
-        words = f" ↑ {election.at / 1e6:.2f} s {picture.called(election.service)}: {election.text} "
-        canvas.part(17, 0, canvas.width - 19, 1).fitted(0, 0, words, canvas.colors.text)
-        canvas.explain("↑", canvas.colors.text, "the latest election, which has scrolled out of the story")
     y = 0
     for line in lines:
         texts = wrapped(_text(picture, line), room, min(MOST_ROWS, inner.height - y))
         _line(inner.part(0, y, inner.width, len(texts)), picture, line, texts, when, who)
         y += len(texts)
-
-
-def _last_election(latest: list[Line]) -> Line | None:
-    """The one that has followed the latest fault or repair, if any has."""
-    since = takewhile(lambda line: not is_action(line), latest)
-    return next((line for line in since if line.kind is LineKind.ELECTED), None)
 
 
 def draw_message(canvas: Canvas, view: Viewpoint) -> None:

@@ -202,7 +202,7 @@ class LiveRun:
         self.settle()
         branch = self.branches.current
         if self.now >= branch.seen.until:
-            branch.seen = Chronicle.of(self.monitor, self.log.faults, self.now)
+            branch.seen = Chronicle.of(self.monitor, self.now)
         if not self.is_past:
             branch.extend_to(self.session)
             branch.violation = self.verdict.violation

@@ -106,7 +106,7 @@ class DashboardView:
         view = self.viewpoint
         if view.focus == EVENTS:
             return self.events.text()
-        name = {TILES: layout.tile_id(view.tiles.index(view.service)), TIME: layout.LANES}.get(view.focus, view.focus)
+        name = layout.tile_id(view.tiles.index(view.service)) if view.focus in (TILES, TIME) else view.focus
         return str(getattr(self.widgets[name], "plain", ""))
 
     def picked_event(self) -> Happening | None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable, Mapping, Sequence
+from collections.abc import Container, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from msgspec import Struct, field
@@ -10,17 +10,13 @@ from msgspec import Struct, field
 if TYPE_CHECKING:
     from playground.figures.history import RequestHistory
     from playground.runs.narration.story.monitor import Monitor
-    from playground.session.events.happening import Sort
-    from playground.status.values import Health, Line
+    from playground.status.values import Line
 
 
 class Chronicle(Struct, frozen=True):
     """The branch from time 0 to `until` (us)."""
 
     until: int = 0
-    lanes: Mapping[str, Sequence[tuple[int, Health]]] = field(default_factory=dict)
-    """`Monitor.lane` of each service."""
-    faults: Sequence[tuple[int, Sort, str]] = ()
     losses: Mapping[str, Sequence[int]] = field(default_factory=dict)
     """By service: when data turned out to be lost or stale."""
     outcomes: Sequence[Line] = ()
@@ -28,13 +24,11 @@ class Chronicle(Struct, frozen=True):
     """By service: what its clients got."""
 
     @classmethod
-    def of(cls, monitor: Monitor, faults: Iterable[tuple[int, Sort, str]], now: int) -> Chronicle:
+    def of(cls, monitor: Monitor, now: int) -> Chronicle:
         """What the monitor has seen. The result does not change when the run goes on."""
         services = monitor.services
         return cls(
             until=now,
-            lanes={name: monitor.lane(name) for name in services},
-            faults=tuple(faults),
             losses={name: tuple(each.losses.marks) for name, each in services.items()},
             outcomes=tuple(line for line in monitor.story if line.is_outcome),
             requests={name: each.past.history(now) for name, each in services.items()},

@@ -8,7 +8,7 @@ from algorithms.raft.log import has_majority
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.state import State
 from playground.status.elections import ASKING, ElectionState, Voter
-from playground.status.state import Member
+from playground.status.state import Heading, Member
 from playground.systems.replicated.lookup import log_state
 from playground.systems.replicated.state import LogSettling
 
@@ -27,6 +27,10 @@ def backers(state: State) -> tuple[str, ...]:
 class RaftState(ElectionState):
     title = "Raft"
     lists_leaders = True
+
+    @classmethod
+    def heading_with(cls, settings: Any) -> Heading | None:
+        return Heading("Raft", "etcd") if cls.title_with(settings) == cls.title else None
 
     @classmethod
     def member(cls, machine: Any) -> Member | None:

@@ -23,7 +23,7 @@ from algorithms.ring.view import RingClientView
 from nodes.world import World
 from playground.session.probe import Probe
 from playground.status.servers import SPLIT
-from playground.status.state import WHOLE, Member, Past, ServiceState
+from playground.status.state import WHOLE, Heading, Member, Past, ServiceState
 from playground.status.values import SENTENCE, Health, Offer, Status
 from playground.status.words import lasting, listed, they
 from playground.systems.ring.blocked_move import blocked_move, unfinished_gainers
@@ -70,6 +70,10 @@ class RingState(ServiceState):
         for side in self.sides:
             for name in side:
                 self._add(self.states[name], everyone)
+
+    @classmethod
+    def heading_with(cls, settings: Any) -> Heading | None:
+        return Heading("Hash ring", "Dynamo") if settings.placement == "ring" else None
 
     @classmethod
     def member(cls, machine: Any) -> Member | None:
@@ -132,7 +136,7 @@ class RingState(ServiceState):
 
     @property
     def has_stuck_shards(self) -> bool:
-        return self._shortage is not None
+        return self.shortage is not None
 
     @classmethod
     def shards_of(cls, timeline: Past, client: str, request_id: int, command: Record) -> tuple[str, ...]:
@@ -148,7 +152,7 @@ class RingState(ServiceState):
         return down_ranges(self.servers, self.ring, self.sides, self.settings, is_read)
 
     @cached_property
-    def _shortage(self) -> Status | None:
+    def shortage(self) -> Status | None:
         """Why writes fail, if they must. Reads may still succeed, so the clients' answers need not show it."""
         settings, full = self.settings, self.servers.full(self.ring.everyone)
         able, w = [{*side} - {*full} for side in self.sides], settings.w
@@ -171,7 +175,8 @@ class RingState(ServiceState):
         return _replica_sets(placement(self.ring.members, self.settings), min(self.settings.n, len(self.ring.members)))
 
     @property
-    def _has_offline_keys(self) -> bool:
+    def has_offline_keys(self) -> bool:
+        """Whether some keys have no replica that runs."""
         return not all(any(map(self.servers.runs, group)) for group in self._groups)
 
     def _clients(self) -> Iterator[RingClientView]:
@@ -188,9 +193,9 @@ class RingState(ServiceState):
         is_blocked = self.settings.membership == "agreed" and all(len(able & {*side}) < needed for side in self.sides)
         if is_blocked and any(isinstance(it.command, ChangeCommand) for c in self._clients() for it in c.outstanding):
             status = replace(status, sentence=f"A change of members waits: {needed} of {len(voters)} must agree.")
-        if self._shortage is not None and status.episode == "failure detection":
-            return replace(status, health=self._shortage.health, headline=self._shortage.headline)
-        return self._shortage or status
+        if self.shortage is not None and status.episode == "failure detection":
+            return replace(status, health=self.shortage.health, headline=self.shortage.headline)
+        return self.shortage or status
 
     def _with_eviction(self, status: Status) -> Status:
         """What the operator does replaces the sentence. The picture still counts the hints."""
@@ -198,7 +203,7 @@ class RingState(ServiceState):
             sentence, left = self.eviction.sentence, self.eviction.left
             return Status(status.health, status.headline, sentence, "countdown", is_countdown=left > 0)
         if self.eviction is not None and not status.episode and not self.ring.coming:
-            if self._has_offline_keys:
+            if self.has_offline_keys:
                 return replace(status, sentence=f"Some keys are offline. No node is removed: {self.eviction.why}.")
             return replace(status, sentence=self.eviction.sentence)
         return status
@@ -313,7 +318,7 @@ class RingState(ServiceState):
     def _absence(self) -> Status:
         kept = Counter({pair: count for pair, count in self.hints.items() if pair[1] in self.missing})
         sentence = f"{self.servers.absence(self.missing)}."
-        if self._has_offline_keys:
+        if self.has_offline_keys:
             sentence = "Part of the key space has no replica that runs."
         elif hints := kept.total():
             what = "a write" if hints == 1 else "writes"

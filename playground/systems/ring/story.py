@@ -36,12 +36,14 @@ from playground.session.events.chapter import Chapter, rules_in
 from playground.session.events.common_sentences import GATEWAYS
 from playground.session.events.happening import Sort
 from playground.session.events.service_log import ServiceNotes
+from playground.status.response import Response
 from playground.status.story import Narrator, cites
 from playground.status.values import Health, Status
 from playground.status.words import listed, they
 from playground.systems.ring.eviction import Countdown, HeldBack
 from playground.systems.ring.lookup import alive
 from playground.systems.ring.movement import Change, copies_of, divisor
+from playground.systems.ring.response import Placement, placement_of, ring_response
 from playground.systems.ring.state import RingState
 
 RING = Chapter(
@@ -156,6 +158,12 @@ class RingNarrator(Narrator):
             if any(_holds(state, name, key, clock) for name in state.present):
                 return Status(Health.DEGRADED, "deleted data is back", f"A deleted value of {visible(key)} is back.")
         return status
+
+    def note_standing(self, state: RingState) -> Placement:
+        return placement_of(state)
+
+    def response(self, state: RingState, before: Placement | None) -> Response:
+        return ring_response(state, self.status(state), before)
 
     def episode_of(self, packet: Arrival, payload: Record) -> str:
         """A hint travels like any other write, but under the number of its parcel.

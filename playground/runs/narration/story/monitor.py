@@ -12,7 +12,7 @@ from itertools import groupby
 
 from msgspec.structs import replace
 
-from algorithms.machine import Note, SetTimer, TimerFired
+from algorithms.machine import Asked, Note, SetTimer, TimerFired
 from nodes.agenda import Arrival
 from nodes.faults import Fault, Kill, LinkFault, Pause, PowerLoss, Restart, StopService, When
 from nodes.observation import Booted, Crashed, Injected, Observation, Turn, Watch
@@ -27,12 +27,14 @@ from playground.figures.wording import what_is_down
 from playground.runs.commands.no_effect import ends_partition, is_void, worth_telling
 from playground.runs.narration.story.actions import action_line, continues, fired
 from playground.runs.narration.story.losses import Losses
+from playground.runs.narration.story.outcome import Outcome, SinceAction
 from playground.session.load import load_of
 from playground.session.plugin.registry import system_of
 from playground.session.spec import Spec
 from playground.session.timelines import narrator_of
 from playground.session.workload import WorkloadSpec
 from playground.status.patience import LONG, SILENCE, VERY_LONG
+from playground.status.response import response_of
 from playground.status.state import ServiceState
 from playground.status.timeline import Timeline
 from playground.status.values import HEADLINE, RECOVERING, SENTENCE, Health, Line, LineKind, RequestCounts, Status
@@ -141,7 +143,14 @@ class Monitor:
         self._faults = []
         self.told += 1
 
+    def note_action(self, at: int) -> None:
+        """From now on, each service's outcome answers this action. What happens at time 0 is part of the start."""
+        for service in self.services.values() if at > 0 else ():
+            service.note_action(at)
+
     def _notice(self, seen: Observation) -> None:
+        if type(seen) is Crashed or (type(seen) is Injected and not self._world.is_exiting):
+            self.note_action(seen.at)
         if type(seen) is Injected and self._world.is_exiting:
             if type(seen.fault) is Kill:
                 self.tell(Line(seen.at, "", f"{seen.fault.node} has shut down.", (seen.fault.node,), actor="node"))
@@ -155,6 +164,7 @@ class Monitor:
             text = f"{seen.node} crashed: {seen.reason}."
             self.tell(Line(seen.at, "", text, (seen.node,), Health.DOWN, actor="node"))
         elif type(seen) is Booted and seen.life == 1 and seen.at == self._world.node(seen.node).booted_at > 0:
+            self.note_action(seen.at)
             is_cut = any(link.blocked for link in self._world.network.links())
             text = f"Added the node {seen.node}{', with links to all' * is_cut}."
             self.tell(Line(seen.at, "", text, (seen.node,), kind=LineKind.MACHINE_ADDED))
@@ -165,6 +175,7 @@ class Monitor:
             self.tell(action_line(self._world.now, links, self._servers()))
         before, self._load = self._load, load_of(self._world, self._spec)
         if self._load != before:
+            self.note_action(self._world.now)
             level = "the usual level" if self._load == 1 else f"{self._load:g} times the usual"
             verb = "Raised" if self._load > before else "Lowered"
             self.tell(Line(self._world.now, "", f"{verb} the load to {level}."))
@@ -194,6 +205,8 @@ class ServiceMonitor:
         self.meter = ServiceMeter(timeline, workload)
         self.requests, self.trend = RecentRequests(self.meter), Trend(self.meter)
         self.past = HistoryKeeper(self.meter)
+        self.since_action = SinceAction(self.meter)
+        self._monitor = monitor
         self.harm, self.losses = harm, Losses(harm, self.narrator)
         self.latest = Status(Health.DOWN, "starting", "The servers are starting.", is_starting=True)
         """The status at the last look, which costs nothing to read."""
@@ -243,6 +256,9 @@ class ServiceMonitor:
             self.requests.add(request)
             self.trend.add(request)
             self.past.add(request)
+            self.since_action.add(request)
+        if type(seen) is Turn and type(seen.event) is Asked and not self.meter.is_request(seen.event.command):
+            self._monitor.note_action(seen.at)
         if type(seen) is Turn and not self.harm.counts_reads:
             for _ in range(self.meter.stale_reads - stale):
                 self.harm.read_stale(seen.node)
@@ -274,9 +290,12 @@ class ServiceMonitor:
         self.narrator.is_expecting, self._leader = False, self.timeline.leader
         self.narrator.narrate(state, turn)
         status = self.latest = self._assess(state)
+        if not (self._has_started or status.is_starting or self.since_action.at):
+            self.since_action = SinceAction(self.meter, now)
         self._has_started = not status.is_starting
         self._tell_outage(status)
         self.losses.tell(now)
+        self.since_action.look(now)
         self.timeline.sample(state)
         since = now if self._disturbed_at is None else self._disturbed_at
         self.timeline.note_health(since, status.health)
@@ -321,6 +340,18 @@ class ServiceMonitor:
         sentence = self.requests.tally(now, max(now - TALLIED, self._last_fault))
         health = Health.DOWN if status.health is Health.DOWN else Health.DEGRADED
         return Status(health, fault, sentence, stalled=status.stalled, is_uncertain=True)
+
+    def note_action(self, at: int) -> None:
+        """The commands of one instant are one action."""
+        if at > self.since_action.at or self.since_action.before is None:
+            self.since_action = SinceAction(self.meter, at, self.narrator.note_standing(self.state()))
+
+    def outcome(self) -> Outcome:
+        """What the servers have done about the latest action, and what the clients have got."""
+        status = self.status()
+        response = None if status.is_starting else self.narrator.response(self.state(), self.since_action.before)
+        response = response or response_of(self.told())
+        return Outcome(response, self.since_action.clients(self._world.now, response.stage))
 
     def state(self) -> ServiceState:
         """The service's state at this instant."""

@@ -19,7 +19,7 @@ from algorithms.broker.records import RecordBatch
 from algorithms.broker.state import State
 from algorithms.broker.topics import INTERNAL, OFFSETS_TOPIC, TopicPartition
 from algorithms.machine import Record, counted
-from playground.status.state import WHOLE, Leader, Member, Past, ServiceState
+from playground.status.state import WHOLE, Heading, Leader, Member, Past, ServiceState
 from playground.status.values import Health, Status
 from playground.status.words import listed, they
 from playground.systems.broker.language.verbs import write_partition
@@ -58,6 +58,10 @@ class BrokerState(ServiceState):
     def __init__(self, timeline: Past) -> None:
         super().__init__(timeline)
         self.servers = Brokers(self.world, self.service, timeline.servers.clients)
+
+    @classmethod
+    def heading_with(cls, settings: Any) -> Heading | None:
+        return Heading("Broker", "Kafka")
 
     @classmethod
     def member(cls, machine: Any) -> Member | None:
@@ -386,7 +390,8 @@ class BrokerState(ServiceState):
         return {write_partition(partition): found[partition] for partition in sorted(found)}
 
     @cached_property
-    def _can_fail_over(self) -> bool:
+    def can_fail_over(self) -> bool:
+        """Whether a controller works, or can be elected."""
         return bool(self.leader) or any(map(self.reaches_majority, self.states))
 
     @property
@@ -399,7 +404,7 @@ class BrokerState(ServiceState):
         return f"fewer than {self.needed(record)} replicas are in sync ({Error.NOT_ENOUGH_REPLICAS.name})"
 
     def _why_blocked(self, record: PartitionRecord) -> str:
-        if not self._can_fail_over:
+        if not self.can_fail_over:
             return self._why_no_fail_over
         awaited = self.awaited(record)
         if not {*awaited} <= {*self.gone} and record.leader not in self.gone:
@@ -407,7 +412,7 @@ class BrokerState(ServiceState):
         return self._until_fenced(awaited)
 
     def _why_without_leader(self, record: PartitionRecord) -> str:
-        if not self._can_fail_over:
+        if not self.can_fail_over:
             return self._why_no_fail_over
         if not record.leader:
             return "no in-sync replica is left to lead"
@@ -438,7 +443,7 @@ class BrokerState(ServiceState):
             or self._stranded_producer()
             or self._rebalance()
             or self._reassignment()
-            or self._hindered()
+            or self.hindered_consumers()
             or self._at_risk()
             or next(filter(None, (each.backlog() for each in self.groups.values())), None)
             or Status(Health.OK, "healthy", self._calm())
@@ -569,7 +574,8 @@ class BrokerState(ServiceState):
         headline = f"moving {counted(len(moving), 'partition')}"
         return Status(Health.DEGRADED, headline, sentence, "reassignment", progress=progress)
 
-    def _hindered(self) -> Status | None:
+    def hindered_consumers(self) -> Status | None:
+        """None unless a group is behind because a member cannot fetch from a leader."""
         causes = (each.hindrance(self.shard_leaders, self.names) for each in self.groups.values() if each.is_behind)
         return next((Status(Health.DEGRADED, "consumers lag", cause) for cause in causes if cause), None)
 

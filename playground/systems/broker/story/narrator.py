@@ -21,11 +21,13 @@ from algorithms.raft import rules as raft
 from algorithms.raft.messages import AppendEntries, AppendEntriesResponse, RequestVote, RequestVoteResponse
 from nodes.agenda import Arrival
 from nodes.observation import Turn
+from playground.status.response import Response
 from playground.status.story import Narrator, cites
 from playground.status.values import Health
 from playground.status.words import lasting, listed, they
 from playground.systems.broker.state.service import BrokerState
 from playground.systems.broker.story.groups import CUES, GroupNarrator
+from playground.systems.broker.story.response import Duties, broker_response, duties_of
 
 GATHERING = 15_000
 """Reassignments that begin within this time share a line (us)."""
@@ -69,6 +71,12 @@ class BrokerNarrator(Narrator):
         if isinstance(payload, ConsumerGroupHeartbeatRequest | ConsumerGroupHeartbeatResponse):
             return "" if payload.is_routine else "rebalance"
         return super().episode_of(packet, payload)
+
+    def note_standing(self, state: BrokerState) -> Duties:
+        return duties_of(state)
+
+    def response(self, state: BrokerState, before: Duties | None) -> Response:
+        return broker_response(state, self.status(state), before)
 
     def is_ready(self, state: BrokerState) -> bool:
         return self._groups.is_ready(state)
