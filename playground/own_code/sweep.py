@@ -17,6 +17,7 @@ from playground.checks.verdict import CheckResult
 from playground.io.deadline import OUT_OF_TIME, TimeIsUp, deadline
 from playground.io.errors import BadInput, RunFailed
 from playground.io.processes import processes
+from playground.io.run_limits import EndlessTurn
 from playground.io.wording import listed
 from playground.own_code.failed_run import (
     TIME_LIMIT,
@@ -93,6 +94,8 @@ class SeedSweep:
         self.found: list[Found] = []
         self.flaky_seed: int | None = None
         """A seed that has failed, and then passed."""
+        self.has_ended_later = False
+        """Whether that seed had failed by a loop that seemed endless. The loop then takes about the usual limit."""
         self.untold: SeedResult | None = None
         """A seed that has failed, and that there was no time to play again for the details."""
 
@@ -184,6 +187,7 @@ class SeedSweep:
             raise BadInput("a process of the search was killed, perhaps because memory ran out; try --jobs 1")
         if (failure := self._played.get(cause) or failure_of(self._scenario, result.seed, cause)) is None:
             self.flaky_seed = result.seed
+            self.has_ended_later = EndlessTurn.__name__ in result.details.exceptions
             self._examined.add(cause)
             return
         _refuse_own_failure(failure)

@@ -129,7 +129,9 @@ def _examined(
         examination = Examination(experiment, limits)
         with without_long_computations():
             rows = _examine(examination, retrial, console)
-        if examination.is_interrupted or not is_only_slow(examination.failures, examination.experiment):
+        if examination.is_interrupted:
+            return examination, rows
+        if not (examination.sweep.has_ended_later or is_only_slow(examination.failures, examination.experiment)):
             return examination, rows
         tell("It was only a long computation. The search begins again, with time for those.")
         retrial = retrial and Retrial(retrial.recipe, retrial.is_alone, retrial.was_gone)

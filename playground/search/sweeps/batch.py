@@ -49,6 +49,8 @@ class Details(NamedTuple):
     by_design: tuple[DesignFinding, ...] = ()
     run: RunFigures = RunFigures()
     """What a comparison of designs shows of it."""
+    exceptions: tuple[str, ...] = ()
+    """The names of those that users' code has raised."""
 
 
 class SeedResult(NamedTuple):
@@ -156,15 +158,16 @@ def _checked(scenario: Scenario, seed: int, observers: Sequence[Observer]) -> Se
         visible_lines("\n  ".join(map(complaint_of, failed))),
         missed="\n".join(step for step, held in result.sometimes if not held),
         details=Details(
-            causes,
-            evidence,
-            result.virtual_time,
-            result.sometimes,
-            programs.gap(result),
-            result.is_undecided,
-            result.overview.figures if result.overview else {},
-            result.by_design,
-            RunFigures.of(result),
+            causes=causes,
+            evidence=evidence,
+            virtual_time=result.virtual_time,
+            sometimes=result.sometimes,
+            gap=programs.gap(result),
+            is_undecided=result.is_undecided,
+            figures=result.overview.figures if result.overview else {},
+            by_design=result.by_design,
+            run=RunFigures.of(result),
+            exceptions=tuple(each.exception for check in failed for each in check.findings if each.exception),
         ),
     )
 

@@ -1,5 +1,6 @@
 """A long computation is no crash, and an endless loop still ends. The limits are scaled down."""
 
+import builtins
 from pathlib import Path
 
 import pytest
@@ -20,12 +21,13 @@ COMPUTE = f"""
 import resource
 def compute():
     used = lambda: sum(resource.getrusage(getattr(resource, "RUSAGE_THREAD", resource.RUSAGE_SELF))[:2])
-    start = used()
-    while used() - start < {2 * USUAL}: sum(range(10_000))
+    spent = 0
+    while spent < {2 * USUAL}: start = used(); sum(range(50_000)); spent += min(0.01, used() - start)
 def spin(log=(1, 2), index=0):
     while index < len(log): index += log[index] == 1
 """
-"""`compute` counts what the limits count: the time of its own thread, in the kernel too."""
+"""`compute` counts what the limits count: the time of its own thread, in the kernel too. That clock leaps when a
+virtual machine is held up, and a loop that ended with such a leap would escape the limit."""
 IDS = """
 from playground import Node
 class Ids(Node):
@@ -35,6 +37,11 @@ class Ids(Node):
         self.count += 1
         if self.count == 25 and self.name == "n0": {}()
         self.reply(message, id=[self.name, self.count])
+"""
+ONCE = """
+import builtins
+def once():
+    if not hasattr(builtins, "was_slow"): builtins.was_slow = True; compute()
 """
 ECHO = """
 import json, sys
@@ -111,6 +118,16 @@ def test_a_loop_that_only_the_search_reaches_gets_a_second_look(monkeypatch, wor
     ran = playground("test", "ids.py", "--steps", 20, "--seeds", 1, "--jobs", 1)
     assert (ran.code, "it is tried again" in ran.err) == (code, True), ran.both
     assert ("It was only a long computation" in ran.err) == (code == 0)
+
+
+def test_a_loop_that_exceeds_the_usual_limit_only_once_is_a_long_computation():
+    """So it is with one that takes about as long as the limit. A mark stands in for the computer's load."""
+    Path("ids.py").write_text(COMPUTE + ONCE + IDS.format("once"))
+    try:
+        ran = playground("test", "ids.py", "--steps", 20, "--seeds", 1, "--jobs", 1)
+    finally:
+        vars(builtins).pop("was_slow", None)
+    assert (ran.code, "It was only a long computation" in ran.err) == (0, True), ran.both
 
 
 def test_a_wrong_long_limit_is_refused_in_one_sentence(monkeypatch):
