@@ -123,7 +123,7 @@ async def test_plus_and_minus_go_up_and_down_the_ladder() -> None:
     async with opened() as (app, pilot):
         await pilot.press("plus")
         assert app.main.run.pace.speed == 2.0
-        assert "Speed 2x" in app.main.status.plain
+        assert "2x speed" in app.main.status.plain
         await pilot.press("minus", "minus")
         assert app.main.run.pace.speed == LADDER[LADDER.index(1.0) - 1]
 

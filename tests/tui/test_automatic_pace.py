@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections import Counter
 from contextlib import closing
-from itertools import groupby, pairwise
+from itertools import groupby, pairwise, takewhile
 from typing import NamedTuple
 
 import pytest
@@ -44,8 +44,8 @@ class Seen(NamedTuple):
 def dashboard():
     runs = []
 
-    def open_one(watched=THREE, spec=None):
-        run = only_forwards(at_work(spec or showcase(), paused=False))
+    def open_one(watched=THREE, spec=None, seed=1):
+        run = only_forwards(at_work(spec or showcase(), seed, paused=False))
         runs.append(run)
         run.watched = watched
         return run
@@ -69,7 +69,7 @@ def frames(run, seconds, frame=FRAME):
 def until_calm(run, most):
     """The frames up to the first one after which nothing is going on. That must take at most `most` seconds."""
     found = frames(run, 0.5)
-    while found[-1].words != "Speed 1/4" or any(each.episode for each in found[-1].statuses.values()):
+    while found[-1].words != "1/4 speed" or any(each.episode for each in found[-1].statuses.values()):
         assert len(found) * FRAME < most, found[-1]
         found += frames(run, FRAME)
     return found
@@ -83,7 +83,8 @@ def longest_wait(seen):
     """The longest time without a new line in which no messages are shown in slow motion and no data moves."""
 
     def is_waiting(each):
-        return not each.words.startswith("following") and each.now - times.get(each.now, 0) > 1_000
+        is_moving = any(status.progress is not None for status in each.statuses.values())
+        return not is_moving and each.now - times.get(each.now, 0) > 1_000
 
     times = {later.now: earlier.now for earlier, later in pairwise(seen) if later.now > earlier.now}
     stretches = groupby(seen, key=lambda each: (each.told, is_waiting(each)))
@@ -100,26 +101,33 @@ def test_the_dashboard_opens_on_a_working_cluster_at_a_calm_speed(dashboard):
     assert run.now < 600_000
     assert 'The group "billing" is stable' in texts(run)
     began, seen = run.now, frames(run, 4)
-    assert {each.words for each in seen} == {"Speed 1/4"}
+    assert {each.words for each in seen} == {"1/4 speed"}
     assert {status.health for each in seen for status in each.statuses.values()} == {Health.OK}
     assert run.now - began == pytest.approx(4 * CALM * 1e6, rel=0.01)
 
 
-@pytest.mark.slow
-def test_all_three_react_to_a_killed_leader_within_twenty_seconds_and_are_done_within_thirty(dashboard):
-    run = dashboard()
-    old = run.do("kill leader(raft)").nodes[0].name
-    seen = frames(run, 20)
-    assert run.session.leader("raft") not in (None, old)
-    assert "held up" not in seen[-1].statuses["broker"].headline
-    assert "is declared dead" in texts(run)
-    assert shown_for(seen, lambda each: each.statuses["raft"].headline == "no leader") >= 0.8
-    assert shown_for(seen, lambda each: each.statuses["raft"].headline.startswith("election")) >= 2
-    assert "slowed down for Raft's election" in {each.words for each in seen}
-    seen += until_calm(run, 10)
-    assert all(words in texts(run) for words in ("wins term 2", "The controller picks", "The store has 4 nodes now"))
-    assert shown_for(seen, lambda each: each.statuses["ring"].is_countdown) >= 3
-    assert shown_for(seen, lambda each: bool(each.statuses["ring"].progress)) >= 3
+def moves_keys(frame):
+    return bool(frame.statuses["ring"].progress)
+
+
+@pytest.mark.parametrize(
+    ("seed", "victims"),
+    cases(slow=[(1, "leader(raft)")], long=[(2, "n1 leader(raft)"), (3, "leader(raft) n5"), (4, "n2"), (5, "n4")]),
+)
+def test_after_each_kill_the_election_can_be_followed_and_keys_move_within_eight_seconds(dashboard, seed, victims):
+    run = dashboard(seed=seed)
+    for victim in victims.split():
+        old = run.session.leader("raft")
+        run.do(f"kill {victim}")
+        seen = frames(run, 8)
+        assert any(map(moves_keys, seen))
+        if not run.session.world.node(old).up:
+            assert run.session.leader("raft") not in (None, old)
+            assert shown_for(seen, lambda each: each.statuses["raft"].headline == "no leader") >= 0.8
+            assert shown_for(seen, lambda each: each.statuses["raft"].headline.startswith("election")) >= 2
+            assert "slowed down for Raft's election" in {each.words for each in seen}
+        seen += until_calm(run, 15)
+        assert shown_for(seen, moves_keys) >= 3
 
 
 @pytest.mark.parametrize(
@@ -127,8 +135,9 @@ def test_all_three_react_to_a_killed_leader_within_twenty_seconds_and_are_done_w
     cases(
         slow=[("", "kill c2", 12)],
         long=[
-            ("", "kill leader(raft)", 25),
-            ("", "partition leader(raft) follower(raft) | rest", 35),
+            ("", "kill leader(raft)", 15),
+            ("", "kill leader(raft) n2", 8),
+            ("", "partition leader(raft) follower(raft) | rest", 20),
             ("partition leader(raft) follower(raft) | rest", "heal", 20),
             ("kill leader(raft)", "calm", 15),
             ("", "ring: add node n6", 20),
@@ -151,12 +160,14 @@ def test_no_reaction_keeps_the_viewer_waiting(dashboard, before, command, most):
 def test_keys_are_seen_to_move(dashboard):
     run = dashboard()
     run.do("ring: add node n6")
-    assert 3 <= shown_for(until_calm(run, 20), lambda each: bool(each.statuses["ring"].progress)) <= 8
+    seen = until_calm(run, 12)
+    assert shown_for(list(takewhile(lambda each: not moves_keys(each), seen)), bool) <= 2
+    assert 3 <= shown_for(seen, moves_keys) <= 8
 
 
 @pytest.mark.slow
 def test_a_group_is_seen_to_rebalance(dashboard):
-    run = dashboard(watched=("broker",), spec=spec_of("broker", ()))
+    run = dashboard()
     run.do("consume orders --group billing on c3")
     assert shown_for(until_calm(run, 10), lambda each: each.words == "slowed down for the broker's rebalance") >= 2
 
@@ -207,7 +218,7 @@ def test_an_outcome_that_repeats_itself_holds_time_only_once(dashboard):
 def test_an_election_that_nobody_can_win_does_not_hold_time_back(dashboard):
     run = dashboard(watched=("raft",), spec=Spec())
     run.do("kill n1 n2 n3")
-    assert {each.words for each in frames(run, 4)} == {"Speed 1/4"}
+    assert {each.words for each in frames(run, 4)} == {"1/4 speed"}
 
 
 @pytest.mark.slow
@@ -215,7 +226,7 @@ def test_an_election_that_never_ends_is_given_up(dashboard):
     run = dashboard(watched=("raft",), spec=Spec())
     run.do("cut * -- * of RequestVoteResponse")
     run.do("kill leader(raft)")
-    assert {each.words for each in frames(run, 25)[-90:]} == {"Speed 1/4"}
+    assert {each.words for each in frames(run, 25)[-90:]} == {"1/4 speed"}
 
 
 def test_plus_and_minus_take_over_from_the_present_speed(dashboard):
@@ -224,7 +235,7 @@ def test_plus_and_minus_take_over_from_the_present_speed(dashboard):
     while run.pace.speed > 0.01:
         frames(run, FRAME)
     run.pace = run.pace.slower()
-    assert {each.words for each in frames(run, 1)} == {"Speed 1/300"}
+    assert {each.words for each in frames(run, 1)} == {"1/300 speed"}
     run.pace = AUTOMATIC
     assert frames(run, FRAME)[0].words == "slowed down for Raft's election"
     run.paused = True

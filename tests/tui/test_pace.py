@@ -43,8 +43,8 @@ def test_a_frame_never_stands_still() -> None:
 
 
 def test_the_speed_is_described_in_words() -> None:
-    assert Pace(0.003).words() == "Speed 1/300"
-    assert Pace(5.0).words() == "Speed 5x"
+    assert Pace(0.003).words() == "1/300 speed"
+    assert Pace(5.0).words() == "5x speed"
     assert [Pace(each).short() for each in (0.02, 0.25, 1.0)] == ["50x slower", "4x slower", "real time"]
     assert Pace(UNLIMITED).words() == "Full speed"
 

@@ -326,7 +326,7 @@ class LiveRun:
         return self.horizon + round(seconds * speed * 1e6)
 
     def pace_words(self) -> str:
-        """How fast time passes and why, for the header: "slowed down for Raft's election", "Speed 1/4", "paused"."""
+        """How fast time passes and why, for the header: "slowed down for Raft's election", "1/4 speed", "paused"."""
         if self.following is not None and self.following.shown:
             return self.following.words()
         if self.standing:

@@ -58,35 +58,36 @@ class Pace:
         return None if speed == UNLIMITED else max(1, round(seconds * speed * 1e6))
 
     def words(self) -> str:
-        """For the status line: `Speed 1/300`."""
-        if self.automatic:
-            return "Automatic pace"
-        if self.speed == UNLIMITED:
-            return "Full speed"
-        return f"Speed {self.speed:g}x" if self.speed >= 1 else f"Speed 1/{self._ratio('').removesuffix(' slower')}"
+        """For the status line: `1/300 speed`."""
+        return "Automatic pace" if self.automatic else speed_words(self.speed).capitalize()
 
     def short(self) -> str:
         """For narrow places: `300x slower`."""
         if self.automatic:
             return "automatic"
-        return "max" if self.speed == UNLIMITED else self._ratio("x")
-
-    def _ratio(self, times: str) -> str:
-        """A round number, since nobody feels the difference between 300 and 333."""
+        if self.speed == UNLIMITED:
+            return "max"
         if self.speed >= 1:
-            return "real time" if self.speed == 1 else f"{self.speed:g}{times} faster"
-        digits = 1 if self.speed < 0.01 else 2
-        return f"{float(f'{1 / self.speed:.{digits}g}'):g}{times} slower"
+            return "real time" if self.speed == 1 else f"{self.speed:g}x faster"
+        return f"{_slowdown(self.speed)}x slower"
 
 
 AUTOMATIC = Pace(CALM, automatic=True)
 
 
 def speed_words(speed: float) -> str:
-    """`Speed 1/50`, `Real time`, `Speed 5x`, `Full speed`."""
-    if speed >= 1:
-        return "Real time" if speed == 1 else "Full speed" if speed == UNLIMITED else f"Speed {speed:g}x"
-    return f"Speed 1/{float(f'{1 / speed:.{1 if speed < 0.01 else 2}g}'):g}"
+    """`1/50 speed`, `real time`, `5x speed`, `full speed`."""
+    if speed == UNLIMITED:
+        return "full speed"
+    if speed == 1:
+        return "real time"
+    return f"{speed:g}x speed" if speed > 1 else f"1/{_slowdown(speed)} speed"
+
+
+def _slowdown(speed: float) -> str:
+    """A round number, since nobody feels the difference between 300 and 333."""
+    digits = 1 if speed < 0.01 else 2
+    return f"{float(f'{1 / speed:.{digits}g}'):g}"
 
 
 class Shortfall:

@@ -3,6 +3,9 @@
 The pacer knows no system. It reads what the monitor says: which service has an episode, when its timer runs out, which
 messages are part of it, and which lines of the story are outcomes. It is told how much real time has passed, and has no
 clock. Speeds are virtual seconds per real second.
+
+Services side by side react one after the other, and the last one would keep the viewer waiting for all the others. So
+they share one allowance of real time, `LINGERING`, after which whatever is idle is skipped.
 """
 
 from __future__ import annotations
@@ -34,6 +37,9 @@ MOVING = 0.03
 
 HOLD = 0.8
 """Real seconds for which time stands on an outcome."""
+
+LINGERING = 5.0
+"""Real seconds after an action in which several services get their waits and holds. That is enough for one election."""
 
 ATTENTION, DOUBLING = 2.8, 0.3
 """After this many real seconds of slow motion without news, the speed doubles in each further `DOUBLING`.
@@ -76,34 +82,44 @@ class Attention:
         """When the awaited timer runs out, and the speed that was chosen for the wait."""
         self._moving_since = 0
 
-    def refresh(self) -> None:
-        """There is news of the service, so it is worth watching again."""
-        self._slowed = self._waited = 0.0
+    def refresh(self, with_messages: bool = True) -> None:
+        """There is news of the service, so it is worth waiting for again, and perhaps worth more slow motion."""
+        self._waited = 0.0
+        if with_messages:
+            self._slowed = 0.0
 
     @property
     def slow_speed(self) -> float:
         """The speed for its messages. Once that is the calm one, they are not listened to."""
         return min(self._calm, self._slow * _doubled((self._slowed - ATTENTION) / DOUBLING))
 
-    def wanted_tempo(self, status: Status, now: int) -> Tempo | None:
-        """None if any speed suits the service."""
+    def wanted_tempo(self, status: Status, now: int, is_late: bool) -> Tempo | None:
+        """None if any speed suits the service. If it `is_late`, the service gets no time for waiting."""
         if status.progress is None:
-            self._moving_since, self._moved = now, 0.0
+            self._moved = 0.0
+        if not self._moved:
+            self._moving_since = now
         if self.exchange:
-            return Tempo(self.slow_speed, f"slowed down for {self._title}'s {self.exchange}")
+            return self._tempo(self.slow_speed, self.exchange)
         if not status.episode:
             self._waited = 0.0
         if not status.episode or self._waited > GIVING_UP:
             return None
         if status.is_countdown:
-            return Tempo(1.0, f"following {self._title}'s {status.episode}")
+            return Tempo(1.0, speed_words(1.0))
         if status.progress is not None and self._moved < 1.5 * MOVE:
             # The time so far, and how much has moved in it, tell how long the whole move takes.
             whole = (now - self._moving_since) / 1e6 / max(status.progress, 0.05)
-            return Tempo(min(FASTEST, max(MOVING, whole / MOVE)), f"following {self._title}'s {status.episode}")
-        speed = self._waiting_speed(status.due, now)
-        how = "slowed down" if speed < self._calm else "waiting"
-        return Tempo(speed, f"{how} for {self._title}'s {status.episode}")
+            return self._tempo(min(FASTEST, max(MOVING, whole / MOVE)), status.episode)
+        speed = FASTEST if is_late else self._waiting_speed(status.due, now)
+        if speed > self._calm:
+            return Tempo(speed, "skipping ahead")
+        return self._tempo(speed, status.episode)
+
+    def _tempo(self, speed: float, episode: str) -> Tempo:
+        if speed < 1:
+            return Tempo(speed, f"slowed down for {self._title}'s {episode}")
+        return Tempo(speed, f"showing {self._title}'s {episode}")
 
     def spend(self, seconds: float, status: Status) -> None:
         """A frame runs at the tempo that this service wants, or at least not in slow motion for another one."""
@@ -141,27 +157,37 @@ class Pacer:
         """When each service last told each line without its numbers, since something was last done to the cluster."""
         self._holding = self._idled = 0.0
         """Real seconds: what is left of a hold, and how long nothing has set the pace."""
+        self._lingered = 0.0
+        """Real seconds for which the services have been busy since the last action."""
 
     def skip(self) -> None:
         """Do not dwell on what has happened so far. The user has done it, or has jumped over it."""
         self._read, self._holding, self._idled = self._monitor.told, 0.0, 0.0
         self._told = {}
+        self._lingered = 0.0
         for attention in self._attention.values():
             attention.refresh()
 
     def decide(self, seconds: float, watched: Sequence[str], awaits_step: bool) -> Tempo:
         """The tempo of a frame of `seconds`. With `awaits_step`, a scenario has more to come."""
         self._holding -= seconds
+        self._lingered += seconds
         self._take_news(watched)
         if self._holding > 0:
             self.tempo = Tempo(0.0, "short pause to read")
             return self.tempo
         statuses = {name: self._status(name) for name in watched}
         self._listen([name for name in watched if statuses[name].episode], len(watched) == 1)
-        wanted = {name: self._attention[name].wanted_tempo(statuses[name], self._world.now) for name in watched}
+        now = self._world.now
+        is_late = self._is_late(watched)
+        wanted = {name: self._attention[name].wanted_tempo(statuses[name], now, is_late) for name in watched}
         tempos = {name: tempo for name, tempo in wanted.items() if tempo is not None}
         self.stride = max(self._latency // 4 if tempos else 2 * self._latency, 100)
-        self._idled = 0.0 if tempos else self._idled + seconds
+        if tempos:
+            self._idled = 0.0
+        else:
+            self._idled += seconds
+            self._lingered = 0.0
         self.tempo = min(tempos.values(), default=self._idle(awaits_step))
         for name, tempo in tempos.items():
             if tempo is self.tempo or self.tempo.speed >= DRAINING:
@@ -186,13 +212,31 @@ class Pacer:
             if (line.service and line.service not in watched) or self._is_repeated(line):
                 continue
             self._idled = 0.0
-            for name in (line.service,) if line.service else monitor.services:
-                self._attention[name].refresh()
-            if line.is_outcome or not line.service:
-                self._holding = HOLD
-            if line.is_outcome:
-                self._attention[line.service].exchange = ""
+            if not line.service:
+                self._take_action()
+            elif line.is_outcome:
+                self._take_outcome(self._attention[line.service], watched)
+            else:
+                # Beside other services, a second round of votes gets only the slow motion that the first has left.
+                self._attention[line.service].refresh(with_messages=len(watched) == 1)
         self._read = monitor.told
+
+    def _take_action(self) -> None:
+        self._holding = HOLD
+        self._lingered = 0.0
+        for attention in self._attention.values():
+            attention.refresh()
+
+    def _take_outcome(self, attention: Attention, watched: Sequence[str]) -> None:
+        """Late, time stands only on the end of a slow motion, and on the last outcome."""
+        is_last = not any(self._status(name).episode for name in watched)
+        if attention.exchange or is_last or not self._is_late(watched):
+            self._holding = HOLD
+        attention.exchange = ""
+        attention.refresh()
+
+    def _is_late(self, watched: Sequence[str]) -> bool:
+        return len(watched) > 1 and self._lingered > LINGERING
 
     def _is_repeated(self, line: Line) -> bool:
         gist = line.service, NUMBER.sub("", line.text)

@@ -26,7 +26,7 @@ class Countdown(NamedTuple):
     @property
     def sentence(self) -> str:
         if self.left:
-            return f"Unless {self.node} returns, it is removed in {self.seconds} s."
+            return f"Unless {self.node} returns, it will be removed."
         return f"{self.node} is removed once all other nodes answer and most agree."
 
 

@@ -200,8 +200,8 @@ class RingState(ServiceState):
     def _with_eviction(self, status: Status) -> Status:
         """What the operator does replaces the sentence. The picture still counts the hints."""
         if isinstance(self.eviction, Countdown):
-            sentence, left = self.eviction.sentence, self.eviction.left
-            return Status(status.health, status.headline, sentence, "countdown", is_countdown=left > 0)
+            due = self.world.now + self.eviction.left if self.eviction.left else 0
+            return Status(status.health, status.headline, self.eviction.sentence, "countdown", due=due)
         if self.eviction is not None and not status.episode and not self.ring.coming:
             if self.has_offline_keys:
                 return replace(status, sentence=f"Some keys are offline. No node is removed: {self.eviction.why}.")

@@ -126,6 +126,7 @@ class RingNarrator(Narrator):
         rules.TOMBSTONE,
     )  # fmt: skip
     episodes: ClassVar = dict.fromkeys((Accept, Accepted), "rebalance")
+    details = (Accept, Accepted, RingIs, Compare, Differ, FetchKeys, KeysFetched)
 
     def __init__(self, *given: Any) -> None:
         super().__init__(*given)

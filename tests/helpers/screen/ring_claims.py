@@ -87,12 +87,8 @@ def are_short(f, count, copies):
     return short > 0 and count in (None, short)
 
 
-def counts_down(f, name, seconds):
-    """In the turn that starts the countdown, its timer is not set yet."""
-    watchers = [each for each in f.running if f.state(each).transition.plan and f.believes(name, "dead", [each])]
-    timers = [f.world.timer(each, f.service, "operator") for each in watchers]
-    lefts = [each.due - f.world.now if each else f.settings.remove_dead_after for each in timers]
-    return any(seconds - 1 < left / 1e6 <= seconds for left in lefts)
+def counts_down(f, name):
+    return any(f.state(each).transition.plan and f.believes(name, "dead", [each]) for each in f.running)
 
 
 def is_held_back(f, names, why):
@@ -113,7 +109,7 @@ def are_evicted(f, names):
 
 
 RING = {
-    "Unless <n> returns, it is removed in <#> s": counts_down,
+    "Unless <n> returns, it will be removed": counts_down,
     "<n> is removed once all other nodes answer and most agree": lambda f, name: any(
         (plan := f.state(each).transition.plan) and plan.change.node == name for each in f.running
     ),

@@ -66,7 +66,7 @@ def test_a_killed_leader_and_its_return_are_told_phase_by_phase():
         rf".* cannot reach {old}, and keeps unconfirmed writes as hints.",
         rf"n\d gets no answer from {old}, and suspects it.",
         f"{old} has stayed silent, and is declared dead.",
-        f"Unless {old} returns, it is removed in 3 s.",
+        f"Unless {old} returns, it will be removed.",
     )
     assert told["broker"][0].startswith(f"{old} is down, but still listed as in sync, which holds up ")
     assert told["broker"][-1].startswith("The controller picks ")
