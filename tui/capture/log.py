@@ -11,8 +11,8 @@ from collections.abc import Iterable
 from itertools import islice
 
 from algorithms.machine import Record
-from nodes.faults import StartService, StopService
-from nodes.observation import Injected, Lost, Observation, Turn
+from nodes.faults import Kill, Pause, PowerLoss, StartService, StopService
+from nodes.observation import Crashed, Injected, Lost, Observation, Turn
 from nodes.world import World
 from playground.runs.commands.no_effect import is_void
 from playground.session.events.happening import Happening, Sort
@@ -46,6 +46,8 @@ class ScreenLog(EventLog):
         self.lost: deque[Lost] = deque(maxlen=MAX_LOST)
         self.faults: deque[tuple[int, Sort, str]] = deque(maxlen=MAX_MARKS)
         """Faults and repairs, each with the one service that it hits, if any. Elections push them out of `marks`."""
+        self.stopped_at: dict[str, int] = {}
+        """By node: when it last went down or was paused."""
         self._aim = ""
         """The service of the fault that is being logged, if it hits only one."""
         self.last_turns: dict[tuple[str, str], Turn] = {}
@@ -72,6 +74,10 @@ class ScreenLog(EventLog):
 
     def _rare(self, seen: Observation) -> None:
         fault = getattr(seen, "fault", None)
+        if isinstance(seen, Crashed):
+            self.stopped_at[seen.node] = seen.at
+        elif isinstance(fault, Kill | PowerLoss | Pause) and self.world and self.world.node(fault.node).up:
+            self.stopped_at[fault.node] = seen.at
         self._aim = fault.service if isinstance(fault, StopService | StartService) else ""
         super()._rare(seen)
         self._aim = ""

@@ -9,8 +9,7 @@ from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.control.voice import Voice
 from tui.input import key_commands
-from tui.input.actions import idle_clients
-from tui.input.key_commands import CannotNow
+from tui.input.key_commands import CannotNow, Choice
 from tui.widgets.part import LinkDrawn
 
 
@@ -71,16 +70,16 @@ class Faults:
 
     def action_links(self) -> None:
         """Choose the other end of a link, then what to do to it."""
-        self._choose_link("a link", self.open_link)
+        self._choose_link(self.open_link)
 
     def cut_link(self) -> None:
         """Choose the other end of a link, and cut it."""
-        self._choose_link("cut a link", lambda source, target: self._playback.act(f"cut {source} -- {target}"))
+        self._choose_link(lambda source, target: self._playback.act(f"cut {source} -- {target}"))
 
-    def _choose_link(self, title: str, then: Callable[[str, str], None]) -> None:
+    def _choose_link(self, then: Callable[[str, str], None]) -> None:
         source, session = self._selection.node, self._playback.run.session
-        others = key_commands.other_ends(session.world, source, hidden=idle_clients(session))
-        self._menus.open(f"{title} of {source}", others, lambda other: then(source, other.command))
+        others = key_commands.other_ends(session.world, source, self._selection.numbered)
+        self._menus.open(f"cut a link from {source}", others, lambda other: then(source, other.command))
 
     def on_link_drawn(self, event: LinkDrawn) -> None:
         """A drag between two machines opens the menu of their link."""
@@ -92,4 +91,9 @@ class Faults:
         self._selection.look_at_link(source, target)
         self._voice.paint()
         choices = key_commands.link_choices(source, target)
-        self._menus.open(f"{source} and {target}", choices, lambda choice: self._playback.act(choice.command))
+        self._menus.open(f"the link between {source} and {target}", choices, self._act_on_link)
+
+    def _act_on_link(self, choice: Choice) -> None:
+        """The link is no longer selected, so that it is drawn in the colour of its fault."""
+        self._selection.link = None
+        self._playback.act(choice.command)

@@ -14,7 +14,7 @@ from tui.control.menus import Menus
 from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.input.actions import consumers
-from tui.input.key_commands import CannotNow, Choice
+from tui.input.key_commands import CannotNow, Choice, zone_choices
 from tui.widgets.part import NodeRightClicked
 
 
@@ -30,7 +30,15 @@ class NodeMenu:
 
     def action_node_menu(self, at: Offset | None = None) -> None:
         choices = tuple(Choice(self._keys[action], label, action) for action, label in self._possible())
-        self._menus.open(self._selection.node, choices, lambda choice: self._perform(choice.command), at)
+        of_zone = zone_choices(self._playback.run.session, self._selection.node)
+
+        def carry_out(choice: Choice) -> None:
+            if choice in of_zone:
+                self._playback.act(choice.command)
+            else:
+                self._perform(choice.command)
+
+        self._menus.open(self._selection.node, (*choices, *of_zone), carry_out, at)
 
     def on_node_right_clicked(self, event: NodeRightClicked) -> None:
         self._selection.look_at(event.service or self._selection.service)
@@ -39,29 +47,30 @@ class NodeMenu:
             self.action_node_menu(event.at)
 
     def _possible(self) -> Iterator[tuple[str, str]]:
-        """Each action with its label."""
+        """Each action with its line, which begins with the label of its key, or with the opposite."""
         session, name = self._playback.run.session, self._selection.node
         node = session.world.node(name)
-        yield "kill", "Kill it" if node.up else "Restart it"
+        yield "kill", f"Kill {name}" if node.up else f"Restart {name}"
         if node.up:
-            yield "freeze", "Resume its process" if node.paused else "Pause its process"
-        yield "links", "Cut, slow down or heal one of its links"
-        yield "partition", "Isolate it, or partition the network"
+            yield "freeze", f"Resume node {name}" if node.paused else f"Pause node {name}"
+        yield "links", "Cut a link, or slow it down"
+        yield "partition", f"Partition the network, or isolate {name}"
         for action in ("elect", "voter", "shrink"):
             with suppress(CannotNow):
                 yield action, self._label(action, self._faults.command_for(action))
         if node.up and any(consumer.name == name for consumer in consumers(session)):
-            yield "remove_consumer", "Let it leave its consumer group"
+            yield "remove_consumer", f"Remove consumer {name} from its group"
         yield "inspect", "Inspect its state, timers and messages"
 
     def _label(self, action: str, line: str) -> str:
         """For a key whose meaning depends on the system, and which would give the command `line`."""
         run, service = self._playback.run, self._selection.able(action)
         title = run.monitor.title(service)
+        name = self._selection.node
         if action == "elect":
-            return f"Make it the leader of {title}"
+            return f"Elect {name} as the leader of {title}"
         if action == "voter":
-            has_vote = self._selection.node in run.session.state(service).voters
-            return f"Take away its vote in {title}" if has_vote else f"Give it a vote in {title}"
+            has_vote = name in run.session.state(service).voters
+            return f"Voter: take away its vote in {title}" if has_vote else f"Voter: give it a vote in {title}"
         is_added = isinstance(command := parse(line), Ask) and verb_of(command.request) == "add node"
-        return f"Add it to {title}" if is_added else f"Remove it from {title}"
+        return f"Add node {name} to {title}" if is_added else f"Remove node {name} from {title}"

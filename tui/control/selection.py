@@ -5,7 +5,6 @@ from __future__ import annotations
 from tui.control.playback import Playback
 from tui.control.voice import Voice
 from tui.dashboard.picture import machines_of, topology_on_screen
-from tui.input.actions import idle_clients
 from tui.live.live import LiveRun
 
 
@@ -48,11 +47,14 @@ class Selection:
         """Select a link, for the next picture. A node has none to itself."""
         self.link = (source, target) if source != target else None
 
+    @property
+    def numbered(self) -> list[str]:
+        """The nodes in the order of their digits: the servers, then the clients that have something to do."""
+        return list(machines_of(self._playback.run.session))
+
     def action_select_node(self, number: int) -> None:
-        """Select the server with this number, counted from 1. The numbers after the servers are the clients'."""
-        session = self._playback.run.session
-        clients, idle = session.spec.clients, idle_clients(session)
-        names = sorted((name for name in session.world.names if name not in idle), key=lambda name: name in clients)
+        """Select the node with this number, counted from 1."""
+        names = self.numbered
         if number <= len(names):
             self.select(names[number - 1])
         else:

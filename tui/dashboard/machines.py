@@ -2,26 +2,34 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Mapping
 from functools import partial
 from itertools import groupby
 from typing import NamedTuple
 
 from algorithms.machine import counted
 from algorithms.zoning import Zoning, zone_in
-from nodes.node import KILLED, SHUT_DOWN
-from playground.runs.commands.topology import Cut, Side, SideLabel, side_label, voting
+from playground.runs.commands.topology import Side, SideLabel, side_label, voting
 from playground.session.load import load_of
 from playground.session.zones import zoning_of
-from playground.status.servers import hindrance
-from playground.status.words import listed
-from tui.dashboard.picture import Picture, draw_box, draw_hint
+from tui.dashboard.captions import fault_of, hindrance_of, role_of
+from tui.dashboard.link_lines import ABOVE, BELOW, NAMES, Room, draw_links
+from tui.dashboard.picture import Picture, draw_box
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink
-from tui.frame.link_words import disorder
+from tui.frame.link_words import broken_links
 from tui.tiles.member import WALL
 
-WIDEST = 15
-"""Columns for one server."""
+WIDEST, COMFORTABLE = 19, 7
+"""Columns for one server: the most, and the fewest with which there is room for the names of all clients."""
+
+PADDED = 3
+"""Columns that a server needs besides its name: one on each side within its colour, and a gap."""
+
+WORDY = 100
+"""From so many columns on, the strip has room for a longer note."""
+
+TITLE = " nodes "
 
 
 class Group(NamedTuple):
@@ -29,66 +37,155 @@ class Group(NamedTuple):
 
     side: Side
     label: SideLabel | None = None
-    note: str = "clients"
+    note: str = ""
+    named: tuple[str, ...] = ()
+    """The clients that have their name written. The others are counted."""
+
+    @property
+    def count(self) -> str:
+        """What stands for the clients without a name: `4 clients`, or after the names of others `+3`."""
+        others = len(self.side.clients) - len(self.named)
+        if not others:
+            return ""
+        if self.named:
+            return f"+{others}"
+        if self.note and self.side.servers:  # The note below says "clients".
+            return str(others)
+        return counted(others, "client")
+
+    @property
+    def width_of_clients(self) -> int:
+        """With the gaps around them."""
+        if not self.side.clients:
+            return 0
+        return max(len(self.note), len(" ".join((*self.named, self.count)).strip())) + 3
+
+
+class Spacing(NamedTuple):
+    """A server takes `slot` columns, or those of its name and `padding` more. A wall takes `wall`."""
+
+    slot: int
+    padding: int
+    wall: int
+    spare: int
+    """Columns that are left over; negative if the machines do not fit."""
 
 
 def draw_machines(canvas: Canvas, picture: Picture) -> None:
-    """Two rows in a border: the machines, and a word about each."""
-    topology, colors = picture.topology, canvas.colors
-    groups = _groups(picture)
+    """Two rows in a border: the machines, and below them their faults and their broken links.
+
+    What matters more is drawn first, and the rest takes the room that is left.
+    """
+    topology = picture.topology
+    links = broken_links(picture.run.session.world.network, topology)
+    groups = _groups(picture, canvas.width, {name for link in links for name in (link.source, link.target)})
     for group in reversed([group for group in groups if not group.side.servers]):
         canvas = _set_apart(canvas, group, picture)
+    draw_box(canvas, "", canvas.colors.vermilion if topology.is_split else "")
+    room = Room(canvas)
     groups = [group for group in groups if group.side.servers]
-    is_troubled = not topology.is_whole
-    draw_box(
-        canvas,
-        "" if topology.is_split or zoning_of(picture.run.session.spec) else "nodes",
-        colors.vermilion if is_troubled else "",
-    )
-    walls = len(topology.sides) - 1
-    clients = sum(_width_of_clients(group) for group in groups)
-    servers, room = sum(len(group.side.servers) for group in groups), canvas.width - 3 - clients
-    wall = 25 if (room - 25 * walls) // servers >= 11 else 5
-    slot = max(0, min(WIDEST, (room - wall * walls) // servers))
-    x = 1 + max(0, room - wall * walls - slot * servers) // (2 if topology.is_split else 4)
-    inner = canvas.part(0, 0, canvas.width - 1, canvas.height)
-    is_open = not (topology.stranded or any(side.clients for side in topology.sides))
-    effect = "nothing crosses" if not topology.shared else "clients can cross" if is_open else "some clients pass"
-    for place, group in enumerate(groups):
-        if place:
-            x = _wall(inner, x, wall, effect)
-        x = _group(inner, x, slot, group, picture)
-    end = _remarks(canvas, picture)
-    has_zones_below = topology.is_split and zoning_of(picture.run.session.spec)
-    if (key := picture.view.keys.get("node_menu")) and not has_zones_below:
-        draw_hint(canvas, canvas.height - 1, f"right click or {key}: actions for {picture.view.node}", after=end)
+    spacing = _spacing(picture, groups, canvas.width)
+    columns = _sides(canvas.part(0, 0, canvas.width - 1, canvas.height), groups, spacing, picture)
+    servers = {name: columns[name] for group in groups for name in group.side.servers}
+    _faults(canvas, picture, servers, spacing.slot, room)
+    draw_links(canvas, links, columns, room)
+    for name, place in servers.items():
+        _caption(canvas, place, role_of(picture, name), max(spacing.slot, COMFORTABLE) - 1, canvas.colors.dim, room)
+    if not topology.is_split and room.has(1, len(TITLE), ABOVE):
+        canvas.text(1, ABOVE, TITLE, canvas.colors.bright, bold=True)
+
+
+# ------------------------------------------------------------ who stands where
+
+
+def _groups(picture: Picture, width: int, troubled: Collection[str]) -> list[Group]:
+    """Clients are named where it matters which is which, as far as there is room. `troubled` have a broken link."""
+    topology, view, session = picture.topology, picture.view, picture.run.session
+    groups = [Group(side) for side in topology.sides]
+    if topology.is_split:
+        state = voting(session, sorted(view.tiles, key=lambda name: name != view.service))
+        groups = [Group(side, side_label(state, side.servers)) for side in topology.sides]
+    elif (load := load_of(session.world, session.spec)) != 1:
+        groups = [Group(topology.sides[0], note=f"clients, load {load:g}x")]
+    has_two_sides = len(topology.sides) == 2
+    shared = "reach both sides" if has_two_sides and width >= WORDY else "on no side"
+    for clients, note in ((topology.shared, shared), (topology.stranded, "cut off")):
+        if clients:
+            groups.append(Group(Side((), clients), note=note))
+
+    clients = tuple(name for group in groups for name in group.side.clients)
+    ailing = [name for name in clients if not picture.machines[name].up or picture.machines[name].paused]
+    notable = [name for name in clients if name == view.node or name in ailing or name in troubled]
+    are_divided = sum(bool(group.side.clients) for group in groups) > 1
+    if notable or are_divided or view.is_lesson or len(clients) == 1:
+        for names, least in ((clients, COMFORTABLE), (notable, 0)):
+            named = [_naming(group, names) for group in groups]
+            spacing = _spacing(picture, named, width)
+            if spacing.slot >= least and spacing.spare >= 0:
+                return named
+    return [_naming(group, [view.node]) for group in groups]
+
+
+def _naming(group: Group, names: Collection[str]) -> Group:
+    """A name alone does not say that it is a client's. In a partition, the count takes two rows to be narrow."""
+    named = tuple(name for name in group.side.clients if name in names)
+    if group.note or not (named or group.label):
+        return group._replace(named=named)
+    return group._replace(named=named, note="client" if len(group.side.clients) == 1 else "clients")
+
+
+def _spacing(picture: Picture, groups: list[Group], width: int) -> Spacing:
+    """The most generous one that fits. A group without servers has a box, whose border takes a column more."""
+    servers = [name for group in groups for name in group.side.servers]
+    walls = len(picture.topology.sides) - 1
+    room = width - 3 - sum(group.width_of_clients + (not group.side.servers) for group in groups)
+    wall = 25 if (room - 25 * walls) // len(servers) >= 11 else 5
+    room -= wall * walls
+    for padding in (PADDED, 2, 1):
+        for slot in range(max(0, min(WIDEST, room // len(servers))), -1, -1):
+            spare = room - sum(max(slot, len(name) + padding) for name in servers)
+            if spare >= 0:
+                return Spacing(slot, padding, wall, spare)
+    return Spacing(slot=0, padding=1, wall=wall, spare=spare)
+
+
+# ------------------------------------------------------------ the machines
 
 
 def _set_apart(canvas: Canvas, group: Group, picture: Picture) -> Canvas:
     """Draw clients that are on no side in a box of their own, at the right. Returns the room that is left."""
-    width = min(_width_of_clients(group) + 1, canvas.width // 2)
+    width = min(group.width_of_clients + 1, canvas.width // 2)
     box = canvas.part(canvas.width - width, 0, width, canvas.height)
-    draw_box(box, "clients")
-    _group(box.part(0, 0, width - 1, box.height), 0, 0, group, picture)
+    draw_box(box, "clients" if group.named else "")
+    _clients(box.part(0, 0, width - 1, box.height), 0, group, picture)
     return canvas.part(0, 0, canvas.width - width, canvas.height)
 
 
-def _groups(picture: Picture) -> list[Group]:
-    topology = picture.topology
-    view = picture.view
-    state = voting(picture.run.session, sorted(view.tiles, key=lambda name: name != view.service))
-    labels = [side_label(state, side.servers) if topology.is_split else None for side in topology.sides]
-    load = load_of(picture.run.session.world, picture.run.session.spec)
-    note = "clients" if load == 1 or topology.is_split else f"clients, load {load:g}x"
-    groups = [Group(side, label, note) for side, label in zip(topology.sides, labels, strict=True)]
-    groups.append(Group(Side((), topology.shared), note="on no side"))
-    groups.append(Group(Side((), topology.stranded), note="cut off"))
-    return [group for group in groups if group.side.servers or group.side.clients]
-
-
-def _width_of_clients(group: Group) -> int:
-    clients = group.side.clients
-    return max(len(group.note), sum(len(name) + 1 for name in clients) - 1) + 3 if clients else 0
+def _sides(canvas: Canvas, groups: list[Group], spacing: Spacing, picture: Picture) -> dict[str, range]:
+    """Draw the sides and the walls between them. Returns the columns of each machine that is named."""
+    topology, colors = picture.topology, canvas.colors
+    is_open = not (topology.stranded or any(side.clients for side in topology.sides))
+    effect = "nothing crosses" if not topology.shared else "clients can cross" if is_open else "some clients pass"
+    columns: dict[str, range] = {}
+    x = 1 + max(0, spacing.spare) // (2 if topology.is_split else 4)
+    for place, group in enumerate(groups):
+        if place:
+            x = _wall(canvas, x, spacing.wall, effect)
+        edges = [x]
+        for name in group.side.servers:
+            columns[name] = _server(canvas, x, name, spacing)
+            x = max(x + spacing.slot, columns[name].stop)
+            edges.append(x)
+        _zones(canvas, group, edges, zoning_of(picture.run.session.spec))
+        columns |= _clients(canvas, x, group, picture)
+        x += group.width_of_clients
+        if label := group.label:
+            words = str(label) if len(str(label)) + 2 <= x - edges[0] + 4 else label.word
+            color = colors.bright if label.has_quorum else colors.vermilion
+            canvas.centred((edges[0] + x) // 2, ABOVE, f" {words} ", color, bold=True)
+    if picture.view.node in picture.servers:  # After the names, since a neighbour may stand in its cells.
+        _pointer(canvas, columns[picture.view.node])
+    return columns
 
 
 def _wall(canvas: Canvas, x: int, width: int, effect: str) -> int:
@@ -101,39 +198,34 @@ def _wall(canvas: Canvas, x: int, width: int, effect: str) -> int:
     return x + width
 
 
-def _group(canvas: Canvas, left: int, slot: int, group: Group, picture: Picture) -> int:
-    """Draw the servers, then the clients. Returns the column after them."""
-    x, colors, pointed, starts = left, canvas.colors, None, dict[str, int]()
-    edges = [left]
-    for name in group.side.servers:
-        tight = slot < len(name) + 4
-        start = x + max(1, (slot - len(name) - 2) // 2)
-        end = canvas.chip(start, 1, name, end="" if tight else " ")
-        words, color = _caption(canvas, picture, name, slot - 1)
-        canvas.centred((start + end) // 2, 2, words, color, bold=color == colors.vermilion)
-        pointed = (start, end) if name == picture.view.node else pointed
-        x = max(x + slot, end)
-        edges.append(x)
-    _zones(canvas, group, edges, zoning_of(picture.run.session.spec))
+def _server(canvas: Canvas, x: int, name: str, spacing: Spacing) -> range:
+    before = " " if spacing.padding > 1 else ""
+    after = " " if spacing.padding == PADDED else ""
+    start = x + max(1, (spacing.slot - len(before + name + after) + 1) // 2)
+    return range(start, canvas.chip(start, NAMES, name, before, after))
+
+
+def _clients(canvas: Canvas, left: int, group: Group, picture: Picture) -> dict[str, range]:
+    """A click on their count selects one of them, which brings out the names."""
+    colors = canvas.colors
+    columns: dict[str, range] = {}
+    x = left + 2
     if group.side.clients:
-        canvas.text(x + 2, 2, group.note, colors.vermilion if group.note == "cut off" else colors.dim)
-        start = x + 2
-        for name in group.side.clients:
-            end, starts[name] = canvas.name(start, 1, name), start
-            if name == picture.view.node:
-                is_up = canvas.is_up(name)
-                style = ink(colors.ink, canvas.color_of(name) if is_up else colors.vermilion, True, strike=not is_up)
-                pointed = start, canvas.put(start, 1, name, style)
-            start = end + 1
-        x += _width_of_clients(group)
-    if pointed is not None:  # After the names, since a neighbour may stand in its cells.
-        _pointer(canvas, *pointed)
-    for name, start in starts.items():  # Last: the selected client has its colour, but a dead one only this sign.
-        canvas.ailment(start - 1, 1, name)
-    if label := group.label:
-        words = str(label) if len(str(label)) + 2 <= x - left + 4 else label.word
-        canvas.centred((left + x) // 2, 0, f" {words} ", colors.bright if label.has_quorum else colors.vermilion, True)
-    return x
+        canvas.text(x, BELOW, group.note, colors.vermilion if group.note == "cut off" else colors.dim)
+    for name in group.named:
+        columns[name] = range(x, canvas.name(x, NAMES, name))
+        x = columns[name].stop + 1
+    if group.count:
+        first = next(name for name in group.side.clients if name not in group.named)
+        canvas.target(x, NAMES, canvas.text(x, NAMES, group.count) - x, "clients", first)
+    if (selected := picture.view.node) in columns:
+        is_up = canvas.is_up(selected)
+        style = ink(colors.ink, canvas.color_of(selected) if is_up else colors.vermilion, True, strike=not is_up)
+        canvas.put(columns[selected].start, NAMES, selected, style)
+        _pointer(canvas, columns[selected])
+    for name, place in columns.items():  # Last: the selected client has its colour, but a dead one only this sign.
+        canvas.ailment(place.start - 1, NAMES, name)
+    return columns
 
 
 def _zones(canvas: Canvas, group: Group, edges: list[int], zoning: Zoning) -> None:
@@ -149,89 +241,34 @@ def _zones(canvas: Canvas, group: Group, edges: list[int], zoning: Zoning) -> No
             canvas.text(left, y, bracket if right - left > 2 else zone[:1], canvas.colors.text)
 
 
-def _pointer(canvas: Canvas, start: int, end: int) -> None:
-    canvas.sign(start - 1, 1, canvas.look.glyphs.pointer, canvas.colors.bright, "the node that keys act on")
-    canvas.text(end, 1, "◂", canvas.colors.bright, bold=True)
+def _pointer(canvas: Canvas, place: range) -> None:
+    canvas.sign(place.start - 1, NAMES, canvas.look.glyphs.pointer, canvas.colors.bright, "the node that keys act on")
+    canvas.text(place.stop, NAMES, "◂", canvas.colors.bright, bold=True)
 
 
-def _caption(canvas: Canvas, picture: Picture, name: str, room: int) -> tuple[str, str]:
-    """The most important thing about a server, in as many words as fit, and its colour."""
-    run, machine, colors = picture.run, picture.machines[name], canvas.colors
-    options, color = [""], colors.dim
-    led = [each for each in picture.view.tiles if _leads(picture, name, each)]
-    if not machine.up:
-        reason = run.session.world.node(name).down_reason
-        options, color = [reason if reason in (KILLED, SHUT_DOWN) else "down", "down"], colors.vermilion
-    elif machine.paused:
-        options, color = ["paused"], colors.vermilion
-    elif cuts := _cut_from(picture, name):
-        options, color = [f"♛ {cuts}", "♛ ╳", "╳"] if led else [cuts, "╳"], colors.vermilion
-    elif trouble := _trouble(picture, name):
-        options, color = [f"♛ {each}" for each in trouble[:1] if led] + trouble, colors.gold
-    elif led:
-        called = picture.called(led[0])
-        options = [
-            f"leads {listed([picture.called(each) for each in led])}",
-            f"leads {called}",
-            f"♛ {called}",
-            "leader",
-            "♛",
-        ]
-    elif name not in run.session.spec.nodes:
-        options, color = ["new node", "new"], canvas.color_of(name)
-    return next((each for each in options if len(each) <= room), ""), color
+# ------------------------------------------------------------ below the servers
 
 
-def _cut_from(picture: Picture, name: str) -> str:
-    """`╳ n1 n3 →╳ n4`: all machines that it cannot talk to, then those that only its own messages miss."""
-    ends: dict[str, list[str]] = {"╳": [], "→╳": []}
-    for cut in picture.topology.cuts:
-        if name in cut.sources:
-            ends["→╳" if cut.one_way else "╳"] += cut.targets
-        elif name in cut.targets and not cut.one_way:
-            ends["╳"] += cut.sources
-    return " ".join(" ".join((sign, *names)) for sign, names in ends.items() if names)
+def _faults(canvas: Canvas, picture: Picture, servers: Mapping[str, range], slot: int, room: Room) -> None:
+    """The words for a server that has stopped may reach below its neighbours, since its sign shows whose they are."""
+    faults = {name: fault_of(picture, name) for name in servers}
+    hindrances = {name: hindrance_of(picture, name) for name in servers if not faults[name]}
+    captioned = [name for name in servers if faults[name] or hindrances[name]]
+    for name in captioned:
+        place = servers[name]
+        if faults[name]:
+            distances = (abs(servers[other].start - place.start) for other in captioned if other != name)
+            _caption(
+                canvas, place, faults[name], min(distances, default=canvas.width) - 1, canvas.colors.vermilion, room
+            )
+        else:
+            _caption(canvas, place, hindrances[name], slot - 1, canvas.colors.gold, room)
 
 
-def _trouble(picture: Picture, name: str) -> list[str]:
-    """What hinders a machine that runs, in ever fewer words."""
-    node = picture.run.session.world.node(name)
-    if stopped := [picture.called(each) for each in node.factories if each not in node.machines]:
-        return [f"{listed(stopped)} stopped", *(("partly stopped", "part off") if node.machines else ("stopped",))]
-    words = hindrance(node) or ("disk lies" if node.disk.lying else "")
-    return [words, words.replace("disk", "").strip()] if words else []
-
-
-def _leads(picture: Picture, name: str, service: str) -> bool:
-    """A broker cluster's controller is of little interest to its clients, and has no role."""
-    timeline = picture.run.session.timelines[service]
-    has_roles = bool(picture.run.session.system(service).inspection.roles)
-    return timeline.leader == name and has_roles and timeline.state().leader == name
-
-
-def _remarks(canvas: Canvas, picture: Picture) -> int:
-    """Spell out cuts that separate no sides, and other trouble of links, in the lower border. Returns their end."""
-    remarks = [_cut(each) for each in picture.topology.cuts]
-    links = (it for it in picture.run.session.world.network.links() if not it.blocked and it.is_disturbed)
-    disturbed = [it for it in links if it.source in picture.machines and it.target in picture.machines]
-    if disturbed:
-        pairs, kinds = {frozenset((it.source, it.target)) for it in disturbed}, set(map(disorder, disturbed))
-        # A tile counts only the links between its servers, so another count is avoided where a name will do.
-        ends = sorted(frozenset.intersection(*pairs))
-        which = f"link {' '.join(ends)}" if ends[1:] else f"links of {ends[0]}" if ends else f"{len(pairs)} links"
-        remarks.append(f"{which} disturbed{f': {kinds.pop()}' if len(kinds) == 1 else ''}")
-    if len(remarks) == 1 and len(picture.topology.sides) == 1 and not (disturbed or picture.topology.stranded):
-        remarks[0] += ", other links work"
-    if remarks:
-        row = canvas.part(2, canvas.height - 1, canvas.width - 4, 1)
-        if len("; ".join(remarks)) + 2 > row.width and (cuts := len(picture.topology.cuts)):
-            remarks[:cuts] = [counted(cuts, "partial cut")]  # The machines' captions have the rest.
-        return 2 + row.fitted(0, 0, f" {'; '.join(remarks)} ", canvas.colors.vermilion, bold=True)
-    return 0
-
-
-def _cut(cut: Cut) -> str:
-    sources, targets = " ".join(cut.sources), " ".join(cut.targets)
-    if cut.one_way:
-        return f"one-way cut: {sources} ─→╳ {targets}"
-    return f"partial cut: {sources} ─╳─ {targets}"
+def _caption(canvas: Canvas, place: range, wordings: tuple[str, ...], most: int, color: str, room: Room) -> None:
+    """Write the first of the wordings that has at most so many letters, and touches nothing."""
+    for words in wordings:
+        start = max(2, (place.start + place.stop - len(words) + 1) // 2)
+        if len(words) <= most and room.has(start - 1, len(words) + 2, BELOW):
+            canvas.text(start, BELOW, words, color, bold=color == canvas.colors.vermilion)
+            return

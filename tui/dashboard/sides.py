@@ -6,15 +6,16 @@ from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass, field
 from itertools import accumulate, combinations, product
 
+from algorithms.zoning import zone_in
 from playground.runs.commands.topology import Side, Topology, voting
 from playground.session.session import Session
+from playground.session.zones import zoning_with_clients
 from playground.status.state import ServiceState
 from playground.status.words import listed
 from tui.dashboard.picture import draw_box
 from tui.drawing.canvas import Canvas
-from tui.input.key_commands import ONE_LINK, Choice, partition_choices
+from tui.input.key_commands import DIGITS, ONE_LINK, Choice, isolate_zone, partition_choices
 
-DIGITS = "1234567890"
 THIRD_SIDE = "t"
 
 ABOVE = 9
@@ -168,7 +169,10 @@ def classic_choices(session: Session, selected: str, leader: str) -> tuple[Choic
         rest = [name for name in servers if name != bridge]
         left, right = (" ".join(half) for half in (rest[: len(rest) // 2], rest[len(rest) // 2 :]))
         found.append(Choice("b", f"Bridge: cut {left} from {right}, but not from {bridge}", f"cut {left} -- {right}"))
-    return (*found, Choice(ONE_LINK, f"Cut one link of {selected}", ""))
+    found.append(Choice(ONE_LINK, f"Cut a link of {selected}", ""))
+    if zone := zone_in(zoning_with_clients(session.spec), selected):
+        found.append(isolate_zone(zone))
+    return tuple(found)
 
 
 def draw_sides(canvas: Canvas, sides: Sides) -> None:

@@ -43,6 +43,11 @@ class Dots:
         for step in range(steps + 1):
             self.dot(start[0] + across * step / steps, start[1] + down * step / steps, color)
 
+    def erase(self, x: int, y: int, width: int) -> None:
+        """Take the dots out of so many cells of a row."""
+        for column in range(x, x + width):
+            self._cells.pop((column, y), None)
+
     def draw(self, canvas: Canvas) -> None:
         braille, page = canvas.look.glyphs.braille, canvas.page
         for (x, y), (bits, color) in self._cells.items():

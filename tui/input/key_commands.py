@@ -6,13 +6,16 @@ through such a line, it is recorded, and the same line can be typed.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 from msgspec import Struct
 
+from algorithms.zoning import zone_in
 from nodes.world import World
 from playground.io.browser import hint
 from playground.runs.commands.shortfalls import trouble_of
+from playground.session.session import Session
+from playground.session.zones import nodes_in, zoning_with_clients
 
 
 class CannotNow(Exception):
@@ -26,6 +29,9 @@ class Choice(Struct, frozen=True):
     label: str
     command: str
 
+
+DIGITS = "1234567890"
+"""The keys of the first ten nodes."""
 
 ONE_LINK = "o"
 """The key of the choice that cuts a single link, in the window for partitions."""
@@ -85,14 +91,14 @@ def link_choices(source: str, target: str) -> tuple[Choice, ...]:
     """What can be done to the link between two nodes."""
     both, one_way = f"{source} -- {target}", f"{source} -> {target}"
     return (
-        Choice("c", f"cut {both}: nothing passes", f"cut {both}"),
-        Choice("o", f"cut {one_way} only: one way", f"cut {one_way}"),
-        Choice("i", f"cut {target} -> {source} only: the other way", f"cut {target} -> {source}"),
-        Choice("s", "slow: 20 ms more each way", f"slow {both} 20ms"),
-        Choice("v", "very slow: 200 ms more each way", f"slow {both} 200ms"),
-        Choice("d", "lossy: 20 % of the packets vanish", f"lose {both} 20%"),
-        Choice("2", "half of the packets come twice", f"duplicate {both} 50%"),
-        Choice("h", "heal this link", f"heal {both}"),
+        Choice("c", "Cut it: nothing passes", f"cut {both}"),
+        Choice("o", f"Cut it one way: from {source} to {target}", f"cut {one_way}"),
+        Choice("i", f"Cut it the other way: from {target} to {source}", f"cut {target} -> {source}"),
+        Choice("s", "Make it slow: 20 ms more each way", f"slow {both} 20ms"),
+        Choice("v", "Make it very slow: 200 ms more each way", f"slow {both} 200ms"),
+        Choice("d", "Make it lossy: 20% of the packets vanish", f"lose {both} 20%"),
+        Choice("2", "Deliver half of the packets twice", f"duplicate {both} 50%"),
+        Choice("h", "Heal it", f"heal {both}"),
     )
 
 
@@ -106,12 +112,34 @@ def partition_choices(selected: str) -> tuple[Choice, ...]:
     )
 
 
-def other_ends(world: World, source: str, hidden: tuple[str, ...] = ()) -> tuple[Choice, ...]:
-    """The nodes at the other end of a link of `source`, and what is wrong with each link. `command` is the node."""
-    others = [name for name in world.names if name not in (source, *hidden)]
+def zone_choices(session: Session, node: str) -> tuple[Choice, ...]:
+    """What can be done to the zone of this node; empty if it is in none."""
+    zone = zone_in(zoning_with_clients(session.spec), node)
+    if not zone:
+        return ()
+    world = session.world
+    if any(world.node(name).up for name in nodes_in(session.spec, zone, world.names)):
+        life = Choice("o", f"Kill all of zone {zone}", f"kill zone {zone}")
+    else:
+        life = Choice("o", f"Restart all of zone {zone}", f"restart zone {zone}")
+    return life, isolate_zone(zone)
+
+
+def isolate_zone(zone: str) -> Choice:
+    """A node's menu and the window for partitions both offer this."""
+    return Choice("a", f"Isolate zone {zone}", f"isolate zone {zone}")
+
+
+def other_ends(world: World, source: str, numbered: Sequence[str]) -> tuple[Choice, ...]:
+    """The nodes at the other end of a link of `source`, and what is wrong with each link. `command` is the node.
+
+    Each of the `numbered` nodes has the digit that it has everywhere else, so that 3 is n3.
+    """
+    digits = dict(zip(numbered, DIGITS, strict=False))
     return tuple(
-        Choice(str(place), f"{source} -- {name}{_trouble(world, source, name)}", name)
-        for place, name in enumerate(others, 1)
+        Choice(digits.get(name, " "), f"to {name}{_trouble(world, source, name)}", name)
+        for name in numbered
+        if name != source
     )
 
 

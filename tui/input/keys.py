@@ -1,7 +1,7 @@
 """The table of all keys. Bindings, footer, help and palette are made from it.
 
-The footer offers only those in `FOOTER`; the palette finds the others. No other module names a key. Nothing is only on
-a function key or a chord, because terminals intercept those.
+The footer offers only those in `FOOTER`; the palette finds the others. No other module names a key, and menus and hints
+begin with its label. Nothing is only on a function key or a chord, because terminals intercept those.
 """
 
 from __future__ import annotations
@@ -60,13 +60,16 @@ TWELVE: tuple[Key, ...] = (
 """The keys that help teaches first."""
 
 FOOTER = (
-    "forth", "kill", "partition", "heal", "calm", "grow", "add_consumer", "pause", "repeat", "jump_back", "zoom",
-    "library", "follow_write", "what_if", "slower", "faster", "help", "leave",
+    "kill", "links", "partition", "heal", "calm", "grow", "add_consumer", "repeat", "what_if", "forth", "zoom",
+    "jump_back", "library", "follow_write", "slower", "faster", "pause", "help", "leave",
 )  # fmt: skip
-"""The actions of the footer, in its order. It has either `heal` or `calm`, whichever is of use."""
+"""The actions that the footer can show, in its order."""
 
-OPTIONAL = {"add_consumer": 1, "follow_write": 1, "jump_back": 2, "library": 3}
-"""The footer leaves these out, in the order of their numbers, if it then needs no third row."""
+OPTIONAL = (
+    "follow_write", "slower", "faster", "jump_back", "zoom", "add_consumer", "forth", "library", "grow", "calm",
+    "what_if", "repeat",
+)  # fmt: skip
+"""The footer leaves these out, the first one first, until the others fit into one row."""
 
 KEYS: tuple[Key, ...] = (
     *TWELVE,
@@ -82,9 +85,9 @@ KEYS: tuple[Key, ...] = (
     Key("diagram", "d", "d", "Diagram", "Open the space-time diagram.", True),
     Key("inspect", "I", "I", "Inspect", "Pause, and zoom into the selected node to act on its messages and timers."),
     Key("follow_read", "G", "G", "Follow read", "Read the followed write back, and stop at each step."),
-    Key("freeze", "z", "z", "Freeze", "Pause the selected node's process (its clock runs on), or resume it."),
-    Key("links", "l", "l", "Links", "Cut, slow down, disturb or heal a link of the selected node.", True),
-    Key("calm", "C", "C", "Calm", "End every fault of links, disks and nodes, and any drift of clocks."),
+    Key("freeze", "z", "z", "Pause node", "Freeze the selected node's process (its clock runs on), or resume it."),
+    Key("links", "l", "l", "Cut a link", "Cut, slow down, disturb or heal a link of the selected node.", True),
+    Key("calm", "C", "C", "End all faults", 'Mend links, disks, nodes and drifting clocks, like the command "calm".'),
     Key("elect", "e", "e", "Elect", "Ask the leader to hand over to the selected node."),
     Key("voter", "J", "J", "Voter", "Let the selected node join the voters, or leave them if it has a vote."),
     Key("shrink", "N", "N", "Remove node", "Remove the selected node from the ring, or add it again."),
@@ -116,7 +119,7 @@ KEYS: tuple[Key, ...] = (
     Key("next_item", "K", "K", "Next key", "Select the next key, partition or znode of a picture."),
     Key("next_pane", "right_square_bracket", "]", "Next part", "Move the focus on: tiles, story, timeline, node."),
     Key("previous_pane", "left_square_bracket", "[", "Previous part", "Move the focus back."),
-    Key("out", "escape", "esc", "Out", "Leave the menu, the console, the zoom or the tour.", is_listed=False),
+    Key("out", "escape", "esc", "Out", "Go back from a menu, a zoom, a mode or the tour.", is_listed=False),
     Key("lesson_hint", "i", "i", "Hint", "In a lesson: show a hint for the goal."),
     Key("lesson_solution", "g", "g", "Solution", "In a lesson: show the solution."),
     Key("tutor", "t", "t", "Tour", "Start or leave the tour, or hide and show a lesson."),

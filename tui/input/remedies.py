@@ -7,7 +7,6 @@ from typing import NamedTuple
 
 from nodes.world import World
 from playground.runs.commands.shortfalls import trouble_of
-from playground.status.words import listed
 
 
 class Remedy(NamedTuple):
@@ -32,9 +31,8 @@ def remedy_for(world: World, names: Sequence[str], selected: str) -> Remedy | No
     if not faulty:
         return Remedy("heal", ("heal the network", "heal")) if is_cut else None
     is_selected = [node.name for node in faulty] == [selected]
-    if not is_cut and not any(node.up for node in faulty):
-        which = listed([node.name for node in faulty])
-        return Remedy("kill" if is_selected else "calm", (f"restart {which}", "restart"))
-    if not is_cut and is_selected and faulty[0].paused:
+    if is_selected and not is_cut and not faulty[0].up:
+        return Remedy("kill", (f"restart {selected}", "restart"))
+    if is_selected and not is_cut and faulty[0].paused:
         return Remedy("freeze", (f"resume {selected}", "resume"))
-    return Remedy("calm", ("end all faults", "mend all"))
+    return Remedy("calm", ("end all faults",))

@@ -21,8 +21,8 @@ from tui.screens.palette import Palette
 Explained = tuple[str, Style, str]
 """A sign as it is on the screen, its style there, and its meaning."""
 
-FIRST = ("step", "step_back", "console", "node_menu", "links", "save")
-"""The most wanted actions among those that the footer does not show."""
+FIRST = ("step", "step_back", "console", "node_menu", "save")
+"""The most wanted actions among those that the footer never shows."""
 
 
 class Help(Palette):
@@ -51,7 +51,7 @@ class Help(Palette):
         if words:
             return [*super().entries(words), *signs]
         rest = Key("palette", "", "", "All else", "Type its name, or choose this line.")
-        keys = [*map(self._entry, (*self._first, rest)), _heading("In the footer"), *map(self._entry, self._in_footer)]
+        keys = [*map(self._entry, (*self._first, rest)), _heading("Main keys"), *map(self._entry, self._in_footer)]
         about = [_heading(f"On the screen: {self._part.title}"), Entry(Content(self._part.text))]
         return [*keys, *about, _heading("Signs on the screen"), *signs]
 

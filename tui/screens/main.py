@@ -18,7 +18,6 @@ from textual.keys import _character_to_key
 from textual.message import Message
 from textual.widget import Widget
 
-from playground.runs.commands.shortfalls import trouble_of
 from tui.config import Config
 from tui.control.controls import Controls, deliver
 from tui.control.touring import is_newcomer
@@ -27,7 +26,7 @@ from tui.dialogs.steady import SteadyScreen
 from tui.input.actions import takes_consumers
 from tui.input.keys import BY_ACTION, FOOTER, KEYS, OPTIONAL
 from tui.input.layouts import in_latin, why_nothing
-from tui.input.remedies import has_bad_links
+from tui.input.remedies import has_bad_links, remedy_for
 from tui.live.live import LiveRun
 from tui.live.runs import go_to_work
 from tui.screens.inquiry import Inquiry
@@ -39,6 +38,9 @@ from tui.widgets.part import Part
 
 NARROW = (100, 30)
 """Columns and rows. Below these the screen has the class `narrow`."""
+
+LONGEST_NAME = 4
+"""The footer names the node that it would kill, unless the name is so long that it would need a second row."""
 
 
 def _is_narrow(size: Size) -> bool:
@@ -156,28 +158,47 @@ class MainScreen(SteadyScreen[None]):
             self._footer.show(self._buttons())
 
     def _buttons(self) -> tuple[Button, ...]:
-        labels = self.labels()
+        labels, view = self.labels(), self.view.viewpoint
+        if len(self.selection.node) <= LONGEST_NAME:
+            labels["kill"] += f" {self.selection.node}"
+        rounds = {action: number for number, action in enumerate(OPTIONAL, 1)}
+        if view.line or view.focus == NODE:  # Nothing else says what Enter does there.
+            rounds["zoom"] = len(OPTIONAL) + 1
         keys = (key for action in FOOTER for key in self.controls.keys if key.action == action and key.keys)
         named = (key for key in keys if labels[key.action])
-        return tuple(Button(key.shown, labels[key.action], key.action, OPTIONAL.get(key.action, 0)) for key in named)
+        return tuple(Button(key.shown, labels[key.action], key.action, rounds.get(key.action, 0)) for key in named)
 
     def labels(self) -> dict[str, str]:
-        """What the footer calls its keys now, by action. An empty name hides a key that has no meaning here."""
-        run, selection, subject = self.run, self.selection, self.view.zoom_subject
-        name = run.monitor.title(subject).removeprefix("the ") if subject == selection.service else subject
-        view, zoom = self.view.viewpoint, f"Zoom {name if len(name) < 7 else ''}".strip()
-        world = run.session.world
-        needs_calm = any(map(trouble_of, world.nodes.values())) and not has_bad_links(world, world.names)
+        """What the footer calls its keys now, by action. An empty name hides a key that is of no use now."""
+        run, selection, world = self.run, self.selection, self.run.session.world
         has_fault = any(each.at and not each.is_request for each in reversed(run.session.interventions))
-        return {action: BY_ACTION[action].label for action in FOOTER} | {
-            "heal" if needs_calm else "calm": "",
-            "pause": ("Resume" if run.following is None else "Next") if run.standing else "Pause",
-            "repeat": "Replay" if has_fault and run.following is None and run.can_go_back else "",
-            "kill": "Kill" if world.node(selection.node).up else "Restart",
-            "zoom": "Go there" if view.line else "Open" if view.focus == NODE else "Zoom out" if view.is_full else zoom,
-            "grow": "Add node" if selection.able("grow") else "",
-            "add_consumer": "Add consumer" if takes_consumers(run.session) else "",
+        needs_heal = has_bad_links(world, world.names)
+        remedy = remedy_for(world, world.names, selection.node)
+        is_of_use = {
+            "heal": needs_heal,
+            "calm": not needs_heal and remedy is not None and remedy.action == "calm",
+            "repeat": has_fault and run.following is None and run.can_go_back,
+            "grow": bool(selection.able("grow")),
+            "add_consumer": takes_consumers(run.session),
         }
+        labels = {action: BY_ACTION[action].label if is_of_use.get(action, True) else "" for action in FOOTER}
+        labels["zoom"] = self._zoom_label()
+        if run.standing:
+            labels["pause"] = "Resume" if run.following is None else "Next"
+        if not world.node(selection.node).up:
+            labels["kill"] = "Restart"
+        return labels
+
+    def _zoom_label(self) -> str:
+        view, subject = self.view.viewpoint, self.view.zoom_subject
+        if view.line:
+            return "Go there"
+        if view.focus == NODE:
+            return "Open"
+        if view.is_full:
+            return "Zoom out"
+        name = self.run.monitor.title(subject).removeprefix("the ") if subject == self.selection.service else subject
+        return f"Zoom {name if len(name) < 7 else ''}".strip()
 
     def flush(self) -> None:
         """Send what the panes have painted to the terminal now. Textual's timer for that may wait behind a frame."""

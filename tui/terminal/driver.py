@@ -10,6 +10,7 @@ program would run on unseen, so it looks for itself.
 from __future__ import annotations
 
 import asyncio
+import codecs
 import errno
 import os
 import signal
@@ -18,11 +19,13 @@ import termios
 import time
 from collections.abc import Callable
 from contextlib import suppress
+from functools import partial
 from typing import Any
 
 from rich.color import Color
 from textual import events
 from textual._compositor import ChopsUpdate, LayoutUpdate
+from textual.drivers import linux_driver
 from textual.drivers.linux_driver import LinuxDriver
 from textual.message import Message
 
@@ -68,6 +71,10 @@ class _TimedFile:
 
 def _size(text: str) -> int:
     return len(text.encode(errors="replace"))
+
+
+def _lenient_decoder(encoding: str) -> Callable[[], codecs.IncrementalDecoder]:
+    return partial(codecs.getincrementaldecoder(encoding), errors="ignore")
 
 
 class Terminal(LinuxDriver):
@@ -164,10 +171,12 @@ class Terminal(LinuxDriver):
 
     def run_input_thread(self) -> None:
         """Skip bytes that cannot be decoded, and stop reading from a terminal that has gone."""
+        # Textual has no setting for this. Its strict decoder would lose the key after such a byte, too.
+        linux_driver.getincrementaldecoder = _lenient_decoder  # type: ignore[attr-defined, assignment]
         while not self.exit_event.is_set():
             try:
                 super().run_input_thread()
-            except ValueError:  # UnicodeDecodeError is one.
+            except ValueError:  # An escape sequence that makes no sense.
                 continue
             except OSError:  # The terminal has gone, which `_look` will find.
                 self.exit_event.wait()

@@ -68,6 +68,8 @@ class DashboardView:
         self.place: Callable[[int, int, Viewpoint], dict[str, Region]] = regions
         self._before = ""
         """The zoom to which the charts and the event log lead back."""
+        self._with_tile = self._selection.service
+        """The last selected service that did not have to take another's tile."""
         self._following: Following | None = None
         self._unfollowed = ""
         """The zoom from before a request was followed."""
@@ -186,7 +188,10 @@ class DashboardView:
         """The selected service always has a tile: it takes the last place if it has none."""
         most = layout.most_tiles(*size) if self.wanted else self._usual_count(size)
         tiles, selected = (self.wanted or self._usual())[:most], self._selection.service
-        return tiles if selected in tiles else (*tiles[: most - 1], selected)
+        if selected not in tiles:
+            return (*tiles[: most - 1], selected)
+        self._with_tile = selected
+        return tiles
 
     def _usual_count(self, size: Size) -> int:
         return layout.usual_tiles(*size, is_scenario=bool(self.viewpoint.description))
@@ -251,7 +256,9 @@ class DashboardView:
         return selection.node if selection.is_on_node else "" if view.zoom else view.service
 
     def action_out(self) -> None:
-        """Give up one thing: the whole screen, the focus, the zoom, the selected item or link, or the tour."""
+        """Give up one thing: the whole screen, the focus, the zoom, the selected item or link, a tile that has taken
+        another's place, the presenter's mode, or the tour.
+        """
         view, selection = self.viewpoint, self._selection
         if view.is_full:
             view.is_full = False
@@ -263,6 +270,10 @@ class DashboardView:
             self.zoom("" if view.zoom == TILE else self._before)
         elif selection.chosen.pop(selection.service, "") or selection.link:
             selection.link = None
+        elif selection.service != self._with_tile:
+            selection.look_at(self._with_tile)
+        elif self._controls.presenting.is_on:
+            self._controls.presenting.action_present()
         else:
             self._controls.touring.leave()
         self._voice.paint()
@@ -428,7 +439,8 @@ class DashboardView:
         if kind != "key" and (service or kind == "service"):
             selection.look_at(service or selection.service)
             selection.is_on_node = False
-        if event.target is not None:
+        # After the first click of two has healed a link, the line of another may have taken its place.
+        if event.target is not None and not (event.is_double and kind == "broken link"):
             self._pick(event.target, service, event.x)
         is_zoomable = kind in ("node", "line") or (service and not view.zoom)
         if event.is_double and is_zoomable and view.focus != NODE:
@@ -438,7 +450,7 @@ class DashboardView:
     def _pick(self, target: Target, service: str, x: int) -> None:
         controls, view, value = self._controls, self.viewpoint, target.value
         match target.kind:
-            case "node":
+            case "node" | "clients":
                 self._selection.select(value)
             case "service":
                 self._selection.look_at(value)
@@ -446,6 +458,8 @@ class DashboardView:
                 self._choose(service, "" if self._selection.chosen.get(service) == value else value)
             case "link":
                 controls.faults.open_link(*value.split())
+            case "broken link":
+                controls.playback.act(f"heal {value}")
             case "message":
                 self.inspector.open_message(int(value))
             case "key":

@@ -16,7 +16,7 @@ ABOUTS = {
             "dashboard",
             "Each tile is one system, and all of them run on the nodes in the strip above. The thick border marks "
             "the selected tile. A right click on a node lists what can be done to it. Drag from one node to another "
-            "to cut or slow down their link.",
+            "to cut or slow down their link, and click its line to heal it.",
         ),
         About(
             layout.STORY,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import lru_cache
 from typing import NamedTuple
 
 from rich.cells import cell_len
@@ -15,8 +16,14 @@ from textual.geometry import Size
 from textual.strip import Strip
 from textual.widget import Widget
 
+ONE_ROW, TWO_ROWS = 80, 60
+"""From so many columns on, buttons give way until the bar has one row, or two."""
+
+AIRY = 100
+"""From so many columns on, the gaps between the buttons are a column wider."""
+
 USUAL_WIDTH = 12
-"""Columns of a button with its gap. Rows are counted by this, so that they stay when a label changes."""
+"""Columns of a button with its gap. A phone's rows are counted by this, so that they stay when a label changes."""
 
 
 class Button(NamedTuple):
@@ -65,7 +72,7 @@ class CoachLine(Widget):
 
 
 class KeyBar(Widget):
-    """Shows its buttons in as many rows as they need."""
+    """Shows as many of its buttons as fit."""
 
     ALLOW_SELECT = False
     _buttons: tuple[Button, ...] = ()
@@ -84,25 +91,28 @@ class KeyBar(Widget):
         pitch = min(24, width // max(1, len(rows[0])))
         pitch = pitch if len(rows) > 1 and all(each.width <= pitch for row in rows for each in row) else 0
         ink = Style(bold=True, color=Color.parse(self.app.theme_variables["text-accent"]).rich_color)
-        segments = [part for row in rows[y : y + 1] for each in row for part in each.segments(ink, pitch)]
+        row = rows[y] if y < len(rows) else ()
+        segments = [part for each in row for part in each.segments(ink, pitch or each.width + _air(width))]
         return Strip([Segment(" "), *segments]).adjust_cell_length(width).apply_style(self.rich_style)
 
     async def on_click(self, event: events.Click) -> None:
         await press(self, event)
 
 
-def _rows(buttons: Sequence[Button], width: int) -> list[Sequence[Button]]:
-    """Optional buttons give way if the others then fit into two rows. A phone's screen needs more rows anyway."""
-    rows = _even_rows(buttons, width, least=-(-len(buttons) // max(1, width // USUAL_WIDTH)))
-    if len(rows) <= 2:
-        return rows
-    for last in sorted({each.gives_way for each in buttons if each.gives_way}):
-        kept = [each for each in buttons if not 0 < each.gives_way <= last]
-        half = -(-len(kept) // 2)
-        for split in (half, half - 1):
-            fewer: list[Sequence[Button]] = [kept[:split], kept[split:]]
-            if all(sum(each.width for each in row) <= width + 1 for row in fewer):
-                return fewer
+def _air(width: int) -> int:
+    return 1 if width >= AIRY else 0
+
+
+@lru_cache(maxsize=8)
+def _rows(buttons: tuple[Button, ...], width: int) -> list[Sequence[Button]]:
+    """A phone keeps all buttons, in as many rows as they need, because they are its keyboard."""
+    if width < TWO_ROWS:
+        return _even_rows(buttons, width, least=-(-len(buttons) // max(1, width // USUAL_WIDTH)))
+    most = 1 if width >= ONE_ROW else 2
+    for last in sorted({0, *(each.gives_way for each in buttons)}):
+        rows = _even_rows([each for each in buttons if not 0 < each.gives_way <= last], width, least=most)
+        if len(rows) <= most:
+            break
     return rows
 
 
@@ -111,6 +121,11 @@ def _even_rows(buttons: Sequence[Button], width: int, least: int) -> list[Sequen
     for count in range(least, len(buttons) + 1) if buttons else ():
         length = -(-len(buttons) // count)
         rows = [buttons[first : first + length] for first in range(0, len(buttons), length)]
-        if length <= 2 or all(sum(each.width for each in row) <= width + 1 for row in rows):
+        if length <= 2 or all(_fits(row, width) for row in rows):
             return rows
     return [buttons]
+
+
+def _fits(row: Sequence[Button], width: int) -> bool:
+    """A space comes before the first button, and the last one needs no gap."""
+    return sum(each.width for each in row) + _air(width) * (len(row) - 1) <= width + 1

@@ -14,6 +14,7 @@ from textual.theme import Theme
 from textual.widget import Widget
 
 from tui.drawing.canvas import Canvas, Marks, Target
+from tui.drawing.drag import draw_drag
 from tui.drawing.glyphs import UNICODE, Glyphs, in_ascii
 from tui.drawing.paper import Paper, Row
 from tui.drawing.style import Look
@@ -27,7 +28,7 @@ MIN_WIDTH = 12
 WHEEL = 3
 """Rows."""
 
-RIGHT_BUTTON = 3
+LEFT_BUTTON, RIGHT_BUTTON = 1, 3
 
 Painter = Callable[[str, Size, Look], Canvas | None]
 """Paints the part with this name; None while there is nothing to show."""
@@ -82,6 +83,8 @@ class Part(Widget):
         self._strips: list[Strip] = []
         self._pressed = ""
         """The machine on which the mouse button went down."""
+        self._pressed_at = Offset()
+        self._dragged_to: Offset | None = None
 
     def legend(self) -> Sequence[tuple[str, Style, str]]:
         """The signs that the part shows now, with their styles and meanings. Some were cut off or drawn over."""
@@ -105,6 +108,8 @@ class Part(Widget):
         look = self.look
         drawn = self._painter(self.part, size, look) if size.width >= MIN_WIDTH else None
         canvas = drawn or Canvas.blank(size.width, size.height, look, {})
+        if self._dragged_to is not None:
+            draw_drag(canvas, self._pressed_at, self._dragged_to)
         self.marks, page = canvas.marks, canvas.page
         if self.glyphs is not UNICODE:
             page.chars = [row if "".join(row).isascii() else list(map(in_ascii, row)) for row in page.chars]
@@ -175,11 +180,30 @@ class Part(Widget):
 
     def on_mouse_down(self, event: events.MouseDown) -> None:
         self._pressed = self._machine_at(event)
+        self._pressed_at = event.offset
+
+    def on_mouse_move(self, event: events.MouseMove) -> None:
+        """A drag draws its line. The part captures the mouse, since the button may come up outside it."""
+        if event.button != LEFT_BUTTON:  # It has come up unseen, as outside the terminal.
+            self._end_drag()
+        elif self._pressed and (self._dragged_to is not None or self._machine_at(event) != self._pressed):
+            self.capture_mouse()
+            self._dragged_to = event.offset.clamp(*self.size)
+            self.repaint()
 
     def on_mouse_up(self, event: events.MouseUp) -> None:
-        source, self._pressed, target = self._pressed, "", self._machine_at(event)
+        source = self._pressed
+        target = self._machine_at(event)
+        self._end_drag()
         if source and target and source != target:
             self.post_message(LinkDrawn(source, target))
+
+    def _end_drag(self) -> None:
+        self._pressed = ""
+        if self._dragged_to is not None:
+            self._dragged_to = None
+            self.release_mouse()
+            self.repaint()
 
     def on_click(self, event: events.Click) -> None:
         if event.button == RIGHT_BUTTON and (node := self._machine_at(event)):

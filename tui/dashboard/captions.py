@@ -1,0 +1,47 @@
+"""What the strip of machines says below a server's name. Each function gives its wordings from long to short."""
+
+from __future__ import annotations
+
+from nodes.node import KILLED, SHUT_DOWN
+from playground.status.servers import hindrance
+from playground.status.words import lasting, listed
+from tui.dashboard.picture import Picture
+
+
+def fault_of(picture: Picture, name: str) -> tuple[str, ...]:
+    """How and when a server has stopped running; empty if it runs. No other part tells the age of a fault."""
+    node = picture.run.session.world.node(name)
+    if node.up and not node.paused:
+        return ()
+    state = "paused" if node.paused else "down"
+    cause = node.down_reason if node.down_reason in (KILLED, SHUT_DOWN) else state
+    age = picture.run.now - picture.run.log.stopped_at.get(name, picture.run.now)
+    if not age:
+        return cause, state
+    whole = f"down for {lasting(age)}" if cause == "down" else f"{cause} {lasting(age)} ago"
+    return whole, f"{state} {lasting(age)}", cause, state
+
+
+def hindrance_of(picture: Picture, name: str) -> tuple[str, ...]:
+    """What hinders a server that runs."""
+    node = picture.run.session.world.node(name)
+    if stopped := [picture.called(each) for each in node.factories if each not in node.machines]:
+        return f"{listed(stopped)} stopped", *(("partly stopped", "part off") if node.machines else ("stopped",))
+    words = hindrance(node) or ("disk lies" if node.disk.lying else "")
+    return (words, words.replace("disk", "").strip()) if words else ()
+
+
+def role_of(picture: Picture, name: str) -> tuple[str, ...]:
+    """What a server leads, or that it is new."""
+    if led := [picture.called(each) for each in picture.view.tiles if _leads(picture, name, each)]:
+        return f"leads {listed(led)}", f"leads {led[0]}", "leader"
+    if name not in picture.run.session.spec.nodes:
+        return "new node", "new"
+    return ()
+
+
+def _leads(picture: Picture, name: str, service: str) -> bool:
+    """A broker cluster's controller is of little interest to its clients, and has no role."""
+    timeline = picture.run.session.timelines[service]
+    has_roles = bool(picture.run.session.system(service).inspection.roles)
+    return timeline.leader == name and has_roles and timeline.state().leader == name
