@@ -1,8 +1,8 @@
 """Colours, each with one meaning.
 
 No information is carried by colour alone: a glyph, a word or a border carries it too. The hues are those of Okabe and
-Ito, lightened for a dark ground and darkened for a light one. Green, yellow and red mean state, so the first five nodes
-and the terms of a log have none of them.
+Ito, lightened for a dark ground and darkened for a light one. Green, yellow and red mean state, so no node has one of
+them. The nodes have the other hues, which leaves the terms of a log shades of stone.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ class Palette:
     link_hot: str
     link_dead: str
     nodes: tuple[str, ...]
-    """The colours of the servers, in turn. Those that resemble a state's come last."""
+    """The colours of the servers, in turn. Those that differ most come first."""
     tint: float = 1.0
     """How strongly surfaces are tinted; 0 turns tints off."""
 
@@ -55,7 +55,7 @@ DARK = Palette(
     faint="#43516a", bright="#ffffff", ink="#0b0f17", gold="#ffc53d", sky="#5bb8f5", pink="#f19ac9", mint="#3fd3a4",
     vermilion="#ff7a45", grey="#6d7a90", link="#2b3b56", link_hot="#3d6596", link_dead="#1b2536",
     nodes=("#5f9dff", "#f9a8d0", "#72e0f7", "#dd6ff2", "#c4bbff", "#d9a77c", "#8f7bff", "#35a9c9", "#c987a6",
-           "#f7efb0", "#c3e84f", "#6fbf4a"),
+           "#ff5fb4", "#a5cdf2", "#b583d6"),
 )  # fmt: skip
 
 LIGHT = Palette(
@@ -63,7 +63,7 @@ LIGHT = Palette(
     faint="#8a97ad", bright="#000000", ink="#ffffff", gold="#8f6500", sky="#0a64a4", pink="#a52a72", mint="#07714f",
     vermilion="#9a1f1a", grey="#66738a", link="#b9c6da", link_hot="#6d9ccb", link_dead="#e1e7f0",
     nodes=("#1a56db", "#c0268f", "#08718f", "#7a22c4", "#453f85", "#80502a", "#6247e0", "#0f4c66", "#7d3f5c",
-           "#5c5618", "#557200", "#1f6b12"),
+           "#721980", "#2672b8", "#241c8c"),
 )  # fmt: skip
 
 CONTRAST = replace(
@@ -75,7 +75,7 @@ OWN = {"playground": DARK, "playground-light": LIGHT, "playground-contrast": CON
 """The playground's palettes by name, the default first."""
 
 
-TERM_COLORS = ("#9dbcf5", "#f2b3d5", "#7ccfdd", "#c08fe8", "#d4c2a8", "#7b93e6")
+TERM_COLORS = ("#c5cad1", "#a39a88", "#dfd6c0", "#879299", "#b0c0b2", "#b39f9f")
 ON_TERM = DARK.ink
 """The entries of a log are dark on pale in every palette, as in the Raft paper."""
 

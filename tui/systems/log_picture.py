@@ -17,6 +17,7 @@ from tui.drawing.flow import Flow
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink
 from tui.frame.scene import Flight, Scene
+from tui.tiles.calm_consensus import draw_calmly
 from tui.tiles.election import Campaign, Refusal, tell_election
 from tui.tiles.graph import Graph
 from tui.tiles.log_table import Column, LogTable, draw_log_list
@@ -45,6 +46,9 @@ class Consensus(NamedTuple):
 
 def draw_consensus(canvas: Canvas, scene: Scene, consensus: Consensus) -> None:
     """Draw as much as fits."""
+    if scene.is_calm and scene.followed is None:
+        draw_calmly(canvas, scene, consensus.graph, consensus.logs)
+        return
     graph = consensus.graph._replace(members=with_timers(scene, consensus.graph.members))
     servers, is_detailed = len(scene.moment.servers), canvas.width >= DETAILED
     if not scene.shows("logs"):

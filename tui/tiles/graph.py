@@ -18,15 +18,24 @@ from algorithms.machine import Record, counted
 from playground.runs.commands.topology import Side, Topology
 from playground.session.spec import ServiceSpec
 from tui.drawing.canvas import Canvas, Machine
-from tui.drawing.dots import Dots, Point, between, dotted
-from tui.drawing.paper import clip
+from tui.drawing.dots import Dots, Point, dotted
 from tui.drawing.theme import mix
-from tui.frame.link_words import disorder
 from tui.frame.moment import Moment
 from tui.frame.scene import Scene
-from tui.tiles.member import Member, as_shown, draw_chip, draw_tally, draw_timer, fitting, wall_column
+from tui.tiles.broken_links import BrokenLinks
+from tui.tiles.member import (
+    Member,
+    as_shown,
+    countdown_words,
+    draw_chip,
+    draw_countdown,
+    draw_tally,
+    draw_timer,
+    fitting,
+    wall_column,
+)
 from tui.tiles.remarks import REMARK_ROWS, draw_remarks
-from tui.tiles.traffic import Cell, Traffic, Wording, arrow_of, carried, draw_lane, usual_words
+from tui.tiles.traffic import Cell, Traffic, Wording, carried, draw_lane, usual_words
 
 TALLEST = 29
 """Rows of a graph. A larger one only has longer lines."""
@@ -36,10 +45,9 @@ MESH = 7
 
 WITH_CLIENTS = (40, 11)
 """From this size on, a graph has the clients, and messages have words."""
-MOST_LABELS = 4
-"""If more links are disturbed, each has only its sign."""
+CALM_WITH_CLIENTS = (32, 12)
+"""A calm graph has no legend in its corners, so the clients fit sooner."""
 
-LONGEST_LABEL = 14
 CARD = 11
 """The least columns for a machine with its caption."""
 
@@ -83,7 +91,8 @@ def draw_graph(canvas: Canvas, scene: Scene, graph: Graph) -> None:
     """Fill the canvas with the graph, which must fit."""
     canvas = canvas.part(0, (canvas.height - TALLEST) // 2, canvas.width, TALLEST)
     is_roomy = canvas.width >= WITH_CLIENTS[0] and canvas.height >= WITH_CLIENTS[1]
-    clients = _clients(scene, graph, is_roomy)
+    has_corners = scene.is_calm and canvas.width >= CALM_WITH_CLIENTS[0] and canvas.height >= CALM_WITH_CLIENTS[1]
+    clients = _clients(scene, graph, is_roomy or has_corners)
     places = arrange(canvas.width, canvas.height, scene.topology, tuple(each.name for each in clients))
     assert places is not None, "The caller has asked whether the graph fits."
     points = scene.memory.glide.towards(dict(places.points), scene.time.step, (canvas.width, canvas.height))
@@ -96,12 +105,14 @@ def draw_graph(canvas: Canvas, scene: Scene, graph: Graph) -> None:
     for x in places.walls:
         top = 2 if any(name in points for name in scene.topology.shared) else 0
         wall_column(canvas, x, top, canvas.height - top)
-    taken |= draw_faults(canvas, scene, points, has_words=is_roomy)
+    links = BrokenLinks(scene, points)
+    links.draw_lines(canvas)
     if 0 < (hidden := sum(each.name not in points for each in clients)) < len(clients):
         canvas.text(0, canvas.height - 1, f"+{counted(hidden, 'client')}")
     for member in members:
         _card(canvas, member, points[member.name], places, taken)
-    traffic.draw(canvas, graph.wording if is_roomy else None)
+    links.draw_signs(canvas, taken, has_words=is_roomy or scene.is_calm)
+    traffic.draw(canvas, graph.wording if is_roomy and not scene.is_calm else None)
     has_labels = scene.followed is not None and bool(scene.followed.carriers)  # They may need the corners.
     if not (places.walls or is_roomy or clients or has_labels):
         _explain(canvas, members)
@@ -109,7 +120,7 @@ def draw_graph(canvas: Canvas, scene: Scene, graph: Graph) -> None:
 
 def _explain(canvas: Canvas, members: Sequence[Member]) -> None:
     """The upper corners of a small graph say what the bars and the short badges are."""
-    if any(member.timer is not None for member in members):
+    if any(member.has_bare_timer for member in members):
         canvas.text(0, 0, f"{canvas.look.glyphs.bar_full} timer", canvas.colors.dim)
     if noun := next((member.badge_noun for member in members if member.short_badge), ""):
         canvas.right(0, f"{noun[0]}: {noun}")
@@ -193,7 +204,11 @@ def _card(canvas: Canvas, member: Member, point: Point, places: Places, taken: s
         spans.append((x, canvas.text(x, y + len(spans), text, color, is_bold)))
 
     if is_tall or not member.remark or (member.tally and member.caption):
-        if member.timer is not None:
+        if member.countdown is not None:
+            words = countdown_words(member.countdown, width)
+            x = canvas.start_of(middle, len(words))
+            spans.append((x, draw_countdown(canvas, x, y + 1, words, member)))
+        elif member.timer is not None:
             x = canvas.start_of(middle, 10 if is_tall else 8)
             spans.append((x, draw_timer(canvas, x, y + 1, 10 if is_tall else 8, member)))
         elif member.caption:
@@ -228,54 +243,6 @@ def _client(name: str, view: Record | None) -> Member | None:
     return Member(name, "waiting") if waiting else None
 
 
-def draw_faults(canvas: Canvas, scene: Scene, points: Mapping[str, Point], has_words: bool) -> set[tuple[int, int]]:
-    """A cross on each cut link. On a link that is cut one way, an arrow shows which way messages still pass.
-
-    Returns the cells of the words, which a message must not overwrite in part.
-    """
-    colors, selected = canvas.colors, scene.moment.aim.selected_link
-    cuts = {
-        (source, target): cut.one_way
-        for cut in scene.topology.cuts for source in cut.sources for target in cut.targets
-        if source in points and target in points
-    }  # fmt: skip
-    disturbed = _disturbed(scene, points)
-    lines = dict.fromkeys(disturbed, mix(canvas.ground, colors.gold, 0.45))
-    lines |= dict.fromkeys(cuts, mix(canvas.ground, colors.vermilion, 0.6))
-    if selected is not None and all(name in points for name in selected):
-        lines[selected] = colors.bright
-    dotted(tuple((points[source], points[target], color, 1.4) for (source, target), color in lines.items())).draw(
-        canvas
-    )
-    written: set[tuple[int, int]] = set()
-    for source, target in (*disturbed, *cuts):
-        x, y = map(int, between(points[source], points[target], 0.5))
-        if (source, target) not in cuts:
-            canvas.sign(x, y, canvas.look.glyphs.disturbed, colors.gold, "a link with a fault, such as delay or loss")
-            if has_words and len(disturbed) <= MOST_LABELS:
-                end = canvas.text(x + 1, y, f" {clip(disturbed[source, target], LONGEST_LABEL)} ", colors.gold)
-                written.update((column, y) for column in range(x - 1, end))
-        elif cuts[source, target]:
-            arrow = arrow_of(points[target], points[source])
-            canvas.sign(x, y, arrow, colors.vermilion, "a link that passes messages in this direction only")
-        else:
-            canvas.sign(x, y, "╳", colors.vermilion, "no message crosses here")
-        canvas.target(x, y, 1, "link", f"{source} {target}")
-    return written
-
-
-def _disturbed(scene: Scene, points: Mapping[str, Point]) -> dict[tuple[str, str], str]:
-    """What is wrong with each link besides a cut. Of two disturbed directions, one is named."""
-    found: dict[tuple[str, str], str] = {}
-    for link in scene.world.network.links():
-        source, target = link.source, link.target
-        if (link.plain and link.latency == link.usual) or link.blocked or (target, source) in found:
-            continue
-        if source in points and target in points and disorder(link):
-            found[source, target] = disorder(link)
-    return found
-
-
 class Places(NamedTuple):
     """The middle of each machine's chip, the columns of the walls, and the rows and columns that each machine has."""
 
@@ -300,7 +267,8 @@ def _arranged(width: int, height: int, topology: Topology, clients: Names, rows:
     if min(rooms) < card or (rows > 2 and width < 40):
         return None
     # The top of an ellipse leaves its corners free for two clients.
-    in_corners = len(clients) <= 2 and len(rooms) == 1 and len(topology.sides[0].servers) > 2 and width >= 40
+    in_corners = len(clients) <= 2 and len(rooms) == 1 and len(topology.sides[0].servers) > 2
+    in_corners = in_corners and width >= CALM_WITH_CLIENTS[0]
     top = 0 if not clients else 1 if in_corners else 2 + (height > 15)
     points: dict[str, Point] = {}
     walls, left = [], 0

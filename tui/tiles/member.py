@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from math import ceil
 from typing import NamedTuple
 
 from rich.cells import cell_len
@@ -12,7 +13,7 @@ from playground.status.state import ServiceState
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
 from tui.drawing.paper import clip
-from tui.drawing.theme import mix
+from tui.drawing.theme import ink, mix
 from tui.frame.moment import timer_of
 from tui.frame.scene import Scene
 
@@ -23,7 +24,7 @@ NEARLY_OUT = 0.2
 
 SHORTER = (
     ("votes for", "for"), ("promised", "for"), ("writing to disk", "writing"), ("not on disk", "unsaved"),
-    (" partitions", ""), (" partition", ""),
+    (" partitions", ""), (" partition", ""), ("wants to lead", "would lead"),
 )  # fmt: skip
 
 
@@ -35,6 +36,7 @@ class Tally(NamedTuple):
     voters: int
     needed: int
     is_joint: bool = False
+    is_pre_vote: bool = False
 
     def words(self, noun: str) -> str:
         """`2 of 5 votes`."""
@@ -69,6 +71,14 @@ class Member(NamedTuple):
     """Whether the remark is its answer to a candidate."""
     acts: bool = False
     """Whether the newest step of what is followed is about it."""
+    countdown: int | None = None
+    """The time that its `timer` has left (us), if that is to be written on the bar."""
+    is_dim: bool = False
+
+    @property
+    def has_bare_timer(self) -> bool:
+        """Whether its timer is a bar without words, which a heading or a legend must name."""
+        return self.timer is not None and self.countdown is None
 
     def numbered(self, noun: str, number: int | str) -> Member:
         """With a badge such as `term 2`, or `t2` for short."""
@@ -85,7 +95,7 @@ class Member(NamedTuple):
         return {"plain": colors.text, "waiting": colors.gold, "good": colors.mint, "bad": colors.vermilion}[self.tone]
 
 
-def leaders(canvas: Canvas, state: ServiceState, word: str = "leader") -> dict[str, Member]:
+def leaders(canvas: Canvas, state: ServiceState, word: str = "leader", quorum: str = "quorum") -> dict[str, Member]:
     """The servers that believe that they lead. One is wrong if another was elected later."""
     crown, found = canvas.look.glyphs.roles[Role.LEADER], {}
     latest = state.timeline.elected[-1:]  # It may be down by now.
@@ -94,7 +104,7 @@ def leaders(canvas: Canvas, state: ServiceState, word: str = "leader") -> dict[s
         if each.term < state.leaders[0].term or (not each.works and any(it.term > each.term for it in latest)):
             member = member._replace(caption=f"old {word}", ill=True)
         elif not each.works and state.servers.runs(each.node):
-            member = member._replace(remark="no quorum", tone="bad")
+            member = member._replace(remark=f"no {quorum}", tone="bad")
         found[each.node] = member
     return found
 
@@ -124,14 +134,14 @@ def as_shown(scene: Scene, member: Member) -> Member:
     if member.badge_noun and not scene.shows("terms"):
         member = member._replace(badge="", short_badge="", badge_noun="")
     if member.timer is not None and not scene.shows("timers"):
-        member = member._replace(timer=None, caption=member.caption or "follower")
+        member = member._replace(timer=None, countdown=None, caption=member.caption or "follower")
     if member.tally and not scene.shows("votes"):
         has_won = len(member.tally.granted) >= member.tally.needed
         member = member._replace(tally=None, caption="elected" if has_won else "candidate")
     if member.has_answered and not scene.shows("votes"):
         member = member._replace(remark="")
     if scene.followed is None:
-        return member
+        return member._replace(is_dim=scene.is_calm and member.name not in scene.moment.servers)
     member, remark = member._replace(acts=member.name in scene.followed.acting), scene.followed.remark(member.name)
     return member if remark is None else member._replace(remark=remark.text, tone=remark.tone)
 
@@ -153,12 +163,21 @@ def draw_chip(canvas: Canvas, middle: int, y: int, member: Member, badge: str) -
     """Draw the member's name around the column `middle`. Returns its first column, and the one after it."""
     sign = member.sign if canvas.is_up(member.name) else ""
     x = canvas.start_of(middle, len(member.name) + 2 + len(sign) + (len(badge) + 1 if badge else 0))
-    end = canvas.chip(x, y, member.name, f" {sign}")
+    end = draw_dim_chip(canvas, x, y, member.name) if member.is_dim else canvas.chip(x, y, member.name, f" {sign}")
     if sign:
         canvas.explain(sign, canvas.colors.text, member.meaning)
     if member.acts and x:
         x = mark_acting(canvas, x - 1, y) - 1
     return x, canvas.text(end, y, f" {badge}") if badge else end
+
+
+def draw_dim_chip(canvas: Canvas, x: int, y: int, name: str) -> int:
+    """A client in a calm picture, where bright chips would outshine the servers. Returns the column after it."""
+    machine = canvas.machines.get(name)
+    if machine is not None and (machine.paused or not machine.up):
+        return canvas.chip(x, y, name)
+    canvas.target(x, y, len(name) + 2, "node", name)
+    return canvas.put(x, y, f" {name} ", ink(canvas.colors.text, mix(canvas.ground, canvas.colors.text, 0.14)))
 
 
 def mark_acting(canvas: Canvas, x: int, y: int) -> int:
@@ -173,6 +192,22 @@ def draw_timer(canvas: Canvas, x: int, y: int, width: int, member: Member) -> in
     canvas.explain(glyphs.bar_full, canvas.color_of(member.name), meaning)
     canvas.target(x, y, width, "thing", "timer")
     return canvas.bar(x, y, width, left, canvas.colors.vermilion if left < NEARLY_OUT else canvas.color_of(member.name))
+
+
+def countdown_words(left: int, width: int) -> str:
+    """When a server will call a vote, in the longest wording that fits."""
+    time = f"{ceil(left / 1_000)} ms" if left < 999_000 else f"{left / 1e6:.1f} s"
+    wordings = (f"vote in {time}", f"vote: {time}", f"vote: {time.replace(' ', '')}")
+    return next((each for each in wordings if len(each) <= width), time)
+
+
+def draw_countdown(canvas: Canvas, x: int, y: int, words: str, member: Member) -> int:
+    """Write the words on a bar that drains with the member's election timer, and return the column after them."""
+    colors = canvas.colors
+    full = ceil((member.timer or 0.0) * len(words))
+    canvas.target(x, y, len(words), "thing", "timer")
+    x = canvas.put(x, y, words[:full], ink(colors.bright, mix(canvas.ground, canvas.color_of(member.name), 0.4)))
+    return canvas.put(x, y, words[full:], ink(colors.text, mix(canvas.ground, canvas.color_of(member.name), 0.1)))
 
 
 def draw_tally(canvas: Canvas, middle: int, y: int, tally: Tally) -> tuple[int, int]:
@@ -221,7 +256,7 @@ def wall_row(canvas: Canvas, y: int) -> None:
 def rows_of(scene: Scene, height: int) -> list[str]:
     """The servers that fit into so many rows, side by side of a partition. An empty name stands for a wall.
 
-    If not all fit, the selected one is among them, and a row is left to count the others.
+    If not all fit, the leader and the selected one are among them, and a row is left to count the others.
     """
     rows: list[str] = []
     for side in scene.topology.sides:
@@ -230,8 +265,9 @@ def rows_of(scene: Scene, height: int) -> list[str]:
         rows = [name for name in rows if name]
     if len(rows) <= height:
         return rows
-    first = max(0, rows.index(scene.selected) - height + 2) if scene.selected in rows else 0
-    return rows[first : first + max(0, height - 1)]
+    by_rank = sorted(rows, key=lambda name: (name != scene.timeline.leader, name != scene.selected))
+    kept = by_rank[: max(0, height - 1)]
+    return [name for name in rows if name in kept]
 
 
 def draw_rows(canvas: Canvas, scene: Scene, draw: Callable[[Canvas, str], None]) -> None:
@@ -255,6 +291,8 @@ def draw_state(row: Canvas, member: Member) -> None:
     badge_at = row.width - 1 - len(member.short_badge)
     if member.remark and not member.tally:
         x = row.text(0, 0, fitting(member.remark, row.width - 1), member.remark_color(row))
+    elif member.countdown is not None:
+        x = draw_countdown(row, 0, 0, countdown_words(member.countdown, row.width - 1), member)
     elif member.timer is not None:
         x = draw_timer(row, 0, 0, min(8, badge_at - bool(member.short_badge)), member)
     else:

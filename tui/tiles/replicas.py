@@ -69,7 +69,7 @@ def draw_list(canvas: Canvas, scene: Scene, graph: Graph, heading: str | Panel, 
     table = canvas.part(LANE, headed, canvas.width, canvas.height)
     column = LANE + max(map(len, members), default=0) + 1
     if headed:
-        canvas.text(column, 0, "timer" if any(each.timer is not None for each in members.values()) else "role")
+        canvas.text(column, 0, "timer" if any(each.has_bare_timer for each in members.values()) else "role")
         draw_heading = (lambda row: row.fitted(0, 0, heading)) if isinstance(heading, str) else heading
         scene.steady(canvas.part(column + state, 0, canvas.width, 1), "heading", draw_heading)
 

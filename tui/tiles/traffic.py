@@ -38,6 +38,8 @@ MEANINGS = {
 
 ELECTION_SIGNS = {Kind.VOTE_REQUEST: "?", Kind.PREPARE: "?", Kind.VOTE: "✓", Kind.PROMISE: "✓", Kind.NO_VOTE: "✕"}
 
+DOT = "●"
+
 UNSPOKEN = (Kind.BEAT, Kind.ACK, Kind.PING, Kind.PULL, Kind.SEGMENT)
 """Kinds that are too frequent to have words."""
 
@@ -89,7 +91,7 @@ class Traffic:
                 self._take(*spot, cell_len(words) + 2)
                 canvas.text(spot[0] + 1, spot[1], f" {words}", canvas.color_of(flight.source))
             if spot := spot or self._spot(canvas, flight, 1):
-                draw_message(canvas, *spot, flight, is_dimmed=self._scene.followed is not None)
+                draw_message(canvas, *spot, flight, self._scene)
 
     def _carrier(self, canvas: Canvas, flight: Flight, label: str, is_first: bool) -> None:
         start, end = self._way(flight)
@@ -162,14 +164,19 @@ def arrow_of(start: Point, end: Point) -> str:
     return "↓" if down > 0 else "↑"
 
 
-def draw_message(canvas: Canvas, x: int, y: int, flight: Flight, is_dimmed: bool = False) -> None:
-    """One cell in the sender's colour. A click on it selects the message."""
+def draw_message(canvas: Canvas, x: int, y: int, flight: Flight, scene: Scene) -> None:
+    """One cell in the sender's colour. A click on it selects the message. A calm picture tells only votes apart."""
     glyphs, colors = canvas.look.glyphs, canvas.colors
+    is_dimmed = scene.followed is not None
     if flight.lost and flight.progress >= 1:
-        canvas.sign(x, y, glyphs.lost, colors.faint if is_dimmed else colors.vermilion, "a message that was lost")
+        sign = DOT if scene.is_calm else glyphs.lost
+        canvas.sign(x, y, sign, colors.faint if is_dimmed else colors.vermilion, "a message that was lost")
         return
     sign = ELECTION_SIGNS.get(flight.kind) or glyphs.kinds[flight.kind]
     meaning = MEANINGS.get(flight.kind, f'a message of the kind "{flight.kind.value}"')
+    if scene.is_calm and flight.kind not in ELECTION_SIGNS:
+        sign = DOT
+        meaning = MEANINGS[Kind.OTHER]
     color = colors.faint if is_dimmed else canvas.color_of(flight.source)
     canvas.sign(x, y, sign, color, f"{meaning} on its way, in the sender's colour")
     if flight.number:
@@ -197,7 +204,7 @@ def draw_lane(canvas: Canvas, scene: Scene, places: Mapping[str, int], is_uprigh
         across = min(int(end < start), (canvas.width if is_upright else canvas.height) - 1)
         x, y = (across, along) if is_upright else (along, across)
         if label is None:
-            draw_message(canvas, x, y, flight, is_dimmed=scene.followed is not None)
+            draw_message(canvas, x, y, flight, scene)
         elif is_upright:
             canvas.sign(x, y, "↓" if end > start else "↑", canvas.colors.bright, "a message of the followed request")
         else:

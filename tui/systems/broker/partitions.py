@@ -8,6 +8,7 @@ from typing import NamedTuple
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.replica import Replica
 from algorithms.broker.topics import INTERNAL, TopicPartition
+from playground.status.state import WHOLE
 from playground.systems.broker.state.service import BrokerState
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
@@ -29,6 +30,8 @@ class Partition(NamedTuple):
     """Why writers cannot rely on it, in ever fewer words; empty if they can."""
     is_led: bool
     """Whether the broker that the metadata name acts as the leader. Only then does it wear the crown."""
+    is_down: bool
+    """Whether the service's state counts it among those that take no writes."""
 
     @property
     def key(self) -> TopicPartition:
@@ -45,14 +48,22 @@ class Partition(NamedTuple):
         """The leader comes first."""
         return sorted(self.record.replicas, key=lambda name: name != self.record.leader)
 
+    def color(self, canvas: Canvas) -> str:
+        """The colour of its name and of its `trouble`."""
+        if self.is_down:
+            return canvas.colors.vermilion
+        return canvas.colors.gold if self.trouble else canvas.colors.text
+
 
 def partitions_of(state: BrokerState, with_internal: bool) -> list[Partition]:
     """In the order of their creation, those of internal topics last."""
     records = [each for key, each in state.image.partitions.items() if with_internal or key.topic not in INTERNAL]
-    return [_partition(state, each) for each in sorted(records, key=lambda each: each.partition.topic in INTERNAL)]
+    records.sort(key=lambda each: each.partition.topic in INTERNAL)
+    down = state.down_shards(is_read=False)
+    return [_partition(state, each, is_down=WHOLE in down or place(each.partition) in down) for each in records]
 
 
-def _partition(state: BrokerState, record: PartitionRecord) -> Partition:
+def _partition(state: BrokerState, record: PartitionRecord, is_down: bool) -> Partition:
     key, leader = record.partition, record.leader
     copies = {name: each.replicas[key] for name, each in state.states.items() if key in each.replicas}
     log = copies.get(leader) or max(copies.values(), key=lambda each: each.log.end_offset, default=None)
@@ -71,7 +82,7 @@ def _partition(state: BrokerState, record: PartitionRecord) -> Partition:
         trouble = (f"new records wait for {awaited}", f"waits for {awaited}", f"needs {awaited}", "stuck")
     elif (count := len(record.in_sync_replicas)) < needs:
         trouble = ("too few replicas in sync", f"only {count} in sync", f"{count} in sync", f"{count} synced", "stuck")
-    return Partition(record, log, needs, trouble, is_led)
+    return Partition(record=record, log=log, needs=needs, trouble=trouble, is_led=is_led, is_down=is_down)
 
 
 def draw_replica(canvas: Canvas, x: int, y: int, partition: Partition, name: str) -> int:
@@ -96,7 +107,7 @@ def draw_replica(canvas: Canvas, x: int, y: int, partition: Partition, name: str
     return canvas.name(x, y, name)
 
 
-def _draw_plainly(canvas: Canvas, x: int, y: int, partition: Partition, name: str) -> int:
+def draw_plainly(canvas: Canvas, x: int, y: int, partition: Partition, name: str) -> int:
     """The broker's name alone: on its colour if it leads, and grey unless it is in sync."""
     if name == partition.record.leader and partition.is_led:
         style = ink(canvas.colors.ink, canvas.color_of(name), bold=True, underline=canvas.look.monochrome)
@@ -112,7 +123,7 @@ def _draw_plainly(canvas: Canvas, x: int, y: int, partition: Partition, name: st
 
 def draw_leader(canvas: Canvas, x: int, y: int, partition: Partition, sides: Sequence[Sequence[str]]) -> None:
     """The leader alone, before a wall if the replicas are on several `sides`."""
-    x = _draw_plainly(canvas, x, y, partition, partition.record.leader) if partition.is_led else x
+    x = draw_plainly(canvas, x, y, partition, partition.record.leader) if partition.is_led else x
     if sum(any(name in side for name in partition.replicas) for side in sides) > 1:
         canvas.sign(x, y, "╳", canvas.colors.vermilion, WALL)
 
@@ -127,5 +138,5 @@ def draw_copies(canvas: Canvas, partitions: Sequence[Partition], sides: Sequence
         for number, (names, width) in enumerate(zip(row, widths, strict=True)):
             start = x = canvas.sign(x, y, "╳", canvas.colors.vermilion, WALL) + is_straight if number else x
             for name in names:
-                x = _draw_plainly(canvas, x, y, partition, name) + 1
+                x = draw_plainly(canvas, x, y, partition, name) + 1
             x = start + width + 1 if is_straight else max(start, x - 1)

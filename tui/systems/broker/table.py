@@ -41,7 +41,7 @@ LEAST_MIDDLE = 14
 
 def draw_table(canvas: Canvas, scene: Scene, partitions: Sequence[Partition], group: Group, chosen: str) -> int:
     """Draw a heading and as many partitions as fit, the chosen one among them. Returns the rows used."""
-    is_roomy, records = canvas.width >= ROOMY, records_of(scene)
+    is_roomy, records = canvas.width >= ROOMY, records_of(scene, partitions)
     shown = _window(partitions, chosen, canvas.height - 1)
     if not shown:
         return 0
@@ -84,7 +84,7 @@ def _partitions(
 ) -> None:  # fmt: skip
     """Each has its name and its unread records. Its replicas stand between those, or below, or only its leader."""
     colors, sides = canvas.colors, [side.servers for side in scene.topology.sides]
-    labels = [_label(partition, has_topics, is_roomy) for partition in shown]
+    labels = [label_of(partition, has_topics, is_roomy) for partition in shown]
     left = bar = max(map(len, labels)) + 1
     if is_roomy:
         bar += 1 + max(sum(len(name) + 2 for name in partition.replicas) for partition in shown)
@@ -97,7 +97,7 @@ def _partitions(
         x, y = left, 1 + place * pitch
         ground = mix(canvas.ground, colors.bright, 0.22) if partition.name == chosen else canvas.ground
         canvas.target(0, y, canvas.width, "item", partition.name)
-        canvas.put(0, y, label, ink(colors.vermilion if partition.trouble else colors.text, ground))
+        canvas.put(0, y, label, ink(partition.color(canvas), ground))
         for name in partition.replicas if is_roomy else ():
             x = draw_replica(canvas, x, y, partition, name) + 1
         if not is_roomy and pitch == 1:
@@ -115,7 +115,8 @@ def _window(partitions: Sequence[Partition], chosen: str, rows: int) -> Sequence
     return partitions[first : first + max(0, rows - 1)]
 
 
-def _label(partition: Partition, with_topic: bool, is_roomy: bool) -> str:
+def label_of(partition: Partition, with_topic: bool, is_roomy: bool) -> str:
+    """`p0`, or `orders/0` among several topics."""
     topic, number = visible(partition.key.topic), partition.key.partition
     return f"{clip(topic, 12 if is_roomy else 7)}/{number}" if with_topic else f"p{number}"
 
@@ -139,7 +140,7 @@ def _progress(room: Canvas, partition: Partition, group: Group, longest: int) ->
         figure = f" {_figure(lag, 3).strip()}" if lag else ""  # The rows must add up to the group's lag.
         words = next((each for each in choices if len(each + figure) <= room.width), "" if lag else choices[-1])
         room.right(0, figure)
-        room.text(0, 0, words, room.colors.vermilion if partition.trouble else room.colors.gold, bold=True)
+        room.text(0, 0, words, room.colors.vermilion if partition.is_down else room.colors.gold, bold=True)
     elif log is not None and longest and room.width > 15:
         _log(room, log.log.end_offset, lag, longest)
     elif lag is not None:

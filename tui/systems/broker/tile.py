@@ -1,4 +1,4 @@
-"""The broker's picture: the table of partitions. More room adds one partition's logs, and the graph of the brokers."""
+"""The broker's picture: calm lanes, or else the table of partitions, one partition's logs and the graph of brokers."""
 
 from __future__ import annotations
 
@@ -10,11 +10,13 @@ from playground.systems.broker.state.service import BrokerState
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.frame.scene import Flight, Scene
+from tui.systems.broker.lanes import draw_lanes
 from tui.systems.broker.notes import draw_notes, rows_of_members, waiting_of
 from tui.systems.broker.partitions import Partition, partitions_of
 from tui.systems.broker.readers import NOBODY, Group, clients_of, groups_of, is_joining
 from tui.systems.broker.replica_logs import draw_logs, rows_of_logs
 from tui.systems.broker.table import draw_table
+from tui.systems.broker.words import brief_words
 from tui.tiles.graph import Graph, draw_graph, draw_strip, fits, rows_of_strip
 from tui.tiles.member import Member
 from tui.tiles.replicas import DETAILED
@@ -30,6 +32,9 @@ LOGS = 7
 
 def draw_tile(canvas: Canvas, scene: Scene) -> None:
     """Draw one broker cluster. Internal topics are left out unless the user asks for everything."""
+    if scene.is_calm and scene.followed is None:
+        scene.steady(canvas, "panel", lambda own: _panel(own, scene, is_detailed=False, is_alone=True))
+        return
     width, height = canvas.width, canvas.height
     count, graph = scene.lately(canvas, lambda: _take(canvas, scene))
     left, above = min(64, width - PANEL - 3, width * 2 // 5 - 3), min(height - count - LOGS - 2, height // 2 + 2)
@@ -71,8 +76,8 @@ def _take(canvas: Canvas, scene: Scene) -> tuple[int, Graph]:
 
 
 def _words(flight: Flight) -> str:
-    """The picture has no room for the names of the partitions in a message."""
-    return visible(flight.words.partition(" of ")[0].partition(" to ")[0].removeprefix("metadata "))
+    """Another service's flight has no message, and the name of its service for words."""
+    return visible(flight.words if flight.message is None else brief_words(flight.message))
 
 
 def _member(canvas: Canvas, state: BrokerState, name: str) -> Member:
@@ -106,6 +111,9 @@ def _panel(canvas: Canvas, scene: Scene, is_detailed: bool, is_alone: bool) -> N
     canvas.marks.items += [each.name for each in partitions]
     groups, shown = groups_of(scene, state), _in_full(scene, partitions, is_detailed or len(partitions) <= 2)
     group = groups[0] if groups else NOBODY
+    if scene.is_calm and shown is None:
+        draw_lanes(canvas, scene, partitions, group)
+        return
     members = rows_of_members(group, width)
     table, notes = min(len(partitions), 6) + 1, 1 + len(waiting_of(group, len(partitions))) + members
     if members:  # Further groups get a row each, as far as the whole table leaves room.
@@ -126,7 +134,7 @@ def _panel(canvas: Canvas, scene: Scene, is_detailed: bool, is_alone: bool) -> N
         needed = 0  # The group's row says least: the table shows its consumers and their lag.
     rows = max(min(rest - needed, table), min(rest, 3), rest - notes - (1 if is_detailed else 2))
     chosen = shown.name if shown and y else scene.chosen
-    listed = partitions if scene.shows("status") else [each._replace(trouble=()) for each in partitions]
+    listed = partitions if scene.shows("status") else [each._replace(trouble=(), is_down=False) for each in partitions]
     y += draw_table(canvas.part(0, y, width, rows), scene, listed, group, chosen)
     below = canvas.part(0, y + (height - y > notes + 1 + is_alone), width, height)
     draw_notes(below, scene, state, partitions, groups)

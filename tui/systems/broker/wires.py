@@ -8,11 +8,11 @@ from math import inf
 from typing import NamedTuple
 
 from algorithms.broker.topics import TopicPartition
-from playground.systems.broker.story.events import BrokerLog
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.frame.scene import Scene
-from tui.systems.broker.readers import Group, Reader
+from tui.systems.broker.partitions import Partition
+from tui.systems.broker.readers import Group, Reader, log_of
 
 REVOKED = "a partition that no consumer reads"
 
@@ -37,21 +37,24 @@ class Records(NamedTuple):
     outbound: Shares
 
 
-def records_of(scene: Scene) -> Records:
-    """A record is read a moment after it is written. It is shown on its way out once it has been shown arriving."""
-    log = scene.log
-    assert isinstance(log, BrokerLog), f"{scene.spec.name} is a broker cluster with the log of another kind."
+def records_of(scene: Scene, partitions: Sequence[Partition]) -> Records:
+    """A record is read a moment after it is written. It is shown on its way out once it has been shown arriving.
+
+    The picture is later than the records, so those of a partition that has gone down since are left out.
+    """
+    log = log_of(scene)
+    flowing = {each.key for each in partitions if not each.is_down}
 
     def share(at: int) -> float:
         age = scene.time.age(at)
         return age / FLIGHT if age < inf else (scene.world.now - at) / UNSEEN_FLIGHT
 
-    inbound = {way: done for way, at in log.written.items() if (done := share(at)) < 1}
-    outbound = {way: done for way, at in log.read.items() if 0 <= (done := share(at) - 1) < 1}
+    inbound = {way: done for way, at in log.written.items() if way[1] in flowing and (done := share(at)) < 1}
+    outbound = {way: done for way, at in log.read.items() if way[1] in flowing and 0 <= (done := share(at) - 1) < 1}
     return Records(sorted(log.producers), inbound, outbound)
 
 
-def _draw_record(canvas: Canvas, start: tuple[int, int], bus: int, end: tuple[int, int], share: float) -> None:
+def draw_record(canvas: Canvas, start: tuple[int, int], bus: int, end: tuple[int, int], share: float) -> None:
     """Its way leads to the right, along the column `bus`, and to the right again."""
     (left, first), (right, last) = start, end
     way = [(x, first) for x in range(left, bus)]
@@ -79,7 +82,7 @@ def draw_producers(canvas: Canvas, records: Records, rows: Mapping[TopicPartitio
         x = (canvas.chip if has_chips else canvas.name)(0, y, clip(name, LONGEST_PRODUCER))
         for partition, goal in rows.items():
             if (share := records.inbound.get((name, partition))) is not None:
-                _draw_record(canvas, (x, y), bus, (bus + has_chips, goal), share)
+                draw_record(canvas, (x, y), bus, (bus + has_chips, goal), share)
 
 
 def width_of_wires(group: Group, roomy: bool) -> int:
@@ -104,7 +107,7 @@ def draw_reader(canvas: Canvas, x: int, y: int, group: Group, partition: TopicPa
         canvas.text(x, y, "─" if canvas.is_up(reader.name) else "✕", _color(canvas, reader))
         canvas.name(x + 1, y, reader.name)
         if (reader.name, partition) in records.outbound and canvas.is_up(reader.name):
-            _draw_record(canvas, (x, y), x, (x, y), 0)
+            draw_record(canvas, (x, y), x, (x, y), 0)
 
 
 def draw_wires(canvas: Canvas, group: Group, rows: Mapping[TopicPartition, int], roomy: bool, records: Records) -> None:
@@ -133,7 +136,7 @@ def draw_wires(canvas: Canvas, group: Group, rows: Mapping[TopicPartition, int],
             canvas.text(chips - len(word), y, word, canvas.colors.gold)
         for partition in reader.partitions if canvas.is_up(reader.name) else ():
             if partition in rows and (share := records.outbound.get((reader.name, partition))) is not None:
-                _draw_record(canvas, (0, rows[partition]), buses[reader.name], (chips - 1, y), share)
+                draw_record(canvas, (0, rows[partition]), buses[reader.name], (chips - 1, y), share)
 
 
 JUNCTIONS = {

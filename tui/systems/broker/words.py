@@ -52,6 +52,27 @@ def broker_words(message: Record) -> str:
             return ""
 
 
+def brief_words(message: Record) -> str:
+    """As `broker_words`, for a label in a graph, which has no room for the names of partitions and groups."""
+    match message:
+        case MetadataQuorum(inner):
+            return raft_words(inner)
+        case Response() if refusal(message) is not Error.NONE:
+            return broker_words(message)
+        case kafka.ProduceRequest(batches=batches):
+            return _records(each.batch for each in batches)
+        case kafka.FetchResponse(partitions=partitions) if any(each.batches for each in partitions):
+            return _records(batch for each in partitions for batch in each.batches)
+        case kafka.OffsetCommitRequest(offsets=offsets):
+            return f"commits {counted(len(offsets), 'offset')}"
+        case kafka.WriteTxnMarkersRequest(committed=committed):
+            return f"{'commit' if committed else 'abort'} marker"
+        case kafka.BrokerHeartbeatRequest() | kafka.HeartbeatRequest():
+            return "heartbeat"
+        case _:
+            return broker_words(message)
+
+
 def _name(message: Record) -> str:
     """The name of a request or response: `join group` for JoinGroupResponse."""
     name = type(message).__name__.removesuffix("Request").removesuffix("Response")

@@ -154,7 +154,11 @@ def _tally(state: State) -> Tally:
     acceptors = state.configuration_for(slot).acceptors
     granted = state.granted if state.preparation is None else state.preparation.promised
     return Tally(
-        tuple(each for each in granted if each in acceptors), (), len(acceptors), state.quorums_for(slot).phase_1
+        granted=tuple(each for each in granted if each in acceptors),
+        refused=(),
+        voters=len(acceptors),
+        needed=state.quorums_for(slot).phase_1,
+        is_pre_vote=state.preparation is None,
     )
 
 

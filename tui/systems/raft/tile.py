@@ -133,7 +133,7 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
 
 
 def _take(canvas: Canvas, scene: Scene) -> Consensus:
-    leading = leaders(canvas, scene.state)
+    leading = leaders(canvas, scene.state, quorum="majority")
     machines = {name: scene.world.machine(name, scene.spec.name) for name in scene.moment.servers}
     states = {name: each.state for name, each in machines.items() if isinstance(each, RaftMachine)}
     campaigns = [_campaign(scene, each) for each in _campaigning(scene, states)]
@@ -162,7 +162,7 @@ def _tally(state: State) -> Tally:
     voters, granted = {name for half in halves for name in half}, backers(state)
     needed = max(len(half) // 2 + 1 + sum(name not in half for name in granted) for half in halves if half)
     refused = tuple(name for name, vote in state.votes.items() if not vote and name in voters)
-    return Tally(granted, refused, len(voters), needed, all(halves))
+    return Tally(granted, refused, len(voters), needed, is_joint=all(halves), is_pre_vote=state.role == "pre_candidate")
 
 
 def _campaign(scene: Scene, state: State) -> Campaign:
