@@ -78,7 +78,7 @@ async def test_a_link_is_cut_and_healed_through_two_small_menus() -> None:
     async with opened() as (app, pilot):
         await pilot.press("l")
         assert isinstance(app.screen, Menu)
-        await pilot.press("1", "c")
+        await pilot.press("2", "c")
         await pilot.pause()
         assert texts(app) == ["cut n1 -- n2"]
         assert app.main.run.session.world.network.blocked("n1", "n2")
@@ -207,7 +207,7 @@ async def typed(app: PlaygroundApp, pilot: Pilot[int], *keys: str) -> None:
         (("p", "down", "enter", "escape"), ["cut n1 -- n2 n3 n4 n5"]),
         (("p", "h", "h", "escape"), ["heal"]),
         (("p", "m", "m", "m"), ["partition"]),
-        (("l", "2", "2", "2"), ["duplicate n1 -- n3 50%"]),
+        (("l", "2", "2", "2"), ["duplicate n1 -- n2 50%"]),
         (("l", "escape", "escape", "q"), []),
         (("q", "tab", "colon", "x", "question_mark"), []),
         (("question_mark", "escape", "escape"), []),

@@ -43,13 +43,12 @@ async def test_the_footer_and_help_teach_the_twelve_keys_and_a_click_presses_one
     async with app.run_test(size=size) as pilot:
         await press(pilot, "f2")
         footer = shown(app).splitlines()[-app.main.query_one("#keys").size.height :]
-        buttons = [
-            "arrows Select", "x Kill", "p Partition", "H Heal", "n Add node", "m Add consumer", "space Resume",
-            "< Back", "enter Zoom Raft", "L Library", "f Follow write", "W What if", "- Slower", "+ Faster", "? Help",
-            "q Quit",
-        ]  # fmt: skip
-        left_out = ("m Add consumer", "f Follow write") if size == (80, 24) else ()
-        assert re.split(r"\s\s+", "  ".join(footer).strip()) == [each for each in buttons if each not in left_out]
+        buttons = set(re.split(r"\s\s+", "  ".join(footer).strip()))
+        assert {"x Kill n3", "l Cut a link", "p Partition", "W What if", "space Resume", "? Help", "q Quit"} <= buttons
+        if size[0] < 80:
+            assert {"m Add consumer", "enter Zoom Raft", "+ Faster"} <= buttons, "They are a phone's keyboard."
+        else:
+            assert len(footer) == 1
         await click_on(pilot, "Kill")
         assert texts(app) == ["kill n3"]
         await click_on(pilot, "Help")
@@ -64,6 +63,21 @@ async def test_the_footer_and_help_teach_the_twelve_keys_and_a_click_presses_one
         assert "Signs on the screen" in pages
         await click_on(pilot, "Esc: close")
         assert app.screen is app.main
+
+
+@pytest.mark.slow
+async def test_escape_gives_back_a_tile_that_was_taken_and_leaves_the_presenters_mode():
+    app = newcomer()
+    async with app.run_test(size=(120, 36)) as pilot:
+        await press(pilot, "escape")
+        view, presenting = app.main.view.viewpoint, app.main.controls.presenting
+        usual = view.tiles
+        await press(pilot, "P", "v", "v")
+        assert "paxos" in view.tiles
+        await press(pilot, "escape")
+        assert (view.tiles, presenting.is_on) == (usual, True)
+        await press(pilot, "escape")
+        assert not presenting.is_on
 
 
 @pytest.mark.parametrize(("typed", "meant"), zip("чЧРБЖχΗς：？ｘ３　《é", "xXH<:xHw:?x3 <é", strict=True))

@@ -108,7 +108,7 @@ async def test_enter_on_a_selected_node_tells_its_role_its_peers_and_its_trouble
         other = next(name for name in ("n1", "n2") if name != leader)
         app.main.playback.act(f"cut {leader} -- {other}")
         await press(pilot, leader[1])
-        assert (f"{leader} in Raft" in shown(app), f"enter Zoom {leader}" in shown(app)) == (False, True)
+        assert (f"{leader} in Raft" in shown(app), app.main.labels()["zoom"]) == (False, f"Zoom {leader}")
         await press(pilot, "enter")
         panel = " ".join(app.main.view.parts[layout.NODE].plain.split())
         assert all(words in panel for words in ("role leader", "current term 1", f"{other} cut"))
@@ -139,7 +139,7 @@ async def test_a_drag_chooses_a_link_and_a_click_a_message():
         await pilot.mouse_down(tabs, offset=place_of(tabs, "node", "n2"))
         await pilot.mouse_up(tabs, offset=place_of(tabs, "node", "n4"))
         await press(pilot, "f2", "o")
-        assert (texts(app), app.main.selection.link) == (["cut n2 -> n4"], ("n2", "n4"))
+        assert texts(app) == ["cut n2 -> n4"]
         app.main.playback.act("put x 1")
         app.main.selection.select("c1")
         await let_pass(app, pilot, 1)

@@ -86,7 +86,8 @@ def test_a_leader_is_killed_in_a_real_terminal_which_is_as_it_was_afterwards(ter
     terminal.type(f"{shlex.join(PLAY)} --speed 0.5; echo left with $?", "Enter")
     old = leading(terminal.wait(leading))
     assert terminal.alternate
-    terminal.type(old[1], "x")
+    terminal.type(old[1])
+    terminal.type("-H", "e9", b"x".hex())  # A byte that is not UTF-8 must not take the next key with it.
     new = leading(terminal.wait(lambda screen: leading(screen) not in ("", old)))
     assert new != old
     terminal.type("q")

@@ -139,7 +139,7 @@ def _spacing(picture: Picture, groups: list[Group], width: int) -> Spacing:
     servers = [name for group in groups for name in group.side.servers]
     walls = len(picture.topology.sides) - 1
     room = width - 3 - sum(group.width_of_clients + (not group.side.servers) for group in groups)
-    wall = 25 if (room - 25 * walls) // len(servers) >= 11 else 5
+    wall = 25 if (room - 25 * walls) // len(servers) > COMFORTABLE else 5
     room -= wall * walls
     for padding in (PADDED, 2, 1):
         for slot in range(max(0, min(WIDEST, room // len(servers))), -1, -1):

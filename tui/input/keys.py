@@ -67,7 +67,7 @@ FOOTER = (
 
 OPTIONAL = (
     "follow_write", "slower", "faster", "jump_back", "zoom", "add_consumer", "forth", "library", "grow", "calm",
-    "what_if", "repeat",
+    "what_if", "repeat", "links", "partition",
 )  # fmt: skip
 """The footer leaves these out, the first one first, until the others fit into one row."""
 

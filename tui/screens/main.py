@@ -39,9 +39,6 @@ from tui.widgets.part import Part
 NARROW = (100, 30)
 """Columns and rows. Below these the screen has the class `narrow`."""
 
-LONGEST_NAME = 4
-"""The footer names the node that it would kill, unless the name is so long that it would need a second row."""
-
 
 def _is_narrow(size: Size) -> bool:
     return size.width < NARROW[0] or size.height < NARROW[1]
@@ -159,11 +156,12 @@ class MainScreen(SteadyScreen[None]):
 
     def _buttons(self) -> tuple[Button, ...]:
         labels, view = self.labels(), self.view.viewpoint
-        if len(self.selection.node) <= LONGEST_NAME:
-            labels["kill"] += f" {self.selection.node}"
+        labels["kill"] += f" {self.selection.node}"
         rounds = {action: number for number, action in enumerate(OPTIONAL, 1)}
         if view.line or view.focus == NODE:  # Nothing else says what Enter does there.
-            rounds["zoom"] = len(OPTIONAL) + 1
+            rounds["zoom"] = 0
+        if self.controls.presenting.is_on:
+            rounds["jump_back"] = 0
         keys = (key for action in FOOTER for key in self.controls.keys if key.action == action and key.keys)
         named = (key for key in keys if labels[key.action])
         return tuple(Button(key.shown, labels[key.action], key.action, rounds.get(key.action, 0)) for key in named)

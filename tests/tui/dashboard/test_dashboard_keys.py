@@ -25,10 +25,9 @@ async def test_the_first_picture_has_live_tiles_and_the_keys_that_matter(size, t
         screen = shown(app)
         assert screen.count(" clients ") == tiles + 1, "Each tile has a strip, and the machines have a caption."
         assert all(words in screen for words in (" ring ", " Raft ", " broker ", "producer", "topic", "consumer"))
-        footer = "".join(screen.splitlines()[-2:])
-        assert all(words in footer for words in ("x Restart", "p Partition", "C Calm", "n Add node", "W What if"))
-        assert all(words in footer for words in ("R Replay", "- Slower", "+ Faster", "q Quit"))
-        assert ("m Add consumer" in footer, "H Heal" in footer) == (size[0] > 80, False)
+        footer = screen.splitlines()[-1]
+        assert all(words in footer for words in ("x Restart n3", "l Cut a link", "p Partition", "? Help", "q Quit"))
+        assert "H Heal" not in footer, "No link is broken."
 
 
 @pytest.mark.slow

@@ -22,15 +22,15 @@ async def test_the_menu_of_a_node_lists_what_is_possible_now_and_takes_those_key
     app = newcomer()
     async with app.run_test(size=(120, 36)) as pilot:
         await press(pilot, "escape", "*")
-        assert ("x  Kill it" in shown(app), "Make it the leader" in shown(app)) == (True, False)
+        assert ("x  Kill n3" in shown(app), "Elect" in shown(app)) == (True, False)
         await press(pilot, "escape")
         await pilot.click(offset=(shown(app).splitlines()[2].index("n1"), 2), button=3)
         await press(pilot, "f2")
-        assert "e  Make it the leader of Raft" in shown(app)
+        assert "e  Elect n1 as the leader of Raft" in shown(app)
         assert app.screen.query_one("#menu").region.offset == (shown(app).splitlines()[2].index("n1"), 3)
         await press(pilot, "J", "*", "enter", "*")
         assert [text.partition(" on ")[0] for text in texts(app)] == ["raft: members n2 n3 n4 n5", "kill n1"]
-        assert ("x  Restart it" in shown(app), "Pause its process" in shown(app)) == (True, False)
+        assert ("x  Restart n1" in shown(app), "Pause node" in shown(app)) == (True, False)
 
 
 async def test_one_link_is_a_choice_among_the_partitions():
@@ -78,6 +78,6 @@ async def test_the_selected_tile_follows_the_tour():
         await press(pilot, "f2")
         assert app.main.selection.service == "raft", "Typed requests keep going to one service."
         await press(pilot, "escape", "f2")
-        assert ("┏ ring" in shown(app), "Zoom ring" in shown(app)) == (True, True)
+        assert ("┏ ring" in shown(app), app.main.view.zoom_subject) == (True, "ring")
         await press(pilot, "v")
         assert "┏ Raft" in shown(app), "The user's own choice lasts until the tour speaks of another tile."

@@ -31,7 +31,7 @@ def test_a_healthy_tile_has_no_colour_of_a_state_and_no_status(board):
     [
         (["kill n1"], "x: restart n1", "restart n1"),
         (["pause n1"], "z: resume n1", "resume n1"),
-        (["kill n1 n2"], "C: restart n1 and n2", "calm"),
+        (["kill n1 n2"], "C: end all faults", "calm"),
         (["isolate n2"], "H: heal the network", "heal"),
         (["kill n1", "isolate n2"], "C: end all faults", "calm"),
     ],

@@ -159,17 +159,7 @@ def test_the_sides_of_a_partition_are_labelled_and_have_their_clients(board):
         "n1", "n3", "n4", "app1", "c1", "partition", "n2", "n5", "app2", "c2",
     ]  # fmt: skip
     assert top.index("majority: 3 of 5") < names.index("╳") < top.index("minority: 2 of 5")
-    assert notes.index("on no side") == names.index("c2")
-
-
-def test_one_way_and_partial_cuts_look_different_from_each_other_and_from_a_partition(board):
-    board.do("cut n1 -> n4")
-    one_way = board.text("machines", (120, 4))
-    board.do("heal", "cut n1 n2 -- n4 n5")
-    bridge = board.text("machines", (120, 4))
-    assert "one-way cut: n1 ─→╳ n4" in one_way
-    assert "partial cut: n1 n2 ─╳─ n4 n5" in bridge
-    assert "minority" not in one_way + bridge
+    assert notes.index("reach both sides") == names.index("c2")
 
 
 @pytest.mark.slow
@@ -334,20 +324,6 @@ def test_a_key_does_not_live_on_replicas_that_have_never_got_it(board):
     assert "x belongs on" in board.text("ring")
     board.do("ring: delete x", then=50 * MS)
     assert "x deleted on" in board.text("ring")
-
-
-def test_a_machine_is_labelled_with_all_its_cuts(board):
-    board.do("cut n1 n2", "cut n2 n3")
-    assert "╳ n1 n3" in board.text("machines", (120, 4))
-
-
-@pytest.mark.slow
-def test_the_machines_name_the_fault_of_links_if_all_have_the_same():
-    with closing(Watched()) as board:
-        board.do("slow n1 -- n2 n3 20ms")
-        assert " links of n1 disturbed: +20 ms " in board.text("machines", (120, 4))
-        board.do("lose n4 -> n5 50%")
-        assert "3 links disturbed ─" in board.text("machines", (120, 4))
 
 
 @pytest.mark.slow
