@@ -1,11 +1,6 @@
 """Who leads a service or a shard, and the times at which nobody has. Times are microseconds of true time."""
 
-from collections import deque
-
 from algorithms.machine import Record
-
-MAX_TAKEOVERS = 20
-"""So many of a seat's latest changes are remembered."""
 
 
 class Vacancy(Record, frozen=True):
@@ -31,8 +26,6 @@ class Seat:
         """The longest time from one leader to the next. The wait for the first does not count."""
         self.why = ""
         """What prevents an election while the seat is vacant; empty if nothing does."""
-        self._takeovers: deque[tuple[int, str]] = deque(maxlen=MAX_TAKEOVERS)
-        """When another server took over, and from whom."""
         self._vacant = 0
         self._longest = Vacancy(0, 0, "")
 
@@ -45,12 +38,7 @@ class Seat:
             self.longest_gap = max(self.longest_gap, at - self.since)
         if leader and self.last not in ("", leader):
             self.changes += 1
-            self._takeovers.append((at, self.last))
         self.leader, self.last, self.since, self.why = leader, leader or self.last, at, ""
-
-    def last_at(self, at: int) -> str:
-        """Who was the `last` at that instant. Before anybody led, it is the first leader."""
-        return next((former for when, former in self._takeovers if when > at), self.last)
 
     def time_vacant(self, now: int) -> int:
         """The total time without a leader."""

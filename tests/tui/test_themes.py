@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from colorsys import rgb_to_hsv
-from itertools import combinations
+from itertools import combinations, product
 from math import dist
 
 import pytest
@@ -68,6 +68,16 @@ def test_the_first_five_nodes_are_neither_green_nor_yellow_nor_red_and_differ_in
         assert [code[-1] for code in codes[:3]] == ["2", "3", "1"], "Green, yellow and red, bright or not."
         assert len(set(codes)) == len(codes)
         assert not {code[-1] for code in codes[3:]} & set("123")
+
+
+@pytest.mark.parametrize("theme", OWN)
+def test_no_node_is_green_or_yellow_and_no_term_has_a_nodes_colour(theme: str) -> None:
+    palette = OWN[theme]
+    assert [each for each in palette.nodes if 40 < 360 * rgb_to_hsv(*Color.parse(each).normalized)[0] < 180] == []
+    assert all(contrast(each, palette.panel) >= 4.5 for each in palette.nodes)
+    looks = {each: rgb_to_lab(Color.parse(each)) for each in (*palette.nodes, *TERM_COLORS)}
+    assert [pair for pair in combinations(palette.nodes, 2) if dist(*map(looks.get, pair)) < 15] == []
+    assert [pair for pair in product(palette.nodes, TERM_COLORS) if dist(*map(looks.get, pair)) < 20] == []
 
 
 @pytest.mark.parametrize(("colours", "is_light"), [("0;15", True), ("0;default;7", True), ("15;0", False), ("", False)])

@@ -118,6 +118,7 @@ class Board:
                 lines=log.lines,
                 followed=request,
                 sentence=run.monitor.status(service).sentence,
+                before=run.monitor.services[service].since_action.before,
             )
 
         return Picture(

@@ -29,7 +29,9 @@ def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
         rows += 1
         _connected(inner.part(0, inner.height - rows, inner.width, 1), connected)
     if inner.height - rows >= 3 and inner.width >= 16:
-        scene = replace(picture.scene(service), is_calm=_is_calm(canvas, picture))
+        scene = picture.scene(service)
+        said = " ".join((scene.sentence, *picture.outcome(service).response.wordings[:1]))
+        scene = replace(scene, sentence=said, is_calm=_is_calm(canvas, picture))
         picture.run.log.displays[service].picture(inner.part(0, 0, inner.width, inner.height - rows), scene)
 
 

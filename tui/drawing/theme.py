@@ -55,7 +55,7 @@ DARK = Palette(
     faint="#43516a", bright="#ffffff", ink="#0b0f17", gold="#ffc53d", sky="#5bb8f5", pink="#f19ac9", mint="#3fd3a4",
     vermilion="#ff7a45", grey="#6d7a90", link="#2b3b56", link_hot="#3d6596", link_dead="#1b2536",
     nodes=("#5f9dff", "#f9a8d0", "#72e0f7", "#dd6ff2", "#c4bbff", "#d9a77c", "#8f7bff", "#35a9c9", "#c987a6",
-           "#ff5fb4", "#a5cdf2", "#b583d6"),
+           "#ff5fb4", "#8ec4f7", "#b583d6"),
 )  # fmt: skip
 
 LIGHT = Palette(

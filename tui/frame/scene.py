@@ -84,6 +84,8 @@ class Scene:
     """What the user follows in this service: a request, or its reaction to an action."""
     sentence: str = ""
     """What the tile says of the service."""
+    before: object = None
+    """What the service's narrator has noted at the latest action, in a form of its own; None if there was none."""
     is_calm: bool = False
     """Whether the picture shows only what its outcome needs, without legends, a key's walk and internal terms."""
 
@@ -180,7 +182,7 @@ class Scene:
         nodes = (self.moment.servers, [(node.up, node.paused) for node in world.nodes.values()], self.topology)
         news = _without_times(self.sentence)  # A table must not contradict the sentence below it.
         aim = (self.selected, self.chosen, self.everything, self.moment.aim.hidden, self.is_calm)
-        wanted = (nodes, news, aim, self.followed, self.time.is_still)
+        wanted = (nodes, news, self.before, aim, self.followed, self.time.is_still)
         is_due = max(self.time.seconds - memory.taken_at, self.time.step) >= FRESH
         moment = world.turns, world.now, len(self.session.interventions)  # A wiped disk takes no turn.
         if wanted != memory.taken_for or (is_due and memory.taken_of != moment):

@@ -1,8 +1,8 @@
-"""The calm picture of a replicated log: who leads, who is about to call a vote, and how long each server's log is."""
+"""The calm picture of a replicated log: who leads, who is about to call a vote, and how long the servers' logs are."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping
 from functools import partial
 from typing import NamedTuple
 
@@ -20,8 +20,11 @@ from tui.tiles.replicas import draw_list
 OVERDUE = 2
 """After so many heartbeat intervals of silence, a server misses its leader although the link is not cut."""
 
-LOW_GRAPH, FULL_GRAPH = 8, 13
-"""The rows that a graph keeps before the logs get any, and before they get a heading."""
+LOW_GRAPH, FULL_GRAPH = 7, 12
+"""The rows that a graph keeps before the logs get any, and before they get more than `FEW_LOGS`."""
+
+FEW_LOGS, MOST_LOGS = 2, 4
+"""Rows for the logs, with their heading. They depend on the size alone, so that the graph stays in place."""
 
 CAPTIONED = 7
 """With more servers, the word "follower" would fill the graph."""
@@ -29,7 +32,7 @@ CAPTIONED = 7
 WIDEST = 48
 """Columns for the logs."""
 
-WORDS = len("12 uncommitted")
+SHORTEST_BAR = 3
 
 
 class Length(NamedTuple):
@@ -43,15 +46,15 @@ class Length(NamedTuple):
 
 
 def draw_calmly(canvas: Canvas, scene: Scene, graph: Graph, logs: Callable[[], Logs]) -> None:
-    """The graph above a bar for each log, or else a row for each server."""
+    """The graph above the lengths of the logs, or else a row for each server."""
     graph = graph._replace(members=[_calm(scene, graph, each) for each in graph.members])
-    wanted = len(graph.members) + (canvas.height > FULL_GRAPH + len(graph.members))
+    wanted = min(MOST_LOGS, max(FEW_LOGS, canvas.height - FULL_GRAPH))
     heights = range(min(canvas.height, max(LOW_GRAPH, canvas.height - wanted)), canvas.height + 1)
     above = next((rows for rows in heights if fits(scene, canvas.width, rows)), None)
     if above is None:
         draw_list(canvas, scene, graph, "log", lambda row, name: _draw_words(row, _length(row, logs(), name)))
         return
-    has_gap = above >= FULL_GRAPH and fits(scene, canvas.width, above - 1)
+    has_gap = above > FULL_GRAPH and fits(scene, canvas.width, above - 1)
     draw_graph(canvas.part(0, 0, canvas.width, above - has_gap), scene, graph)
     below = canvas.part((canvas.width - WIDEST) // 2, above, WIDEST, canvas.height)
     scene.steady(below, "panel", lambda own: _draw_logs(own, logs()))
@@ -82,53 +85,56 @@ def _length(canvas: Canvas, logs: Logs, name: str) -> Length:
     colors = canvas.colors
     log = logs.copies.get(name)
     if log is None:
-        return Length(0, 0, 0, ("no log",))
+        return Length(entries=0, missing=0, open=0, words=("no log",))
     lag = logs.lag(name)
     tail = log.open_tail
-    if tail > IN_TRANSIT:
-        return Length(log.last, lag, tail, (f"{tail:,} {logs.terms.open}", f"{tail:,} unsure"), colors.gold)
+    is_in_conflict = name in logs.conflicts(log.last)
+    if tail > IN_TRANSIT or (tail and is_in_conflict):
+        return Length(log.last, lag, tail, (f"{tail:,} {logs.terms.open}", f"{tail:,} pending"), colors.gold)
     if lag > IN_TRANSIT:
         return Length(log.last, lag, 0, (f"{lag:,} behind", f"-{lag:,}"), colors.gold)
-    if name in logs.conflicts(log.last):
+    if is_in_conflict:
         return Length(log.last, lag, 0, ("differs",), colors.vermilion)
     return Length(log.last, 0, 0, (counted(log.last, "entry", "entries"), f"{log.last:,}"))
 
 
 def _draw_logs(canvas: Canvas, logs: Logs) -> None:
-    """If the rows are too few, the logs without news share the first."""
-    lengths = {name: _length(canvas, logs, name) for name in logs.copies}
-    if not (lengths and canvas.height):
-        return
-    canvas.target(0, 0, canvas.width, "thing", "logs")
-    rows = [[name] for name in lengths]
-    if len(rows) > canvas.height:
-        rows = _grouped(lengths, canvas.height)
-    has_heading = canvas.height > len(rows)
+    """A row for the logs without news, and one for each kind of news, as far as there is room."""
+    rows = _alike({name: _length(canvas, logs, name) for name in logs.copies})
+    has_heading = canvas.height > len(rows) > 0
     if has_heading:
-        canvas.text(0, 0, "each node's copy of the log" if canvas.width > 26 else "copies of the log")
-    labels = [names[0] if len(names) == 1 else f"{len(names)} logs" for names in rows]
-    left = max(map(len, labels)) + 1
-    words = WORDS if canvas.width > 30 else len("123 entries")
-    for y, (label, names) in enumerate(zip(labels, rows, strict=True), has_heading):
-        length = lengths[names[0]]
-        (canvas.name if len(names) == 1 else canvas.text)(0, y, label)
-        color = canvas.color_of(label) if canvas.is_up(label) else canvas.colors.grey
-        _draw_bar(canvas.part(left, y, canvas.width - left - words - 1, 1), length, logs.last, color)
-        _draw_words(canvas.part(canvas.width - words, y, words, 1), length)
+        canvas.text(0, 0, "copies of the log")
+    is_wide = canvas.width > 30
+    left = len("all 5 nodes " if is_wide else "5 logs ")
+    right = max(len("123 entries"), *(len(length.words[0]) for _, length in rows)) if rows else 0
+    right = min(right, canvas.width - left - SHORTEST_BAR - 1)
+    for y, (names, length) in enumerate(rows, has_heading):
+        canvas.target(0, y, canvas.width, "thing", "logs")
+        if len(" ".join(names)) < left:
+            canvas.names(0, y, names)
+        elif is_wide:
+            canvas.text(
+                0, y, f"all {len(names)} nodes" if len(names) == len(logs.copies) < 10 else f"{len(names)} nodes"
+            )
+        else:
+            canvas.text(0, y, f"{len(names)} logs")
+        _draw_bar(canvas.part(left, y, canvas.width - left - right - 1, 1), length, logs.last)
+        _draw_words(canvas.part(canvas.width - right, y, right, 1), length)
 
 
-def _grouped(lengths: dict[str, Length], most: int) -> list[list[str]]:
-    """The servers whose logs are alike share a row. A single row is for those that have no news."""
-    groups: dict[Sequence[str], list[str]] = {}
+def _alike(lengths: Mapping[str, Length]) -> list[tuple[list[str], Length]]:
+    """The servers that have the same news, or none. Entries on their way are no news, so the shortest log counts."""
+    groups: dict[tuple[str, ...], list[str]] = {}
     for name in sorted(lengths, key=lambda name: bool(lengths[name].color)):
         length = lengths[name]
         groups.setdefault(length.words if length.color else (), []).append(name)
-    return list(groups.values())[:most]
+    return [(names, min(lengths[name] for name in names)) for names in groups.values()]
 
 
-def _draw_bar(bar: Canvas, length: Length, longest: int, color: str) -> None:
+def _draw_bar(bar: Canvas, length: Length, longest: int) -> None:
     """A cell for each entry while the `longest` log fits. After that, a gap or an open tail has at least one."""
     glyphs = bar.look.glyphs
+    color = bar.colors.sky
     cells = partial(_cells, scale=min(1.0, bar.width / max(1, longest)))
     whole = cells(longest)
     held = cells(length.entries)

@@ -24,7 +24,7 @@ NEARLY_OUT = 0.2
 
 SHORTER = (
     ("votes for", "for"), ("promised", "for"), ("writing to disk", "writing"), ("not on disk", "unsaved"),
-    (" partitions", ""), (" partition", ""), ("wants to lead", "would lead"),
+    (" partitions", ""), (" partition", ""), ("wants to lead", "wants votes"),
 )  # fmt: skip
 
 

@@ -19,11 +19,11 @@ SMALL_TILE, TILE, LESSON, SMALL_ZOOM, ZOOM, LARGE_ZOOM = SIZES = (
 """The canvases that the screen gives a picture at 80x24, 120x36 and 200x60."""
 
 
-def drawn(board, service, size=ZOOM, followed=None, look=LOOK):
+def drawn(board, service, size=ZOOM, followed=None, look=LOOK, is_calm=False):
     """A still picture."""
     picture = Board().take(board.run, board.view)
     canvas = Canvas.blank(*size, look, picture.machines)
-    board.run.log.displays[service].picture(canvas, replace(picture.scene(service), followed=followed))
+    board.run.log.displays[service].picture(canvas, replace(picture.scene(service), followed=followed, is_calm=is_calm))
     return canvas
 
 

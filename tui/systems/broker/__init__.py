@@ -1,7 +1,8 @@
 """The brokers on the screen.
 
-`partitions` and `readers` read the machines. `tile` shares the room among the parts that draw them: the `table` of
-partitions with its wires to the consumers, and the `replica_logs` of one partition.
+`partitions` and `readers` read the machines, and `hand_overs` compares them with the latest action. A calm `tile` has
+the `lanes`. Any other shares its room among the `table` of partitions with its wires to the consumers, and the
+`replica_logs` of one partition.
 
 Start with `display`, which is all that the rest of the screen knows, then read `tile`.
 """

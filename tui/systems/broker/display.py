@@ -18,9 +18,9 @@ def outcome(request: str, outcome: Record) -> tuple[str, bool] | None:
 
 DISPLAY = Display(
     name="broker",
-    help="Producers write to a topic, which is split into logs, its partitions. Each has copies on several brokers, a "
-    "leader that the controller picks, and a wire to the consumer that reads it. A safe write (acks=all) waits for all "
-    "copies that are in sync. "
+    help="Producers write to a topic, which is split into logs, its partitions. Each has a leader, followers that copy "
+    "it, and a consumer that reads it. A safe write (acks=all) waits for all copies that are in sync. A name before a "
+    "pointer is the leader or reader that the partition had before your last action. "
     "Up and down, or a click, show a partition's copies. Consumers read them up to the high watermark.",
     picture=draw_tile,
     messages=MESSAGES,

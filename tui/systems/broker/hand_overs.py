@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from typing import NamedTuple
 
 from algorithms.broker.topics import TopicPartition
-from playground.session.language.sockets import is_socket_line
-from tui.frame.scene import Scene
-from tui.systems.broker.partitions import Partition
-from tui.systems.broker.readers import Group, log_of
+from playground.systems.broker.state.service import BrokerState
+from playground.systems.broker.story.response import Duties, duties_of
+from tui.systems.broker.readers import Group
 
 
 class HandOver(NamedTuple):
@@ -24,19 +23,20 @@ class HandOvers(NamedTuple):
     readers: Mapping[TopicPartition, HandOver]
 
 
-def hand_overs_of(scene: Scene, partitions: Sequence[Partition], group: Group) -> HandOvers:
-    """They come from the run's past and not from earlier pictures, so a jump in time shows the same ones."""
-    actions = (each.at for each in reversed(scene.session.interventions) if not is_socket_line(each.text))
-    acted_at = next(actions, scene.world.now)
+def hand_overs_of(state: BrokerState, before: object, group: Group) -> HandOvers:
+    """`before` is the scene's. The tile's outcome compares with it too, so the two name the same machines."""
+    if not isinstance(before, Duties):
+        return HandOvers({}, {})
+    now = duties_of(state)
     leaders: dict[TopicPartition, HandOver] = {}
+    for key, record in now.records.items():
+        former = before.records.get(key, record).leader
+        if former and record.leader and former != record.leader:
+            leaders[key] = HandOver(former, record.leader)
     readers: dict[TopicPartition, HandOver] = {}
-    for partition in partitions:
-        key = partition.key
-        seat = scene.timeline.shards.get(key)
-        if seat is not None and seat.last_at(acted_at) != seat.last == partition.record.leader:
-            leaders[key] = HandOver(seat.last_at(acted_at), seat.last)
-        seat = log_of(scene).seats.get((group.name, key))
-        reader = group.reader_of(key)
-        if seat is not None and reader is not None and seat.last_at(acted_at) != seat.last == reader.name:
-            readers[key] = HandOver(seat.last_at(acted_at), seat.last)
+    for key, present in now.readers.items():
+        former = before.readers.get(key, present)
+        reader = group.reader_of(key)  # It takes the partition up a moment after the coordinator has given it.
+        if former != present and reader is not None and reader.name == present:
+            readers[key] = HandOver(former, present)
     return HandOvers(leaders, readers)

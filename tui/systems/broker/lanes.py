@@ -17,7 +17,7 @@ from tui.drawing.flow import Flow
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
 from tui.frame.scene import Scene
-from tui.systems.broker.hand_overs import HandOver, hand_overs_of
+from tui.systems.broker.hand_overs import HandOver, HandOvers
 from tui.systems.broker.partitions import Partition, draw_plainly
 from tui.systems.broker.readers import Group
 from tui.systems.broker.table import MUCH_LAG, UNREAD, label_of
@@ -45,9 +45,11 @@ class Columns(NamedTuple):
     reader: int
 
 
-def draw_lanes(canvas: Canvas, scene: Scene, partitions: Sequence[Partition], group: Group) -> None:
+def draw_lanes(
+    canvas: Canvas, scene: Scene, partitions: Sequence[Partition], group: Group, hand_overs: HandOvers
+) -> None:
     """Fill the canvas. The lanes come first, then the producers, the rows below the lanes, and the topic's name."""
-    lanes = Lanes(scene, partitions, group)
+    lanes = Lanes(scene, partitions, group, hand_overs)
     spare = canvas.height - 1 - len(partitions)
     if spare < 0:
         lanes.draw_side_by_side(canvas)
@@ -56,9 +58,9 @@ def draw_lanes(canvas: Canvas, scene: Scene, partitions: Sequence[Partition], gr
     pitch = 2 if spare > len(partitions) else 1
     spare -= (pitch - 1) * len(partitions)
     top = 0
-    if spare >= 4:
+    if spare >= 3 and pitch > 1:
         canvas.text(0, 0, _title(partitions, canvas.width))
-        top = 2
+        top = min(2, spare - 2)
     first = top + 1 + (spare >= 6)
     rows = range(first, first + pitch * len(partitions), pitch)
     columns = lanes.columns(canvas.width)
@@ -72,12 +74,11 @@ def draw_lanes(canvas: Canvas, scene: Scene, partitions: Sequence[Partition], gr
 class Lanes:
     """The partitions with what has changed, and with the records that are on their way."""
 
-    def __init__(self, scene: Scene, partitions: Sequence[Partition], group: Group) -> None:
+    def __init__(self, scene: Scene, partitions: Sequence[Partition], group: Group, hand_overs: HandOvers) -> None:
         self._partitions = partitions
         self._group = group
-        self._chosen = scene.chosen
         self._records = records_of(scene, partitions)
-        self._hand_overs = hand_overs_of(scene, partitions, group)
+        self._hand_overs = hand_overs
         has_topics = len({each.key.topic for each in partitions}) > 1
         self._labels = {each.key: label_of(each, has_topics, is_roomy=False) for each in partitions}
         self._inlet = LABEL + max(map(len, self._labels.values())) + 1
@@ -108,7 +109,7 @@ class Lanes:
 
     def draw_side_by_side(self, canvas: Canvas) -> None:
         """If the lanes do not fit even so, those with news are kept."""
-        rows = canvas.height - 1
+        rows = max(1, canvas.height - 1)
         blocks = min(ceil(len(self._partitions) / rows), max(1, (canvas.width + 2) // (NARROWEST + 2)))
         width = min(WIDEST, (canvas.width + 2) // blocks - 2)
         shown = self._partitions
@@ -127,7 +128,7 @@ class Lanes:
 
     def _is_quiet(self, partition: Partition) -> bool:
         has_changed = partition.key in self._hand_overs.leaders or partition.key in self._hand_overs.readers
-        return not (has_changed or partition.is_down or partition.name == self._chosen)
+        return not (has_changed or partition.is_down)
 
     def draw_producers(self, canvas: Canvas, rows: range) -> None:
         """Below the lanes, with one wire that leads up to all of them."""
@@ -161,11 +162,9 @@ class Lanes:
             remarks.text(0, 0, _first_fit(partition.trouble, remarks.width), partition.color(lane))
 
     def _draw_label(self, lane: Canvas, partition: Partition) -> None:
-        colors = lane.colors
-        ground = mix(lane.ground, colors.bright, 0.22) if partition.name == self._chosen else lane.ground
-        lane.put(LABEL, 0, self._labels[partition.key], ink(partition.color(lane), ground, bold=partition.is_down))
+        lane.text(LABEL, 0, self._labels[partition.key], partition.color(lane), bold=partition.is_down)
         if partition.is_down:
-            lane.sign(LABEL - 1, 0, "✕", colors.vermilion, "a partition that takes no writes")
+            lane.sign(LABEL - 1, 0, "✕", lane.colors.vermilion, "a partition that takes no writes")
 
     def _draw_leader(self, lane: Canvas, columns: Columns, partition: Partition) -> None:
         wire = lane.part(self._inlet, 0, columns.leader - self._inlet, 1)

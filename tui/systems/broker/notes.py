@@ -16,9 +16,9 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.theme import ink
 from tui.frame.scene import Scene
-from tui.systems.broker.hand_overs import hand_overs_of
+from tui.systems.broker.hand_overs import HandOvers
 from tui.systems.broker.partitions import LEADS, Partition
-from tui.systems.broker.readers import NOBODY, Group, Reader, clients_of
+from tui.systems.broker.readers import Group, Reader, clients_of
 from tui.systems.broker.replica_logs import REMOVED, STORED, STRAY
 from tui.systems.broker.table import UNREAD, label_of
 
@@ -55,7 +55,12 @@ def waiting_of(group: Group, partitions: int) -> list[tuple[Sequence[str], str]]
 
 
 def draw_notes(
-    canvas: Canvas, scene: Scene, state: BrokerState, partitions: Sequence[Partition], groups: Sequence[Group]
+    canvas: Canvas,
+    scene: Scene,
+    state: BrokerState,
+    partitions: Sequence[Partition],
+    groups: Sequence[Group],
+    hand_overs: HandOvers,
 ) -> None:
     """Fill the rows from the top, with the most important first."""
     flow, colors = Flow(canvas), canvas.colors
@@ -84,18 +89,16 @@ def draw_notes(
     for group in named[1:] if scene.shows("statistics") else ():
         _group(flow.line(), group, sum(group.reader_of(each) is None for each in group.positions))
     if scene.shows("notes"):
-        _hand_overs(flow, scene, partitions, groups[0] if groups else NOBODY)
-    if not scene.is_calm:
-        _key(flow, scene)
+        _hand_overs(flow, partitions, hand_overs)
+    _key(flow, scene)
 
 
-def _hand_overs(flow: Flow, scene: Scene, partitions: Sequence[Partition], group: Group) -> None:
+def _hand_overs(flow: Flow, partitions: Sequence[Partition], hand_overs: HandOvers) -> None:
     """`new leader  p2 n3 ▸ n4`, and the same for readers."""
-    changes = hand_overs_of(scene, partitions, group)
     has_topics = len({each.key.topic for each in partitions}) > 1
     labels = {each.key: label_of(each, has_topics, is_roomy=True) for each in partitions}
     pointer = flow.canvas.look.glyphs.pointer
-    for role, own in (("leader", changes.leaders), ("reader", changes.readers)):
+    for role, own in (("leader", hand_overs.leaders), ("reader", hand_overs.readers)):
         if own:
             flow.line(2).say(f"new {role}:", flow.canvas.colors.sky)
             flow.facts((labels[key], f"{each.former} {pointer} {each.present}") for key, each in own.items())

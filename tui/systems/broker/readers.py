@@ -75,12 +75,6 @@ class Group(NamedTuple):
 NOBODY = Group("", None, (), (), {}, {}, {})
 
 
-def log_of(scene: Scene) -> BrokerLog:
-    log = scene.log
-    assert isinstance(log, BrokerLog), f"{scene.spec.name} is a broker cluster with the log of another kind."
-    return log
-
-
 def clients_of(scene: Scene) -> dict[str, BrokerClientView]:
     """The views of the clients that run."""
     views = ((name, scene.moment.view(name, scene.spec.name)) for name in scene.moment.aim.clients)
@@ -120,8 +114,8 @@ def _group(
 
 def _reader(scene: Scene, view: BrokerClientView) -> Reader:
     partitions = tuple(each.partition for each in view.consumed)
-    seats = (log_of(scene).seats.get((view.group, each)) for each in partitions)
-    is_new = any(scene.time.age(seat.since) < NEW for seat in seats if seat is not None and seat.leader == view.name)
+    gained = scene.log.gained if isinstance(scene.log, BrokerLog) else {}
+    is_new = any(scene.time.age(gained.get((view.name, each), -1)) < NEW for each in partitions)
     return Reader(view.name, partitions, is_joining(view), is_new)
 
 

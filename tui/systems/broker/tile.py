@@ -10,6 +10,7 @@ from playground.systems.broker.state.service import BrokerState
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.frame.scene import Flight, Scene
+from tui.systems.broker.hand_overs import hand_overs_of
 from tui.systems.broker.lanes import draw_lanes
 from tui.systems.broker.notes import draw_notes, rows_of_members, waiting_of
 from tui.systems.broker.partitions import Partition, partitions_of
@@ -24,6 +25,9 @@ from tui.tiles.replicas import DETAILED
 PANEL = 66
 """The least columns for the partitions, if the graph stands beside them."""
 
+FEW = 2
+"""With at most so many partitions, what happens is seen in their logs, so even a small tile shows those."""
+
 SHORT_TABLE = 4
 """The least rows to which the table shrinks for the sake of a partition's logs."""
 LOGS = 7
@@ -32,8 +36,8 @@ LOGS = 7
 
 def draw_tile(canvas: Canvas, scene: Scene) -> None:
     """Draw one broker cluster. Internal topics are left out unless the user asks for everything."""
-    if scene.is_calm and scene.followed is None:
-        scene.steady(canvas, "panel", lambda own: _panel(own, scene, is_detailed=False, is_alone=True))
+    if scene.is_calm and scene.followed is None and not scene.chosen and len(scene.timeline.shards) > FEW:
+        scene.steady(canvas, "lanes", lambda own: _lanes(own, scene))
         return
     width, height = canvas.width, canvas.height
     count, graph = scene.lately(canvas, lambda: _take(canvas, scene))
@@ -101,6 +105,15 @@ def _member(canvas: Canvas, state: BrokerState, name: str) -> Member:
     return member._replace(remark="campaigns", tone="waiting") if broker.raft.role == "candidate" else member
 
 
+def _lanes(canvas: Canvas, scene: Scene) -> None:
+    state = _state(scene)
+    partitions = partitions_of(state, with_internal=False)
+    canvas.marks.items += [each.name for each in partitions]
+    group = next(iter(groups_of(scene, state)), NOBODY)
+    if partitions:
+        draw_lanes(canvas, scene, partitions, group, hand_overs_of(state, scene.before, group))
+
+
 def _panel(canvas: Canvas, scene: Scene, is_detailed: bool, is_alone: bool) -> None:
     """From the top: one partition's logs, the table, and the notes."""
     state, width, height = _state(scene), canvas.width, canvas.height
@@ -109,11 +122,9 @@ def _panel(canvas: Canvas, scene: Scene, is_detailed: bool, is_alone: bool) -> N
         Flow(canvas.part(0, height // 2, width, height)).say("No topic is known.")
         return
     canvas.marks.items += [each.name for each in partitions]
-    groups, shown = groups_of(scene, state), _in_full(scene, partitions, is_detailed or len(partitions) <= 2)
+    groups, shown = groups_of(scene, state), _in_full(scene, partitions, is_detailed or len(partitions) <= FEW)
     group = groups[0] if groups else NOBODY
-    if scene.is_calm and shown is None:
-        draw_lanes(canvas, scene, partitions, group)
-        return
+    hand_overs = hand_overs_of(state, scene.before, group)
     members = rows_of_members(group, width)
     table, notes = min(len(partitions), 6) + 1, 1 + len(waiting_of(group, len(partitions))) + members
     if members:  # Further groups get a row each, as far as the whole table leaves room.
@@ -136,8 +147,8 @@ def _panel(canvas: Canvas, scene: Scene, is_detailed: bool, is_alone: bool) -> N
     chosen = shown.name if shown and y else scene.chosen
     listed = partitions if scene.shows("status") else [each._replace(trouble=(), is_down=False) for each in partitions]
     y += draw_table(canvas.part(0, y, width, rows), scene, listed, group, chosen)
-    below = canvas.part(0, y + (height - y > notes + 1 + is_alone), width, height)
-    draw_notes(below, scene, state, partitions, groups)
+    has_gap = height - y > notes + 1 + is_alone + sum(map(bool, hand_overs))
+    draw_notes(canvas.part(0, y + has_gap, width, height), scene, state, partitions, groups, hand_overs)
 
 
 def _logs(

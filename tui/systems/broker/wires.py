@@ -8,11 +8,12 @@ from math import inf
 from typing import NamedTuple
 
 from algorithms.broker.topics import TopicPartition
+from playground.systems.broker.story.events import BrokerLog
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.frame.scene import Scene
 from tui.systems.broker.partitions import Partition
-from tui.systems.broker.readers import Group, Reader, log_of
+from tui.systems.broker.readers import Group, Reader
 
 REVOKED = "a partition that no consumer reads"
 
@@ -42,7 +43,8 @@ def records_of(scene: Scene, partitions: Sequence[Partition]) -> Records:
 
     The picture is later than the records, so those of a partition that has gone down since are left out.
     """
-    log = log_of(scene)
+    log = scene.log
+    assert isinstance(log, BrokerLog), f"{scene.spec.name} is a broker cluster with the log of another kind."
     flowing = {each.key for each in partitions if not each.is_down}
 
     def share(at: int) -> float:

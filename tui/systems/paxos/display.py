@@ -17,8 +17,9 @@ def transfer(world: World, service: str, node: str, clients: tuple[str, ...]) ->
 
 DISPLAY = Display(
     name="paxos",
-    help="The acceptors with the ballots that they have promised, and the slots that each has accepted. Each column is "
-    "a slot, and each cell holds the ballot in which its value was accepted. A dot is a hole.",
+    help="One node leads, and has the others accept a value for each slot of the log. A zoom adds the ballots that "
+    "they have promised, and the slots: each is a column, and a cell holds the ballot in which its value was "
+    "accepted. A dot is a hole.",
     picture=draw_tile,
     messages=MESSAGES,
     actions={"elect": transfer, "voter": change_voters},

@@ -17,8 +17,9 @@ def transfer(world: World, service: str, node: str, clients: tuple[str, ...]) ->
 
 DISPLAY = Display(
     name="raft",
-    help="The nodes with their terms, election timers and votes, and their logs. Each column is an index, and each "
-    "cell holds its entry's term. A bar marks the node's commit index, and ≠ an entry that conflicts.",
+    help="One node leads, and copies its log to the followers. A node that misses the leader counts down, and then "
+    "calls a vote. A zoom adds the terms and each log's entries: a column is an index, and a cell holds its entry's "
+    "term. A bar marks the node's commit index, and ≠ an entry that conflicts.",
     picture=draw_tile,
     messages=MESSAGES,
     actions={"elect": transfer, "voter": change_voters},

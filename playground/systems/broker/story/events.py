@@ -1,4 +1,4 @@
-"""The sorts of a broker cluster's events, who has read each partition, and where records flow."""
+"""The sorts of a broker cluster's events, which readers have just gained a partition, and where records flow."""
 
 from __future__ import annotations
 
@@ -7,13 +7,11 @@ from typing import Any, ClassVar
 from algorithms.broker import rules
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
-    ConsumerGroupHeartbeatRequest,
     ConsumerGroupHeartbeatResponse,
     ExternalSyncGroupResponse,
     FetchResponse,
     ProduceRequest,
     ProduceResponse,
-    SyncGroupRequest,
     SyncGroupResponse,
 )
 from algorithms.broker.messages.consumer_group import partitions_of
@@ -24,7 +22,6 @@ from playground.session.events.chapter import Chapter, rules_in
 from playground.session.events.common_sentences import GATEWAYS
 from playground.session.events.happening import Sort
 from playground.session.events.service_log import ServiceNotes
-from playground.status.seats import Seat
 from playground.systems.replicated.raft_chapter import raft_chapter
 
 MAX_ENTRIES = 2_000
@@ -71,8 +68,6 @@ class BrokerLog(ServiceNotes):
     def __init__(self) -> None:
         super().__init__()
         self.on_send = {
-            SyncGroupRequest: self._asks_for_partitions,
-            ConsumerGroupHeartbeatRequest: self._asks_for_partitions,
             SyncGroupResponse: self.assigned,
             ExternalSyncGroupResponse: self.assigned,
             ConsumerGroupHeartbeatResponse: self._reconciled,
@@ -85,10 +80,9 @@ class BrokerLog(ServiceNotes):
         self.written: dict[tuple[str, TopicPartition], int] = {}
         self.read: dict[tuple[str, TopicPartition], int] = {}
         """By machine and partition: when a broker last acknowledged its records, and last sent it some."""
-        self.seats: dict[tuple[str, TopicPartition], Seat] = {}
-        """By group and partition: the clients that have been given it."""
-        self._groups: dict[str, str] = {}
-        """The group of each client, which the answers to it do not repeat."""
+        self.gained: dict[tuple[str, TopicPartition], int] = {}
+        """When each client received a partition that it did not have before."""
+        self._assigned: dict[str, tuple[TopicPartition, ...]] = {}
 
     def _produces(self, turn: Turn, broker: str, request: ProduceRequest) -> None:
         self.producers[turn.node] = None
@@ -105,12 +99,6 @@ class BrokerLog(ServiceNotes):
                 self.read[reader, fetched.partition] = turn.at
                 _bound(self.read)
 
-    def _asks_for_partitions(
-        self, turn: Turn, coordinator: str, request: SyncGroupRequest | ConsumerGroupHeartbeatRequest
-    ) -> None:
-        self._groups[turn.node] = request.group
-        _bound(self._groups)
-
     def assigned(self, turn: Turn, client: str, response: SyncGroupResponse) -> None:
         """Take an assignment that a member receives."""
         if response.error is Error.NONE:
@@ -121,10 +109,14 @@ class BrokerLog(ServiceNotes):
             self._take(turn, client, partitions_of(response.assignment))
 
     def _take(self, turn: Turn, client: str, partitions: tuple[TopicPartition, ...]) -> None:
-        group = self._groups.get(client, "")
+        before = self._assigned.get(client, ())
+        self._assigned[client] = partitions
         for partition in partitions:
-            self.seats.setdefault((group, partition), Seat(turn.at)).give(client, turn.at)
-            _bound(self.seats)
+            if partition not in before:
+                self.gained.pop((client, partition), None)
+                self.gained[client, partition] = turn.at
+        _bound(self._assigned)
+        _bound(self.gained)
 
 
 def _bound(memory: dict[Any, Any]) -> None:

@@ -21,4 +21,4 @@ def test_what_a_member_already_had_is_not_gained_again() -> None:
     log.assigned(turn(1_000_000), "c1", SyncGroupResponse("c1.1", 1, partitions=(ORDERS,)))
     log.assigned(turn(2_000_000), "c1", SyncGroupResponse("c1.1", 2, partitions=(ORDERS, OFFSETS)))
     log.assigned(turn(3_000_000), "c1", SyncGroupResponse("c1.1", 3, Error.REBALANCE_IN_PROGRESS))
-    assert {key: seat.since for (_, key), seat in log.seats.items()} == {ORDERS: 1_000_000, OFFSETS: 2_000_000}
+    assert log.gained == {("c1", ORDERS): 1_000_000, ("c1", OFFSETS): 2_000_000}
