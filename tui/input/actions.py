@@ -38,7 +38,7 @@ def add_machine(session: Session) -> NewMachine:
     ordered = welcomes(session, name)
     if not ordered or not ordered[0].creates_node:
         raise CannotNow("No service of this cluster can take in a new node.")
-    commands = tuple(line for each in ordered for line in each.commands)
+    commands = tuple(line for each in ordered for line in each.key_commands or each.commands)
     _possible(session, commands[0])
     remark = " ".join(each.sentence for each in ordered[1:] if each.commands)
     return NewMachine(name, commands, remark)

@@ -63,6 +63,8 @@ class Welcome(Record, frozen=True):
     """The lines of the command language that make the service use it."""
     creates_node: bool = False
     """Whether the commands create the machine, so that they must come before those of other services."""
+    key_commands: tuple[str, ...] = ()
+    """What the dashboard's key gives instead, if that differs. Scripts keep `commands`, as their digests need."""
 
 
 class Farewell(Record, frozen=True):

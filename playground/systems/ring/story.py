@@ -7,7 +7,8 @@ from typing import Any, ClassVar
 
 from msgspec import Struct
 
-from algorithms.machine import Record, Save, TimerFired, counted
+from algorithms.machine import Received, Record, Save, TimerFired, counted
+from algorithms.placement.ring import Member
 from algorithms.ring import rules
 from algorithms.ring.commands import Delete, Read, Write
 from algorithms.ring.expulsion import newly_expelled
@@ -72,6 +73,7 @@ RING = Chapter(
 
 MAX_WRITES = 300
 MAX_KEYS = 200
+MAX_SOURCES = 10_000
 
 
 class Written(Struct, frozen=True):
@@ -80,6 +82,17 @@ class Written(Struct, frozen=True):
     at: int
     node: str
     key: str
+    source: str = ""
+    """The node from which it has fetched the key; empty for any other write."""
+
+
+class Rebalance(Struct):
+    """The latest change of members, also if it has got a new goal on its way."""
+
+    before: tuple[Member, ...]
+    sources: dict[tuple[str, str], str]
+    """By key and node: the node from which it has first fetched that key meanwhile."""
+    ended: int | None = None
 
 
 class RingLog(ServiceNotes):
@@ -93,13 +106,22 @@ class RingLog(ServiceNotes):
     def __init__(self) -> None:
         super().__init__()
         self.writes: deque[Written] = deque(maxlen=MAX_WRITES)
+        self.rebalance: Rebalance | None = None
         self._newest = (1, "")
         self.on_save = {Versions: self.saved, Ring: self.epoch}
 
     def saved(self, turn: Turn, save: Save) -> None:
         """A key was written to the node's disk."""
-        if save.cell.startswith(KEY_CELL):
-            self.writes.append(Written(turn.at, turn.node, save.cell.removeprefix(KEY_CELL)))
+        if not save.cell.startswith(KEY_CELL):
+            return
+        key = save.cell.removeprefix(KEY_CELL)
+        source = ""
+        if type(turn.event) is Received and type(turn.event.message) is KeysFetched:
+            source = turn.event.source
+        self.writes.append(Written(turn.at, turn.node, key, source))
+        latest = self.rebalance
+        if source and latest is not None and latest.ended is None and len(latest.sources) < MAX_SOURCES:
+            latest.sources.setdefault((key, turn.node), source)
 
     def asks(self, command: Record) -> None:
         """The user reads or changes a key."""
@@ -107,7 +129,7 @@ class RingLog(ServiceNotes):
             self.asked = command.key
             self.times_asked += 1
 
-    def epoch(self, _: Turn, save: Save) -> Sort | None:
+    def epoch(self, turn: Turn, save: Save) -> Sort | None:
         """A node saves a ring. If it is the newest, its turn is the start or the end of a move."""
         ring = save.value
         assert isinstance(ring, Ring), "Entered in `on_save` for rings only."
@@ -115,6 +137,11 @@ class RingLog(ServiceNotes):
         if name <= self._newest:
             return None
         self._newest = name
+        latest = self.rebalance
+        if ring.coming and (latest is None or latest.ended is not None or latest.before != ring.members):
+            self.rebalance = Rebalance(ring.members, {})
+        elif not ring.coming and latest is not None and latest.ended is None:
+            latest.ended = turn.at
         return Sort.MOVE if ring.coming else Sort.EPOCH
 
 

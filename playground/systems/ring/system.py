@@ -44,6 +44,7 @@ from playground.systems.ring.checks.checker import RingChecker
 from playground.systems.ring.checks.reading import RingReading, answer
 from playground.systems.ring.checks.watcher import RingWatcher
 from playground.systems.ring.checks.weaknesses import weaknesses
+from playground.systems.ring.fair_share import weight_for
 from playground.systems.ring.faults.kinds import HastyRingFaults, RingFaults
 from playground.systems.ring.lookup import servers, store_of, value
 from playground.systems.ring.report import holdings, recovery_in, removed_in, section_of
@@ -162,7 +163,10 @@ class RingInspection(Inspection):
 
     def welcome(self, world: World, service: str, node: str) -> Welcome:
         sentence = f"{node} joins the ring and fetches its share of the keys from their present owners."
-        return Welcome(sentence, (f"{service}: add node {node}",), creates_node=True)
+        command = f"{service}: add node {node}"
+        weight = weight_for(world, service, node)
+        key_commands = (f"{command} --weight {weight:g}",) if weight != 1 else ()
+        return Welcome(sentence, (command,), creates_node=True, key_commands=key_commands)
 
 
 class RingChecking(Checking):

@@ -130,15 +130,16 @@ def draw_band(
     That of a node which is down is thin and grey, and that of one which is `cut_off` thin and red.
     """
     for cell, (_, owner, stroke) in painted(oval, arcs):
-        color = mix(canvas.ground, canvas.color_of(owner), 0.7 if stroke == THIN else 1.0)
+        color = mix(canvas.ground, canvas.color_of(owner), 0.55 if stroke == THIN else 1.0)
         if not canvas.is_up(owner):
             color, stroke = canvas.colors.grey, THIN
         elif owner in cut_off:
             color, stroke = canvas.colors.vermilion, THIN
         dots = cell.dots[stroke]
         if marks or not canvas.look.glyphs.braille:
-            sign = marks.get(owner, ".o#"[stroke]) if canvas.is_up(owner) else "."
-            canvas.text(cell.x, cell.y, sign if dots.bit_count() > stroke + 1 else "", color)
+            sign = marks.get(owner, ":o#"[stroke]) if canvas.is_up(owner) else "."
+            width = max(stroke, USUAL)  # In whole cells, a thinner line would fall apart.
+            canvas.text(cell.x, cell.y, sign if cell.dots[width].bit_count() > width + 1 else "", color)
         elif dots:
             canvas.text(cell.x, cell.y, chr(BRAILLE + dots), color, bold=True)
             canvas.explain(chr(BRAILLE + dots), color, "an arc, to scale: it belongs to the token at its clockwise end")

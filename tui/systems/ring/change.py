@@ -11,6 +11,7 @@ from tui.drawing.flow import Flow
 from tui.drawing.wrapping import wrap
 from tui.frame.scene import Scene
 from tui.systems.ring.spread import Spread
+from tui.systems.ring.transfer import Transfer, transfer_of
 
 LANDING, MARKING, TRAVELLING, DONE = range(1, 5)
 
@@ -22,18 +23,21 @@ class Move(NamedTuple):
     arrived: int = 0
     total: int = 0
     waiting: frozenset[str] = frozenset()
+    transfer: Transfer = Transfer()
 
 
 def move_of(scene: Scene, spread: Spread) -> Move:
     """The count is the one that the tile's sentence has. The tokens have landed when all nodes know of them."""
+    transfer = transfer_of(scene, spread)
     if not spread.is_moving:
-        return Move()
+        return Move(transfer=transfer)
     state = scene.state
     assert isinstance(state, RingState), f"{scene.spec.name} is a ring store with the state of another kind."
     lacking = (key for key, nodes in spread.moves.items() for node in nodes if key not in spread.stored.get(node, ()))
     arrived, total = state.copies if spread.beats else (0, 0)  # Of two rival tables, only one has figures.
     is_known = all(each.ring == spread.ring for each in state.states.values())
-    return Move(TRAVELLING if arrived else MARKING if is_known else LANDING, arrived, total, frozenset(lacking))
+    beat = TRAVELLING if arrived else MARKING if is_known else LANDING
+    return Move(beat=beat, arrived=arrived, total=total, waiting=frozenset(lacking), transfer=transfer)
 
 
 def countdown_of(scene: Scene, spread: Spread) -> Countdown | None:

@@ -50,9 +50,9 @@ def inspect(view: Record) -> Inspection:
 
 DISPLAY = Display(
     name="ring",
-    help="The ring of all hash values, to scale. Each arc belongs to the token at its clockwise end. Choose a key with "
-    "up and down, a click, or a get or put in the console: the walk to its replicas is drawn, with their values and "
-    "hints. N removes the selected node, or adds it again.",
+    help="The ring of all hash values, to scale. Each arc belongs to the node at its clockwise end. In a rebalance, "
+    "copies travel along lines, and each receiver has a bar. Choose a key with up and down, a click, or a get or put "
+    "in the console to see its replicas. N removes the selected node, or adds it again.",
     picture=draw_tile,
     messages=MESSAGES,
     inspect=inspect,

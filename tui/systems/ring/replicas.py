@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from playground.io.escaping import visible
-from playground.systems.ring.story import RingLog
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Kind
 from tui.drawing.paper import clip
@@ -32,10 +31,9 @@ def key_in_full(scene: Scene, spread: Spread, needs_one: bool) -> KeyFace | None
 
 def _example(scene: Scene, spread: Spread) -> str:
     """The example stays the same as long as it will do, so that the picture is calm."""
-    log, last = scene.log, scene.memory.item
-    assert isinstance(log, RingLog), f"{scene.spec.name} is a ring store with the log of another kind."
+    last = scene.memory.item
     candidates = spread.hinted or spread.keys
-    return log.asked or (last if last in candidates else next(iter(candidates), ""))
+    return scene.log.asked or (last if last in candidates else next(iter(candidates), ""))
 
 
 def draw_key_row(canvas: Canvas, face: KeyFace, has_walk: bool = False) -> None:

@@ -74,15 +74,17 @@ class Spread(Struct, frozen=True, eq=False):
         """Whether the tokens are too many to be shown one by one."""
         return max(len(self.old.bounds), len(self.new.bounds)) > STRIPES
 
-    @property
-    def online(self) -> list[Collection[str]]:
-        """The keys of each member that runs. What a removed node still holds is no copy that a client could read."""
-        members = self.ring.everyone
-        return [own for name, own in self.stored.items() if name in members and name not in self.idle]
-
-    def is_even(self) -> bool:
-        """Whether the members that run hold equally many copies of each key."""
-        return len({*Counter(key for own in self.online for key in own).values()}) == 1
+    def copies(self) -> tuple[int, int]:
+        """The copies of the `keys` that running replicas hold, and those that other running nodes must delete."""
+        belonging = _belonging(frozenset(self.keys), self.new, self.settings.n)
+        held = extra = 0
+        for name, own in self.stored.items():
+            if name not in self.idle:
+                live = self.keys.keys() & own
+                rightful = len(live & belonging.get(name, set()))
+                held += rightful
+                extra += len(live) - rightful
+        return held, extra
 
 
 def take_spread(moment: Moment, spec: ServiceSpec) -> Spread:
@@ -142,6 +144,16 @@ def take_spread(moment: Moment, spec: ServiceSpec) -> Spread:
 def _places(names: frozenset[str], settings: RingSettings) -> dict[str, float]:
     position = position_of(settings)
     return {name: position(name) / TOP for name in sorted(names, key=lambda name: (len(name), name))}
+
+
+@lru_cache(maxsize=4)
+def _belonging(keys: frozenset[str], ring: HashRing, n: int) -> dict[str, set[str]]:
+    """The keys of which each node is a replica."""
+    belonging: dict[str, set[str]] = {name: set() for name in ring.nodes}
+    for key in keys:
+        for name in ring.homes(key, n):
+            belonging[name].add(key)
+    return belonging
 
 
 def newest(rings: Mapping[str, Ring], selected: str) -> Ring | None:

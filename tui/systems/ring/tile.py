@@ -1,4 +1,4 @@
-"""The ring's picture: the ring and each node's share. More room adds one key in full, and the messages in flight."""
+"""The ring's picture: a calm tile has the ring alone. Others add the shares, one key in full, and the messages."""
 
 from __future__ import annotations
 
@@ -18,6 +18,7 @@ from tui.systems.ring.chunks import File, draw_file, file_of, rows_of_file
 from tui.systems.ring.replicas import draw_key, draw_key_row, key_in_full, rows_of_key
 from tui.systems.ring.shares import MOST_ROWS, draw_shares, draw_shares_in_a_row, members_of, rows_of_shares
 from tui.systems.ring.spread import Spread, take_spread
+from tui.systems.ring.transfer import draw_bars, rows_of_bars
 from tui.systems.ring.wheel import Wheel, margin_of
 from tui.tiles.graph import Graph, draw_graph, draw_strip, fits
 from tui.tiles.remarks import REMARK_ROWS, draw_remarks
@@ -33,6 +34,12 @@ LEAST_RING = 36
 
 LOWEST_RING = 7
 """Rows. Above a file's chunks, a lower ring is left out of a walk."""
+
+NAMED_RING = 18
+"""Rows that a ring keeps for the names of its keys."""
+
+NARROWEST_BARS = 20
+"""Columns. A narrower picture has no progress bars."""
 
 TALLEST = 27
 """Rows of the figures."""
@@ -56,13 +63,15 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
     needs_key = file is None and (not is_busy or (is_detailed and not is_upright))
     followed = scene.followed
     is_walk = scene.is_walk or (followed is not None and not followed.key and file is None)  # Such as `add node`.
-    tile = _Tile(scene, spread, needs_key=needs_key and not is_walk)
+    tile = _Tile(scene, spread, needs_key=needs_key and not (is_walk or scene.is_calm))
     canvas.marks.items += spread.keys
     has_graph = canvas.width >= GRAPH + LEAST_RING and fits(scene, GRAPH, canvas.height)
     if is_walk or (followed is not None and not is_detailed and canvas.height >= 12):
         tile.in_a_walk(canvas, file, has_graph)
     elif file is not None and canvas.height >= rows_of_file(scene):
         tile.with_file(canvas, file)
+    elif scene.is_calm:
+        tile.calm(canvas)
     elif not scene.shows("statistics"):
         tile.without_figures(canvas, has_graph)
     elif is_upright:
@@ -98,6 +107,20 @@ class _Tile:
         self._scene, self._spread = scene, spread
         self._move = scene.cached("move", spread, lambda: move_of(scene, spread))
         self._key = key_in_full(scene, spread, needs_key)
+
+    def calm(self, canvas: Canvas) -> None:
+        """The ring alone. The last row is for a key that the user has chosen, or for the nodes that are cut off."""
+        cut_off = [name for side in self._scene.topology.sides[1:] for name in side.servers]
+        last_row = canvas.part(0, canvas.height - 1, canvas.width, 1)
+        if self._key is not None:
+            draw_key_row(last_row, self._key, has_walk=self._spread.settings.placement == "ring")
+        elif self._move.transfer.receivers:
+            self._picture(canvas)
+            return
+        elif cut_off:
+            last_row.centred(canvas.width // 2, 0, f"{they(cut_off, 'is', 'are', 3)} cut off", canvas.colors.vermilion)
+        below = 2 if canvas.height >= 15 else 1  # With the rows of one receiver, the ring stays as a node joins.
+        self._picture(canvas.part(0, 0, canvas.width, canvas.height - below))
 
     def in_outline(self, canvas: Canvas) -> None:
         """The shares stand beside the ring, or below it if that leaves it the full width. The last row is a note.
@@ -175,13 +198,13 @@ class _Tile:
     def in_detail(self, canvas: Canvas) -> None:
         """From the left: the ring, the figures and the graph. Without room for the graph, the messages have a strip."""
         scene, width, height = self._scene, canvas.width, canvas.height
-        margin = margin_of(self._spread, width // 2, height)
+        margin = margin_of(scene, self._spread, width // 2, height)
         ring = 2 * (int(Oval.within(width, height, margin).across) + margin + 2)
         left = min(ring, width - min(PANEL, max(20, width * 3 // 7 - (width < DETAILED))) - 1)
         if width - GRAPH - PANEL - 4 >= min(left, 34):  # A somewhat smaller ring leaves room for the graph.
             left = min(left, width - GRAPH - PANEL - 4)
-        self._picture(canvas.part(0, 0, left, height))
         right = canvas.part(left + 1 + (width > 90), 0, width, height)
+        ring_rows = height
         graph = min(60, right.width - PANEL - 2)
         is_about_messages = scene.followed is not None or not scene.topology.is_whole
         below = rows_of_key(self._key) if height >= 16 else 1
@@ -194,7 +217,12 @@ class _Tile:
         else:
             strip = 2 if height >= 13 or scene.followed is not None else 0
             self._figures(right.part(0, 0, width, height - strip - (height >= 19)))
-            self._machines((right if right.width >= 30 else canvas).part(0, height - strip, width, strip))
+            if right.width >= 30:
+                self._machines(right.part(0, height - strip, width, strip))
+            else:
+                ring_rows -= strip
+                self._machines(canvas.part(0, ring_rows, width, strip))
+        self._picture(canvas.part(0, 0, left, ring_rows))
 
     def with_file(self, canvas: Canvas, file: File) -> None:
         """The strip has the full width if that leaves a ring above it. Otherwise it stands beside the ring."""
@@ -215,10 +243,25 @@ class _Tile:
         """For the keys, a node whose service is stopped is as good as down."""
         stopped = (name for name, word in self._spread.idle.items() if word == "stopped")
         canvas.machines = {**canvas.machines, **{name: canvas.machines[name]._replace(up=False) for name in stopped}}
+        key = self._key
+        receivers = self._move.transfer.receivers
+        if receivers and not (self._scene.chosen or self._scene.followed or self._spread.is_named):
+            key = None  # The walk of a mere example would cross the lines.
+        if rows := rows_of_bars(receivers, self._rows_to_spare(canvas)):
+            draw_bars(canvas.part(0, canvas.height - rows, canvas.width, rows), receivers)
+            canvas = canvas.part(0, 0, canvas.width, canvas.height - rows)
         if self._spread.settings.placement == "modulo":
             draw_buckets(canvas, self._scene, self._spread, self._move, self._key)
         else:
-            Wheel(canvas, self._scene, self._spread, self._move, self._key).draw()
+            Wheel(canvas, self._scene, self._spread, self._move, key).draw()
+
+    def _rows_to_spare(self, canvas: Canvas) -> int:
+        """For the progress bars. A ring with named keys needs its rows, and shows the progress of each key itself."""
+        if canvas.width < NARROWEST_BARS or not self._scene.shows("statistics"):
+            return 0
+        if self._spread.is_named:
+            return max(0, canvas.height - NAMED_RING)
+        return max(0, min(canvas.height - LOWEST_RING, canvas.height * 2 // 7))
 
     def _machines(self, canvas: Canvas) -> None:
         """The graph, or the machines in one row."""

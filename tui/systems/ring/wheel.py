@@ -3,35 +3,35 @@
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from itertools import islice, pairwise, product, tee
-from math import floor, remainder
+from math import remainder
+from typing import NamedTuple
 from zlib import crc32
 
 from rich.cells import cell_len
-from rich.style import Style
 
-from algorithms.machine import counted
 from algorithms.placement.fixed_buckets import TOP
 from algorithms.ring.table import owners_at
 from playground.io.escaping import visible
-from playground.systems.ring.movement import copies_of
-from playground.systems.ring.story import RingLog
+from playground.systems.ring.story import Written
 from tui.drawing.canvas import Canvas
-from tui.drawing.dots import Dots, Point, between
+from tui.drawing.dots import Dots, Point
 from tui.drawing.glyphs import Kind
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
 from tui.frame.scene import Scene
 from tui.systems.ring.band import THICK, THIN, USUAL, Arc, Oval, cells_of, draw_band
-from tui.systems.ring.change import DONE, LANDING, Move, countdown_of
+from tui.systems.ring.change import DONE, LANDING, Move
 from tui.systems.ring.frame import KeyFace, marks_for
-from tui.systems.ring.keys import tokens_of
+from tui.systems.ring.labels import LONGEST, Labels, middle_of
+from tui.systems.ring.middle import draw_middle, wordings_of
+from tui.systems.ring.routes import Lines, Stop, draw_routes, next_stop
 from tui.systems.ring.spread import Spread, circle_of
+from tui.systems.ring.transfer import log_of
 
-FLIGHT = 0.9
-"""Seconds in which a moved copy flies."""
+FLIGHT, LAP, FLASH = 0.9, 1.5, 0.3
+"""Seconds in which a copy travels along its line, a write runs past its nodes, and a written key is lit."""
 
 OUTSIDE, INSIDE = -2.2, 2.5
 """The lanes of the keys and of the walk, in columns from the ring."""
@@ -42,44 +42,20 @@ TOKEN = 3.5
 NARROW = 10
 """In a ring with a smaller radius, a key's name would reach into the centre (columns)."""
 
+ROOMY = 13
+"""From this radius on, a travelling copy has a larger sign (columns)."""
+
 DETOURS = sorted(product(range(-8, 9), (0, -2, 2, 4)), key=lambda way: abs(way[0]) + 1.8 * abs(way[1] + 0.1))
 """Where a token's name may go, the nearest first: half columns along the ring, and columns inside it."""
 
-LONGEST = 6
-"""Characters of a name on the ring, or beside it."""
 
+class Still(NamedTuple):
+    """The part of the picture that changes seldom."""
 
-class Labels:
-    """Writes labels so that none covers another, or touches one in its row."""
-
-    def __init__(self, canvas: Canvas) -> None:
-        self.canvas = canvas
-        self.taken: set[tuple[int, int]] = set()
-
-    def is_free(self, x: int, y: int, width: int) -> bool:
-        """Whether a label fits here."""
-        is_inside = 0 <= x <= self.canvas.width - width and 0 <= y < self.canvas.height
-        return is_inside and not any((column, y) in self.taken for column in range(x - 1, x + width + 1))
-
-    def put(self, text: str, style: Style, points: Iterable[Point], target: tuple[str, str], at: float = 0.5) -> int:
-        """Write at the first free point, which lies `at` this share of the text. `target` is what a click selects.
-
-        Returns the number of that point, counted from 1, or 0 if none was free.
-        """
-        width = cell_len(text)
-        for number, (across, down) in enumerate(points, 1):
-            x, y = floor(across - (width - 1) * at), floor(down)
-            if self.is_free(x, y, width):
-                self.taken.update((column, y) for column in range(x, self.canvas.put(x, y, text, style)))
-                self.canvas.target(x, y, width, *target)
-                return number
-        return 0
-
-
-def _middle_of(text: str, point: Point) -> Point:
-    """Where the middle of a label is once `Labels.put` has fitted it to the cells."""
-    width = cell_len(text)
-    return floor(point[0] - (width - 1) / 2) + width / 2, floor(point[1]) + 0.5
+    labels: Labels
+    stops: dict[str, list[Stop]]
+    """The tokens of each node that have a name on the ring."""
+    lines: Lines
 
 
 def _ordinal(number: str) -> str:
@@ -87,12 +63,18 @@ def _ordinal(number: str) -> str:
     return number + {"1": "st", "2": "nd", "3": "rd"}.get(number, "th")
 
 
-def margin_of(spread: Spread, width: int, height: int) -> int:
+def _is_blank(canvas: Canvas, x: int, y: int, width: int) -> bool:
+    """Whether these cells are empty, and one on each side."""
+    cells = canvas.page.chars[canvas.top + y][canvas.left + x - 1 : canvas.left + x + width + 1]
+    return x > 0 and not "".join(cells).strip(" •")
+
+
+def margin_of(scene: Scene, spread: Spread, width: int, height: int) -> int:
     """The columns outside the ring that its keys get: for their names, for dots, or none."""
     if spread.is_named and len(spread.keys) > 1 and height >= 9:
         margin = 2 + max(min(LONGEST, cell_len(name)) for name in spread.keys)
         return margin if width - 2 * margin >= 18 else 0
-    return 3 if min(height, width // 2) >= 17 and not spread.is_named else 0
+    return 3 if min(height, width // 2) >= 17 and not (spread.is_named or scene.is_calm) else 0
 
 
 class Wheel:
@@ -100,7 +82,7 @@ class Wheel:
 
     def __init__(self, canvas: Canvas, scene: Scene, spread: Spread, move: Move, key: KeyFace | None) -> None:
         self._canvas, self._scene, self._spread, self._move, self._key = canvas, scene, spread, move, key
-        self._margin = margin_of(spread, canvas.width, canvas.height)
+        self._margin = margin_of(scene, spread, canvas.width, canvas.height)
         self._oval = Oval.within(canvas.width, canvas.height, self._margin)
         self._old, self._new = spread.old if spread.is_moving else spread.new, spread.new
         self._is_crowded = max(len(self._old.bounds), len(self._new.bounds)) * TOKEN > self._oval.length
@@ -109,19 +91,24 @@ class Wheel:
         self._cut_off = tuple(name for side in scene.topology.sides[1:] for name in side.servers)
 
     def draw(self) -> None:
-        canvas, spread, key = self._canvas, self._spread, self._key
+        canvas, spread, move, key = self._canvas, self._spread, self._move, self._key
         if canvas.height < 4:
             return
-        ring = (spread.old, spread.new, spread.keys, self._move, key and (key.key, key.stops))
-        look = (self._oval, canvas.look, tuple(canvas.machines.values()), self._cut_off)
-        labels = self._scene.cached("wheel", (ring, look), self._still)
-        canvas.paste(labels.canvas)
-        self._activity(labels)
-        self._middle(labels)
+        ring = (spread.old, spread.new, spread.keys, key and (key.key, key.stops))
+        change = (move.beat, move.transfer.routes, move.waiting if self._margin else None)
+        look = (self._oval, canvas.look, tuple(canvas.machines.values()), self._cut_off, self._scene.is_calm)
+        still = self._scene.cached("wheel", (ring, change, look), self._still)
+        canvas.paste(still.labels.canvas)
+        self._copies(still)
+        if not spread.is_moving and not still.lines and not self._scene.is_calm:
+            self._flashes(still.labels)
+        draw_middle(canvas, self._oval, still.labels, wordings_of(self._scene, spread, move, key, self._is_crowded))
+        if self._scene.is_calm and not still.lines and key is None:
+            self._one_write(still)
 
     # ------------------------------------------------------------ what changes seldom
 
-    def _still(self) -> Labels:
+    def _still(self) -> Still:
         canvas, oval, keys = self._canvas, self._oval, self._spread.keys
         labels = Labels(Canvas.blank(canvas.width, canvas.height, canvas.look, canvas.machines, canvas.ground))
         in_order = sorted(keys, key=keys.__getitem__)
@@ -136,24 +123,34 @@ class Wheel:
         draw_band(labels.canvas, oval, list(self._arcs()), marks, self._cut_off)
         if self._key is not None and oval.down >= 7:
             self._walk(labels, self._key)
-        self._tokens(labels)
+        stops = self._tokens(labels)
         if self._is_named_outside:
             self._keys(labels)
-        return labels
+        old = circle_of(self._spread.old)
+        for place, node in zip(old.bounds, old.owners, strict=True):
+            if node not in self._spread.ring.everyone:  # It has left, so its lines begin where it was.
+                stops.setdefault(node, []).append((place, oval.point(place)))
+        strength = 0.85 if self._spread.is_moving else 0.45
+        return Still(labels, stops, draw_routes(labels, oval, self._move.transfer.routes, stops, strength))
 
     def _arcs(self) -> Iterator[Arc]:
-        """While keys move, the arcs whose replicas change are thick and all others thin."""
+        """While keys move, the arcs whose replicas change are thick and all others thin.
+
+        A calm ring marks only those that change colour, because nothing beside it tells of further replicas.
+        """
         spread, beat = self._spread, self._move.beat
-        is_marked = spread.old != spread.new and beat > LANDING and (beat < DONE or spread.is_named)
+        is_shown = beat < DONE or spread.is_named or bool(self._move.transfer.receivers)
+        is_marked = spread.old != spread.new and beat > LANDING and is_shown
+        replicas = 1 if self._scene.is_calm and not spread.is_named else spread.settings.n
         owners = circle_of(self._old if beat == LANDING else self._new)
         for end in (*sorted({*spread.old.bounds, *spread.new.bounds}), TOP):
             stroke = THICK if spread.is_striped else USUAL
             if is_marked and not spread.is_striped:
-                old, new = ({*owners_at(ring, end, spread.settings.n)} for ring in (spread.old, spread.new))
+                old, new = ({*owners_at(ring, end, replicas)} for ring in (spread.old, spread.new))
                 stroke = THIN if old == new else THICK
             yield Arc(end / TOP, owners.owner_at(end / TOP), stroke)
 
-    def _tokens(self, labels: Labels) -> None:
+    def _tokens(self, labels: Labels) -> dict[str, list[Stop]]:
         """A token that would cover another stands beside the ring. Of too many, only each node's widest is named.
 
         The older nodes choose first, so that their names stay in place when one joins.
@@ -178,16 +175,23 @@ class Wheel:
             elif node in self._cut_off:
                 sign, style = "╳", ink(canvas.colors.ink, canvas.colors.vermilion, bold=True)
                 meaning = "a token of a node that a partition has cut off from the first side"
-            name, is_roomy = clip(node, LONGEST), min(widths.values()) * oval.length >= 5
+            if self._scene.is_calm and canvas.is_up(node):
+                sign = ""
+                meaning = "a node. It is on the ring several times, and each arc belongs to the node at its end."
+            name, is_roomy = clip(node, LONGEST), min(widths.values()) * oval.length >= 4.5
             text = f"{sign or ' '}{name} " if is_roomy else sign + name
             side = -1 if self._margin else 1  # The outside belongs to the keys, if they are drawn.
             ways = (each for each in DETOURS if each[1] <= oval.down / 3)  # Further in, it would belong to no arc.
             points = (oval.point(place + step / 2 / oval.length, side * inset) for step, inset in ways)
-            middles = self._in_order(place, (_middle_of(text, each) for each in points), drawn)
+            middles = self._in_order(place, (middle_of(text, each) for each in points), drawn)
             tried, offered = tee(middles)
             if number := labels.put(text, style, offered, ("node", node)):
                 drawn[place] = next(islice(tried, number - 1, None))
                 canvas.explain(text, style, meaning)
+        stops: dict[str, list[Stop]] = {}
+        for place, point in drawn.items():
+            stops.setdefault(owners[place], []).append((place, point))
+        return stops
 
     def _in_order(self, place: float, points: Iterable[Point], drawn: Mapping[float, Point]) -> Iterator[Point]:
         """The points at which a token passes none that is `drawn`, or a key would seem to have another owner."""
@@ -244,74 +248,49 @@ class Wheel:
 
     # ------------------------------------------------------------ what moves
 
-    def _activity(self, labels: Labels) -> None:
-        """A copy that has just moved flies from its old node to its new one, and a key that was written lights up."""
-        canvas, log, spread = self._canvas, self._scene.log, self._spread
-        assert isinstance(log, RingLog), f"{self._scene.spec.name} is a ring store with the log of another kind."
-        for write in reversed(log.writes) if self._scene.followed is None else ():
-            age = self._scene.time.age(write.at) / FLIGHT
-            if age >= 1:
-                break
-            if spread.is_moving and write.node in spread.moves.get(write.key, ()):
-                point, sign, color = self._flight(write.key, write.node, age), "●", canvas.color_of(write.node)
-            elif age < 0.3 and write.key in spread.keys and not spread.is_moving:
-                point, sign, color = self._oval.point(spread.keys[write.key], INSIDE), "•", canvas.colors.text
-            else:
-                continue
-            if labels.is_free(int(point[0]), int(point[1]), 1):
-                meaning = "a key that was just written" if sign == "•" else "a copy of a key on its way to a new node"
-                canvas.sign(int(point[0]), int(point[1]), sign, color, meaning)
+    def _copies(self, still: Still) -> None:
+        """A copy that has just arrived travels along its line. In the true time, that would take less than a frame."""
+        canvas = self._canvas
+        sign = "●" if self._oval.across >= ROOMY else "•"
+        for write, age in self._latest_writes(FLIGHT):
+            points = still.lines.get((write.source, write.node))
+            if points and write.node in self._spread.moves.get(write.key, ()):
+                x, y = points[int(age / FLIGHT * len(points))]
+                if (int(x), int(y)) != (int(points[-1][0]), int(points[-1][1])):  # The arrowhead stays in sight.
+                    meaning = "a copy of a key on its way to a new node"
+                    canvas.sign(int(x), int(y), sign, canvas.color_of(write.node), meaning)
 
-    def _flight(self, key: str, receiver: str, age: float) -> Point:
-        """A curve through the inside of the ring, from the token of the node that gives the key up."""
-        old, new, oval = self._spread.old, self._spread.new, self._oval
-        position, n = old.position(key), self._spread.settings.n
-        homes = owners_at(old, position, n)
-        giver = next((each for each in homes if each not in owners_at(new, position, n)), homes[0])
-        start, end = (oval.point(tokens_of(ring, position, (node,))[0] / TOP, INSIDE)
-                      for ring, node in ((old, giver), (new, receiver)))  # fmt: skip
-        bend = between(between(start, end, 0.5), (oval.width / 2, oval.height / 2), 0.7)
-        return between(between(start, bend, age), between(bend, end, age), age)
+    def _flashes(self, labels: Labels) -> None:
+        """A key that was written lights up."""
+        for write, _ in self._latest_writes(FLASH):
+            if write.key in self._spread.keys:
+                x, y = map(int, self._oval.point(self._spread.keys[write.key], INSIDE))
+                if labels.is_free(x, y, 1):
+                    self._canvas.sign(x, y, "•", self._canvas.colors.text, "a key that was just written")
 
-    def _middle(self, labels: Labels) -> None:
-        """The longest of a few wordings for which the labels leave room, with a gap on both sides."""
-        canvas, colors = self._canvas, self._canvas.colors
-        is_one_phrase = countdown_of(self._scene, self._spread) is not None
-        for lines, drop, shift in product(self._wordings(), (0, -1, 1, -2, 2), (0, 1, -1, 2, -2)):
-            middle = canvas.width // 2 + shift
-            top, widest = (canvas.height - len(lines) + 1) // 2 + drop, max(map(cell_len, lines))
-            rows = [(canvas.start_of(middle, cell_len(each)), y, each) for y, each in enumerate(lines, top)]
-            has_room = widest <= 2 * (self._oval.across - INSIDE) - 1 and len(lines) <= max(2, self._oval.down - 7)
-            is_inside = not drop or abs(drop) + len(lines) <= self._oval.down - 8
-            if has_room and is_inside and all(labels.is_free(x - 1, y, cell_len(text) + 2) for x, y, text in rows):
-                for x, y, text in rows:
-                    canvas.text(x, y, text, colors.text if y == top or is_one_phrase else "")
+    def _one_write(self, still: Still) -> None:
+        """One write after the other runs clockwise from its key, past the nodes that have stored it."""
+        canvas, oval = self._canvas, self._oval
+        spent = self._scene.time.seconds % LAP
+        writes = [write for write, age in self._latest_writes(spent + LAP) if age >= spent]
+        place = self._spread.keys.get(writes[-1].key) if writes else None
+        if place is None:
+            return
+        nodes = (each.node for each in writes if each.key == writes[-1].key and each.node in still.stops)
+        way = max(((next_stop(still.stops[node], place)[0] - place) % 1.0 for node in nodes), default=0.0)
+        place = (place + way * spent / LAP) % 1.0
+        x, y = map(int, oval.point(place, INSIDE + 0.5))
+        if not still.labels.is_free(x, y, 1) or canvas.page.chars[canvas.top + y][canvas.left + x] != " ":
+            return
+        canvas.sign(x, y, "•", canvas.colors.bright, "a write, on its way past the nodes that store its key")
+        word = x - len("write ") if place < 0.5 else x + len("• ")  # It points inwards.
+        if _is_blank(canvas, word, y, len("write")):
+            canvas.text(word, y, "write")
+
+    def _latest_writes(self, seconds: float) -> Iterator[tuple[Written, float]]:
+        """Those that the screen has passed within so many seconds, each with its age. The newest is first."""
+        for write in reversed(log_of(self._scene).writes) if self._scene.followed is None else ():
+            age = self._scene.time.age(write.at)
+            if age >= seconds:
                 return
-
-    def _wordings(self) -> tuple[tuple[str, ...], ...]:
-        spread, move, followed = self._spread, self._move, self._scene.followed
-        if followed is not None and followed.key and self._key is not None:
-            return (followed.label, f"hash at {self._key.place:.0%}"), (clip(followed.label, 7),)
-        if (countdown := countdown_of(self._scene, spread)) and self._scene.shows("captions"):
-            node, left = clip(countdown.node, LONGEST), f"in {countdown.seconds} s"
-            return (f"removing {node} {left}",), (f"removing {node}", left), ("removing", f"{node} {left}")
-        if spread.is_moving:
-            what = " ".join(spread.beats.subject if spread.beats else ()).strip() or "rebalance"
-            count = f"{move.arrived:,} of {move.total:,}"
-            counts = (what, count, "copies arrived"), (what, f"{count} copies"), (what, count)
-            return (*counts, (what,)) if move.total else ((what,),)
-        if not self._scene.shows("statistics"):
-            return ()
-        count = f"{len(spread.keys):,}{'+' if spread.is_sample else ''}"
-        noun, copies = "key" if count == "1" else "keys", min(spread.settings.n, len(self._new.nodes))
-        keys, tokens = f"{count} {noun}", counted(len(self._new.bounds), "token")
-        held = sum(map(len, spread.online))
-        each = copies_of(held) + " online" * any(name in spread.idle for name in self._new.nodes)
-        is_even = held == copies * len(spread.keys) > copies and self._scene.cached("even", spread, spread.is_even)
-        each = f"{copies_of(copies)} each" if is_even else each
-        if self._is_crowded:  # Not all tokens are named, so they cannot be counted on the ring.
-            return (keys, each, tokens), (keys, tokens), (keys,), (count, noun)
-        per_node, *others = {*Counter(circle_of(self._new).owners).values()} or {0}
-        if is_even and per_node > 1 and not others:  # Why each node is on the ring several times.
-            return (keys, each, f"{per_node} tokens per node"), (keys, each), (keys,), (count, noun)
-        return (keys, each), (keys,), (count, noun)
+            yield write, age

@@ -289,7 +289,7 @@ def test_the_story_and_the_buckets_have_the_same_divisor():
 def test_each_is_not_said_of_a_mean():
     with watched() as board:
         board.do("put a 1 --n 1 --w 1", "put b 2 --n 5 --w 5", then=20 * MS)
-        assert "66 copies" in text_of(board, "ring")
+        assert re.search(r"(?s)64 copies.* 2 more to delete", text_of(board, "ring"))
 
 
 def test_what_a_full_disk_refuses_is_no_copy():
