@@ -259,7 +259,7 @@ class _Tile:
         """For the progress bars. A ring with named keys needs its rows, and shows the progress of each key itself."""
         if canvas.width < NARROWEST_BARS or not self._scene.shows("statistics"):
             return 0
-        if self._spread.is_named:
+        if self._spread.is_named and margin_of(self._scene, self._spread, canvas.width, canvas.height):
             return max(0, canvas.height - NAMED_RING)
         return max(0, min(canvas.height - LOWEST_RING, canvas.height * 2 // 7))
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
+from math import ceil
 from typing import NamedTuple
 
 from algorithms.machine import counted
@@ -20,6 +21,8 @@ AFTERWARDS = 5_000_000
 """For so long the picture still shows a rebalance that has ended (us)."""
 
 SHORTEST_BAR, LONGEST_BAR = 4, 12
+
+UNIT = " copies"
 
 WIDEST = 44
 """Columns of a receiver's row."""
@@ -119,55 +122,60 @@ def draw_bars(canvas: Canvas, receivers: Sequence[Receiver]) -> None:
 
 def _draw_only(canvas: Canvas, receiver: Receiver) -> None:
     """A node that joins has many sources, so they get a row of their own, above the bar."""
-    width = sum(len(each) + 1 for each in receiver.sources)
-    x = min((canvas.width + width - len(f"▸ {receiver.name}")) // 2, canvas.width - len(f"▸ {receiver.name}"))
+    name = len(receiver.name)
+    x = min((canvas.width + _width_of(receiver.sources) - name) // 2, canvas.width - name)
     _draw_sources(canvas.part(0, 0, x, 1), receiver.sources)
-    canvas.name(_draw_pointer(canvas, x, 0, receiver), 0, receiver.name)
-    row = canvas.part(0, 1, canvas.width, 1)
-    count = f" {_count(receiver, len(f'{receiver.total:,}'))} copies" if receiver.total else ""
-    bar = min(LONGEST_BAR, row.width - len(count))
-    x = (row.width - bar - len(count)) // 2
-    _draw_bar(row.part(x, 0, bar, 1), receiver)
-    row.text(x + bar, 0, count, row.colors.text)
+    canvas.name(x, 0, receiver.name)
+    count = ""
+    if receiver.total:
+        count = f" {_count(receiver, receiver.total)}{UNIT}"
+    bar = min(LONGEST_BAR, canvas.width - len(count))
+    x = (canvas.width - bar - len(count)) // 2
+    _draw_bar(canvas.part(x, 1, bar, 1), receiver)
+    canvas.text(x + bar, 1, count, canvas.colors.text)
 
 
 def _draw_rows(canvas: Canvas, receivers: Sequence[Receiver]) -> None:
-    """`n1 n5 ▸ n2 ███░ 31 of 47 copies`. The columns do not depend on the sources, which turn up one by one."""
-    names = max(len(each.name) for each in receivers)
-    digits = max(len(f"{each.total:,}") for each in receivers)
-    sources = 2 * (names + 1)
-    spare = canvas.width - sources - len("▸ ") - names - len("  ") - digits - len(" of ") - digits
-    unit = " copies" if spare >= len(" copies") + SHORTEST_BAR else ""
-    spare -= len(unit)
-    bar = max(SHORTEST_BAR, min(LONGEST_BAR, spare))
-    sources = max(0, sources + min(spare - bar, names + 1))
+    """`n1 n5 ▸ n2 ███░ 31 of 47 copies`. The sources get their room first, then the unit, and the bar the rest."""
+    longest = max((each.name for each in receivers), key=len)
+    largest = max(receivers, key=lambda each: each.total)
+    spare = canvas.width - len(f"{longest}  {_count(largest, largest.total)}") - SHORTEST_BAR
+    # Sources turn up one by one. With room for two from the start, the bars seldom shift.
+    wanted = max(_width_of((longest, longest)), *(_width_of(each.sources) for each in receivers))
+    left = max(len("to "), min(wanted, spare))
+    unit = UNIT if spare - left >= len(UNIT) else ""
+    bar = min(LONGEST_BAR, SHORTEST_BAR + spare - left - len(unit))
+    x = left + len(longest) + 1
     for y, each in enumerate(receivers):
-        _draw_sources(canvas.part(0, y, sources, 1), each.sources)
-        x = _draw_pointer(canvas, sources, y, each)
-        canvas.name(x, y, each.name)
-        x += names + 1
+        _draw_sources(canvas.part(0, y, left, 1), each.sources)
+        canvas.name(left, y, each.name)
         _draw_bar(canvas.part(x, y, bar, 1), each)
         if each.total:
-            canvas.text(canvas.text(x + bar + 1, y, _count(each, digits), canvas.colors.text), y, unit)
+            end = canvas.text(x + bar + 1, y, _count(each, largest.total), canvas.colors.text)
+            canvas.text(end, y, unit)
 
 
-def _count(receiver: Receiver, digits: int) -> str:
+def _count(receiver: Receiver, largest: int) -> str:
+    digits = len(f"{largest:,}")
     return f"{receiver.arrived:>{digits},} of {receiver.total:>{digits},}"
 
 
-def _draw_pointer(canvas: Canvas, x: int, y: int, receiver: Receiver) -> int:
-    """Returns the column of the receiver's name."""
-    if not receiver.sources:  # None has sent anything yet, or the node still has its copies from earlier.
-        return canvas.text(x - 1, y, "to ")
-    return canvas.sign(x, y, canvas.look.glyphs.pointer, canvas.colors.text, "sends copies of keys to") + 1
+def _width_of(sources: Sequence[str]) -> int:
+    return sum(len(each) + 1 for each in sources) + len("▸ ")
 
 
 def _draw_sources(row: Canvas, sources: Sequence[str]) -> None:
-    width = sum(len(each) + 1 for each in sources)
-    if width <= row.width:
-        row.names(row.width - width, 0, sources)
-    elif len(count := counted(len(sources), "node")) < row.width:
-        row.right(0, f"{count} ")
+    """What stands before a receiver's name. It has no sources if none has sent a key yet, or it had them all."""
+    count = f"{counted(len(sources), 'node')} "
+    pointer = row.width - len("▸ ")
+    if sources and _width_of(sources) <= row.width:
+        row.names(row.width - _width_of(sources), 0, sources)
+    elif sources and len(count) <= pointer:
+        row.text(pointer - len(count), 0, count)
+    else:
+        row.right(0, "to ")
+        return
+    row.sign(pointer, 0, row.look.glyphs.pointer, row.colors.text, "sends copies of keys to")
 
 
 def _draw_pairs(canvas: Canvas, receivers: Sequence[Receiver]) -> None:
@@ -189,14 +197,16 @@ def _draw_sum(canvas: Canvas, receivers: Sequence[Receiver]) -> None:
     x = canvas.text(0, 0, f"to {len(receivers)} nodes ", canvas.colors.text)
     end = canvas.width
     if total:
-        end = canvas.right(0, " " + _count(together, len(f"{total:,}")), canvas.colors.text)
+        end = canvas.right(0, " " + _count(together, total), canvas.colors.text)
     _draw_bar(canvas.part(x, 0, end - x, 1), together)
 
 
 def _draw_bar(row: Canvas, receiver: Receiver) -> None:
-    """Fill the row. The bar is full only when the last copy has arrived."""
+    """Fill the row. The bar is empty only before the first copy, and full only after the last."""
     color = row.color_of(receiver.name)
-    full = row.width * receiver.arrived // receiver.total if receiver.total else row.width
+    full = row.width
+    if receiver.arrived < receiver.total:
+        full = ceil((row.width - 1) * receiver.arrived / receiver.total)
     row.text(0, 0, "▆" * full, color)
     if row.look.glyphs.braille and not row.look.monochrome:
         row.text(full, 0, "▆" * (row.width - full), mix(row.ground, color, 0.25))
