@@ -14,7 +14,6 @@ from playground.runs.narration.following.follower import sample
 from tui.dashboard.picture import Spotlight
 from tui.dashboard.sides import partition_command
 from tui.drawing.style import Look
-from tui.input.actions import add_machine
 from tui.live.following import FIRST_VALUE, Following
 
 MS = 1_000
@@ -179,20 +178,3 @@ def test_consumers_are_said_to_give_up_their_partitions_while_the_group_still_wa
         board.do("add consumer", then=250 * MS)
         assert "given up all partitions (an eager rebalance), and need 750 ms" in board.run.monitor.story[-1].text
         assert "waits for c1 and c2 to join again" in board.run.monitor.status("broker").sentence
-
-
-@pytest.mark.slow
-def test_the_names_on_the_ring_stay_in_place_when_a_node_joins():
-    def names(board):
-        rows = board.text("ring", (40, 20)).splitlines()[:16]
-        return {
-            (name[0], name.start(), y) for y, row in enumerate(rows) for name in re.finditer("n[1-5](?! +\\d+%)", row)
-        }
-
-    with alone("ring") as board:
-        before = names(board)
-        board.do(*add_machine(board.run.session).commands)
-        for _ in range(4):
-            board.do(then=500 * MS)
-            assert names(board) == before
-        assert len(before) == 10

@@ -119,7 +119,7 @@ class _Tile:
             return
         elif cut_off:
             last_row.centred(canvas.width // 2, 0, f"{they(cut_off, 'is', 'are', 3)} cut off", canvas.colors.vermilion)
-        below = 2 if canvas.height >= 15 else 1  # With the rows of one receiver, the ring stays as a node joins.
+        below = 2 if canvas.height >= 12 else 1  # With the rows of one receiver, the ring stays as a node joins.
         self._picture(canvas.part(0, 0, canvas.width, canvas.height - below))
 
     def in_outline(self, canvas: Canvas) -> None:

@@ -157,6 +157,21 @@ def test_each_line_of_a_join_leads_to_the_new_node_and_copies_move_along_it():
         assert len(places) > 10
 
 
+@pytest.mark.slow
+def test_the_names_on_a_calm_ring_stay_in_place_when_a_node_joins():
+    def names(board):
+        rows = Film(board).text(USUAL).splitlines()[:-2]
+        return {(name[0], name.start(), y) for y, row in enumerate(rows) for name in re.finditer("n[1-5]", row)}
+
+    with alone("ring") as board:
+        before = names(board)
+        board.do(*add_machine(board.run.session).commands)
+        for _ in range(4):
+            board.do(then=500 * MS)
+            assert names(board) == before
+        assert len(before) == 10
+
+
 def test_after_a_join_the_copies_that_former_replicas_still_hold_are_counted_apart():
     with alone("ring") as board:
         board.do("add node n6", then=100 * MS)
