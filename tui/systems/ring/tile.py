@@ -248,12 +248,24 @@ class _Tile:
         if receivers and not (self._scene.chosen or self._scene.followed or self._spread.is_named):
             key = None  # The walk of a mere example would cross the lines.
         if rows := rows_of_bars(receivers, self._rows_to_spare(canvas)):
-            draw_bars(canvas.part(0, canvas.height - rows, canvas.width, rows), receivers)
+            self._bars(canvas.part(0, canvas.height - rows, canvas.width, rows))
             canvas = canvas.part(0, 0, canvas.width, canvas.height - rows)
         if self._spread.settings.placement == "modulo":
             draw_buckets(canvas, self._scene, self._spread, self._move, self._key)
         else:
             Wheel(canvas, self._scene, self._spread, self._move, key).draw()
+
+    def _bars(self, canvas: Canvas) -> None:
+        """They are painted again only when a copy has arrived."""
+        receivers = self._move.transfer.receivers
+
+        def paint() -> Canvas:
+            own = Canvas.blank(canvas.width, canvas.height, canvas.look, canvas.machines, canvas.ground)
+            draw_bars(own, receivers)
+            return own
+
+        look = (canvas.width, canvas.height, canvas.look, tuple(canvas.machines.values()))
+        canvas.paste(self._scene.cached("bars", (receivers, look), paint))
 
     def _rows_to_spare(self, canvas: Canvas) -> int:
         """For the progress bars. A ring with named keys needs its rows, and shows the progress of each key itself."""

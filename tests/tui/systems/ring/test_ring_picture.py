@@ -184,13 +184,13 @@ def test_copies_label_each_bar_and_hints_have_their_own_mark(board):
 
 
 @pytest.mark.slow
-def test_the_count_on_the_ring_is_that_of_the_sentence_in_every_frame():
+def test_the_count_on_the_ring_is_that_of_the_bar_in_every_frame():
     with played("two-designs-ring-and-buckets") as board:
         board.do(then=1_000 * MS)
         board.view.tiles, seen = ("ring",), set()
         for _ in range(40):
             board.do(then=10 * MS)
-            counts = re.findall(r"(\d+) of 27(?! cop)|(\d+) of 27 copies ha", board.frame((50, 34), 0.01))
+            counts = re.findall(r"(\d+) of 27(?! cop)|▆ +(\d+) of 27 copies", board.frame((50, 34), 0.01))
             if len(counts) == 2:
                 assert counts[0][0] == counts[1][1]
                 seen.add(counts[0][0])

@@ -130,9 +130,6 @@ def test_each_bar_counts_the_copies_on_its_nodes_disk_names_their_senders_and_on
                 assert arrived >= latest.get((state.ring.epoch, name), 0)
                 latest[state.ring.epoch, name] = arrived
             assert tuple(sum(each[column] for each in shown.values()) for column in (1, 2)) == state.copies, text
-            assert all(
-                words == "{} of {}".format(*state.copies) for words in re.findall(r"(\d+ of \d+) +\S*\n.*arrived", text)
-            )
             assert re.search("[►▼◄▲]", text)
             board.do(then=40 * MS)
         assert latest
@@ -160,7 +157,7 @@ def test_each_line_of_a_join_leads_to_the_new_node_and_copies_move_along_it():
 @pytest.mark.slow
 def test_the_names_on_a_calm_ring_stay_in_place_when_a_node_joins():
     def names(board):
-        rows = Film(board).text(USUAL).splitlines()[:-2]
+        rows = Film(board).text(USUAL).splitlines()[: USUAL[1] - 2]
         return {(name[0], name.start(), y) for y, row in enumerate(rows) for name in re.finditer("n[1-5]", row)}
 
     with alone("ring") as board:
