@@ -33,13 +33,13 @@ def next_stop(stops: Sequence[Stop], place: float) -> Stop:
 def draw_routes(
     labels: Labels, oval: Oval, routes: Sequence[Route], stops: Mapping[str, Sequence[Stop]], strength: float
 ) -> Lines:
-    """Draw around the labels, in the receiver's colour at this `strength` from 0 to 1."""
+    """Draw around the labels, in the receiver's colour at this `strength` from 0 to 1. A dead node has no line."""
     canvas = labels.canvas
     lines: Lines = {}
     dots = Dots()
     most = max(FEWEST_LINES, min(MOST_LINES, int(oval.across / 2)))
     for source, receiver, place in routes[:most]:
-        if source not in stops or receiver not in stops:
+        if not all(each in stops and canvas.is_up(each) for each in (source, receiver)):
             continue
         curve = _curve(oval, next_stop(stops[source], place)[1], next_stop(stops[receiver], place)[1])
         points = [(x, y) for x, y in curve if _is_inside(oval, x, y) and (int(x), int(y)) not in labels.taken]

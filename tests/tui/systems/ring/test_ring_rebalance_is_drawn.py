@@ -152,6 +152,8 @@ def test_each_line_of_a_join_leads_to_the_new_node_and_copies_move_along_it():
         nearest = {min(names, key=lambda it: abs(it.x + it.width / 2 - x) + 2 * abs(it.y - y)).value for x, y in heads}
         assert nearest == {"n6"}
         assert len(places) > 10
+        board.do("kill n6")
+        assert not re.search("[●►▼◄▲]", film.text(USUAL))
 
 
 @pytest.mark.slow
