@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from tui.drawing.canvas import Canvas
@@ -89,19 +89,23 @@ def _line_in(y: int, link: BrokenLink, columns: Mapping[str, range]) -> _Line:
     if y == BORDER:  # The stems pass outside the corners of a line in the row above.
         left -= 1
         right += 1
-    arrow = ""
-    if link.is_one_way:
-        arrow = "→" if first == columns[link.source] else "←"
-    labels = (
-        f" link {link.ends} {link.words} ",
-        f" {link.ends} {link.words} ",
-        *([f" {link.state}{arrow}: {link.detail} "] if link.detail else []),
-        f" link {link.ends} {link.state} ",
-        f" {link.ends} {link.state} ",
-        f" {link.state}{arrow} ",
-        f"{link.state}{arrow}",
-    )
+    labels = _labels(link, points_right=first == columns[link.source])
     return _Line(link, left, right, y, next((each for each in labels if len(each) < right - left), ""))
+
+
+def _labels(link: BrokenLink, points_right: bool) -> Iterator[str]:
+    """From long to short. The line shows its ends, so their names go before the amount. A direction stays."""
+    yield f" link {link.ends} {link.words} "
+    yield f" {link.ends} {link.words} "
+    if link.detail and not link.is_one_way:
+        yield f" {link.words} "
+    yield f" {link.ends} {link.state} "
+    if link.is_one_way:
+        yield f"{link.ends} {link.state}"
+        yield f"{link.state}{'→' if points_right else '←'}"
+    else:
+        yield f" {link.state} "
+        yield link.state
 
 
 def _draw_line(canvas: Canvas, line: _Line) -> None:

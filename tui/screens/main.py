@@ -158,6 +158,7 @@ class MainScreen(SteadyScreen[None]):
         labels, view = self.labels(), self.view.viewpoint
         labels["kill"] += f" {self.selection.node}"
         rounds = {action: number for number, action in enumerate(OPTIONAL, 1)}
+        rounds["slower"] = rounds["faster"]  # Neither is shown without the other.
         if view.line or view.focus == NODE:  # Nothing else says what Enter does there.
             rounds["zoom"] = 0
         if self.controls.presenting.is_on:

@@ -85,6 +85,8 @@ class Part(Widget):
         """The machine on which the mouse button went down."""
         self._pressed_at = Offset()
         self._dragged_to: Offset | None = None
+        self._has_dragged = False
+        """Textual ends a drag with a click, which must not heal a link that happens to lie there."""
 
     def legend(self) -> Sequence[tuple[str, Style, str]]:
         """The signs that the part shows now, with their styles and meanings. Some were cut off or drawn over."""
@@ -181,6 +183,7 @@ class Part(Widget):
     def on_mouse_down(self, event: events.MouseDown) -> None:
         self._pressed = self._machine_at(event)
         self._pressed_at = event.offset
+        self._has_dragged = False
 
     def on_mouse_move(self, event: events.MouseMove) -> None:
         """A drag draws its line. The part captures the mouse, since the button may come up outside it."""
@@ -188,6 +191,7 @@ class Part(Widget):
             self._end_drag()
         elif self._pressed and (self._dragged_to is not None or self._machine_at(event) != self._pressed):
             self.capture_mouse()
+            self._has_dragged = True
             self._dragged_to = event.offset.clamp(*self.size)
             self.repaint()
 
@@ -206,6 +210,8 @@ class Part(Widget):
             self.repaint()
 
     def on_click(self, event: events.Click) -> None:
+        if self._has_dragged:
+            return
         if event.button == RIGHT_BUTTON and (node := self._machine_at(event)):
             self.post_message(NodeRightClicked(node, self.marks.service, event.screen_offset))
             return
