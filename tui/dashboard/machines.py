@@ -42,7 +42,7 @@ class Group(NamedTuple):
     """The clients that have their name written. The others are counted."""
 
     @property
-    def count(self) -> str:
+    def unnamed(self) -> str:
         """What stands for the clients without a name: `4 clients`, or after the names of others `+3`."""
         others = len(self.side.clients) - len(self.named)
         if not others:
@@ -58,7 +58,7 @@ class Group(NamedTuple):
         """With the gaps around them."""
         if not self.side.clients:
             return 0
-        return max(len(self.note), len(" ".join((*self.named, self.count)).strip())) + 3
+        return max(len(self.note), len(" ".join((*self.named, self.unnamed)).strip())) + 3
 
 
 class Spacing(NamedTuple):
@@ -215,9 +215,9 @@ def _clients(canvas: Canvas, left: int, group: Group, picture: Picture) -> dict[
     for name in group.named:
         columns[name] = range(x, canvas.name(x, NAMES, name))
         x = columns[name].stop + 1
-    if group.count:
+    if group.unnamed:
         first = next(name for name in group.side.clients if name not in group.named)
-        canvas.target(x, NAMES, canvas.text(x, NAMES, group.count) - x, "clients", first)
+        canvas.target(x, NAMES, canvas.text(x, NAMES, group.unnamed) - x, "clients", first)
     if (selected := picture.view.node) in columns:
         is_up = canvas.is_up(selected)
         style = ink(colors.ink, canvas.color_of(selected) if is_up else colors.vermilion, True, strike=not is_up)

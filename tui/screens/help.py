@@ -79,7 +79,7 @@ def _sign_line(sign: str, style: Style, meaning: str, width: int) -> Content:
 
 
 def _key_line(key: Key, width: int) -> Content:
-    head = Content.assemble((f"{key.shown:>6}  ", "bold $accent"), (f"{key.label:<13} ", "bold"))
+    head = Content.assemble((f"{key.shown:>6}  ", "bold $accent"), (f"{key.label:<14} ", "bold"))
     return _hanging(head, key.help, width)
 
 
