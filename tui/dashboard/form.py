@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from contextlib import suppress
 from dataclasses import replace
 from itertools import count, islice
@@ -12,6 +12,7 @@ from algorithms.machine import counted
 from playground.io.browser import hint
 from playground.io.errors import BadInput
 from playground.io.ranges import NODES
+from playground.io.wording import listed
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.language import write_step
 from playground.session.plugin.faults import write_list
@@ -21,6 +22,7 @@ from tui.dashboard.form_fields import Field, Value, fields_of
 from tui.dashboard.picture import draw_box, draw_hint
 from tui.drawing.canvas import Canvas
 from tui.live.what_if import WhatIf, spec_of
+from tui.systems.questions import Question
 
 AFRESH = "s"
 """The key that starts the new cluster without the faults so far."""
@@ -36,13 +38,15 @@ AROUND = 8
 class Form:
     """It begins with the settings of `present`. `title` says what a service is called.
 
-    If the run `has_faults`, Enter replays them.
+    Only the services that are `shown` have fields. If the run `has_faults`, Enter replays them.
     """
 
-    def __init__(self, present: WhatIf, title: Callable[[str], str], has_faults: bool = False) -> None:
+    def __init__(
+        self, present: WhatIf, title: Callable[[str], str], shown: Collection[str], has_faults: bool = False
+    ) -> None:
         self._present, self.title, self.has_faults = present, title, has_faults
         self._base, self.before = spec_of(present.base), spec_of(present.applied())
-        self.fields = tuple(fields_of(self.before, self._base))
+        self.fields = tuple(each for each in fields_of(self.before, self._base) if each.service in ("", *shown))
         self.is_scenario = isinstance(present.base, Scenario)
         steps = present.base.lines if isinstance(present.base, Scenario) else ()
         self._words = {word for line in steps for word in write_step(line.step).split()}
@@ -69,9 +73,24 @@ class Form:
     @property
     def changes(self) -> tuple[str, ...]:
         """The settings in which the new cluster differs from the present one."""
-        edits = self._edits.items()
-        changed = ((field, value) for field, value in edits if value != field.value_in(self.before))
-        return tuple(setting for field, value in changed for setting in self._settings_of(field, value))
+        return tuple(setting for field, value in self._changed.items() for setting in self._settings_of(field, value))
+
+    @property
+    def question(self) -> Question:
+        """The changes, of which there must be one at least."""
+        clauses = []
+        for field, value in self._changed.items():
+            owner = f"{self.title(field.service)}'s " if field.service else ""
+            clauses.append(f"{owner}{field.variable.label} were set to {value}")
+        values = ("", "")
+        if len(clauses) == 1:
+            ((field, value),) = self._changed.items()
+            values = (str(field.value_in(self.before)), str(value))
+        return Question(listed(clauses), self.changes, values)
+
+    @property
+    def _changed(self) -> dict[Field, Value]:
+        return {field: value for field, value in self._edits.items() if value != field.value_in(self.before)}
 
     @property
     def _machines(self) -> int:
@@ -117,7 +136,7 @@ class Form:
     def _check(self) -> None:
         try:
             self._refuse_more_than_machines()
-            self.result = self._without_needless(replace(self._present, settings=self._settings()))
+            self.result = self._without_needless(self._present.with_further(self._settings()))
             self._shown, self.refusal = spec_of(self.result.applied(WHERE)), ""
         except BadInput as error:
             self.refusal = _sentence(str(error).removeprefix(f"{WHERE}: "))
@@ -132,9 +151,7 @@ class Form:
                 raise BadInput(f"{self.title(field.service)} cannot have {wanted}")
 
     def _settings(self) -> tuple[str, ...]:
-        given = {key_of(each): each for each in self._present.settings}
-        edits = (setting for field, value in self._edits.items() for setting in self._settings_of(field, value))
-        return tuple((given | {key_of(setting): setting for setting in edits}).values())
+        return tuple(setting for field, value in self._edits.items() for setting in self._settings_of(field, value))
 
     def _settings_of(self, field: Field, value: Value) -> tuple[str, ...]:
         return field.settings(self._written(field, value))

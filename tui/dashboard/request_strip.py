@@ -40,7 +40,7 @@ def draw_strip(row: Canvas, history: RequestHistory, since: int, until: int, now
     x = 0
     for (quality, is_past), same in groupby((each, place < past) for place, each in enumerate(slices)):
         sign, meaning = SIGNS[quality]
-        color = _color(row, quality)
+        color = color_of(row, quality)
         if not is_past:
             color = mix(row.ground, color, TO_COME)
             meaning = f"{meaning}, after the moment shown"
@@ -48,7 +48,8 @@ def draw_strip(row: Canvas, history: RequestHistory, since: int, until: int, now
         x = row.text(x, 0, sign * len(list(same)), color)
 
 
-def _color(row: Canvas, quality: Quality) -> str:
+def color_of(row: Canvas, quality: Quality) -> str:
+    """The colour of its sign."""
     colors = row.colors
     if quality is Quality.SERVED:
         return mix(row.ground, colors.mint, CALM)

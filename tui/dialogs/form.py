@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from typing import ClassVar
 
 from textual.app import ComposeResult
@@ -16,6 +16,7 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Glyphs
 from tui.drawing.style import Look
 from tui.live.what_if import WhatIf
+from tui.systems.questions import Question
 from tui.widgets.part import Part, PartClicked
 
 MOVES = {"down": 1, "j": 1, "tab": 1, "up": -1, "k": -1, "shift+tab": -1}
@@ -23,7 +24,7 @@ STEPS = {"right": 1, "plus": 1, "equals_sign": 1, "left": -1, "minus": -1}
 
 
 class FormWindow(Modal[None]):
-    """`start` gets the result, or `replay` gets it with the changed settings. Neither does while the form refuses."""
+    """`start` gets the result, or `ask` gets it with the changes as a question. Neither does while the form refuses."""
 
     DEFAULT_CSS = f"""
     FormWindow {{ align: center middle; background: $background 40%; }}
@@ -39,10 +40,10 @@ class FormWindow(Modal[None]):
         form: Form,
         glyphs: Glyphs,
         start: Callable[[WhatIf], None],
-        replay: Callable[[WhatIf, Sequence[str]], None],
+        ask: Callable[[WhatIf, Question], None],
     ) -> None:
         super().__init__()
-        self.form, self._start, self._replay = form, start, replay
+        self.form, self._start, self._ask = form, start, ask
         self._part = Part("form", self._paint, glyphs)
         self._part.styles.height = AROUND + len(form.fields)
 
@@ -78,7 +79,7 @@ class FormWindow(Modal[None]):
         if is_afresh:
             self._start(form.result)
         else:
-            self._replay(form.result, form.changes)
+            self._ask(form.result, form.question)
 
     def on_part_clicked(self, event: PartClicked) -> None:
         """A click selects a field, and on its minus or plus also changes it."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 
 from textual.screen import Screen
@@ -62,10 +62,10 @@ class Answers:
     def diagram(self) -> Answer:
         return partial(Causes, graph=self._graph(self._run.until)), ""
 
-    def comparison(self, name: str, aftermath: int = 0) -> Answer:
+    def comparison(self, name: str, shown: Sequence[str]) -> Answer:
         """Another branch or a saved run, beside the current branch. Raises BadInput.
 
-        Both are played for `aftermath` beyond their last command at least (us).
+        The table is about the services that are `shown`, the selected one first.
         """
         branches, seed = self._branches, self._run.seed
         ours = branches.current
@@ -78,9 +78,7 @@ class Answers:
             found = playable(name)
             label = f"{brief(name)} ({NOT_SAVED})" if found.saved_run else brief(name)
             sides.insert(0, Side(label, recorded(found.run), Keyframes()))
-        recordings = [side.recording for side in sides]
-        last_commands = (command.at + aftermath for each in recordings for command in each.interventions[-1:])
-        end = max(*(each.until for each in recordings), *last_commands)
+        end = max(side.recording.until for side in sides)
         one, other = (side._replace(recording=side.recording.up_to(end)) for side in sides)
-        pair = Pair(one, other, self._run.until, self._service)
+        pair = Pair(one, other, self._run.until, shown)
         return partial(Comparison, pair=pair), f"{one.name} beside {other.name}"

@@ -7,14 +7,15 @@ from typing import NamedTuple
 
 from playground.debug.reports.comparison_table import MAIN, ComparisonTable
 from playground.debug.travel.branches import Branch
-from playground.debug.travel.comparison import divergence
-from playground.debug.travel.differences import Column, measured
+from playground.debug.travel.comparison import Divergence, divergence
+from playground.debug.travel.differences import Column, RunFigures, measured
 from playground.debug.travel.keyframes import Keyframes
 from playground.io.amounts import duration
 from playground.session.events.sentences import sentence
 from playground.session.recording import Recording
 from playground.session.session import play_again
 from playground.session.variation import in_words
+from playground.status.words import lasting
 from tui.control.controls import Controls
 from tui.dashboard.board import Board
 from tui.dashboard.picture import Picture, Viewpoint, draw_box, draw_hint
@@ -22,26 +23,26 @@ from tui.dashboard.tile import draw_tile
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.filming.replay import Replay
+from tui.live.what_if import concerned
 from tui.screens.sheet import Sheet
 
 LETTERS = "AB"
 LABEL, GAP = 25, 3
 """Columns for the name of a figure, and between two figures."""
+STRIDE = 50_000
+"""How far an arrow key moves both runs at first (us)."""
 
 
 class Glimpse(NamedTuple):
-    """One of the histories at one instant."""
+    """One of the histories at one instant, with its latest event."""
 
-    name: str
     picture: Picture
     event: str
 
     def draw(self, canvas: Canvas) -> None:
-        """The service's tile, under the name and over the latest event."""
+        """Draw the service's tile."""
         canvas.machines = self.picture.machines
-        canvas.fitted(1, 0, self.name, canvas.colors.gold, bold=True)
-        draw_tile(canvas.part(0, 1, canvas.width, canvas.height - 2), self.picture, self.picture.view.service)
-        canvas.part(1, canvas.height - 1, canvas.width - 2, 1).fitted(0, 0, self.event, canvas.colors.text)
+        draw_tile(canvas, self.picture, self.picture.view.service)
 
 
 class Side(NamedTuple):
@@ -51,6 +52,8 @@ class Side(NamedTuple):
     recording: Recording
     keyframes: Keyframes
     branch: Branch | None = None
+    delay: int = 0
+    """It is shown so much later than the other, because its fault came later (us)."""
 
     @property
     def title(self) -> str:
@@ -58,25 +61,37 @@ class Side(NamedTuple):
         first = self.branch.first if self.branch else None
         return f"{self.name}, with {in_words([first.text])}" if first and first.at == 0 else self.name
 
-    def glimpse(self, letter: str, at: int, service: str) -> Glimpse:
+    def glimpse(self, at: int, service: str) -> Glimpse:
         """Play to this instant (us). Each glimpse has a run of its own, which a later one cannot move on."""
-        recording, keyframe = self.recording, self.keyframes.before(at, self.recording.interventions)
-        run = Replay(recording.spec, recording.seed, start=keyframe)
+        at = max(0, at + self.delay)
+        recording = self.recording
+        run = Replay(recording.spec, recording.seed, start=self.keyframes.before(at, recording.interventions))
         run.stop_checking()
         play_again(run.session, recording, at)
         service = service if service in run.log.services else recording.spec.services[0].name
         last = next((each for each in reversed(run.log.lines) if each.service in ("", service)), None)
-        picture = Board().take(run, Viewpoint((service,), service=service))
-        return Glimpse(f"{letter}: {self.title}", picture, f"{last.at / 1e6:.3f} {sentence(last)}" if last else "")
+        # It is one of two tiles, so on a small screen it is as calm as those of the dashboard.
+        picture = Board().take(run, Viewpoint((service, service), service=service))
+        return Glimpse(picture, f"{last.at / 1e6:.3f} {sentence(last)}" if last else "")
+
+
+def glimpses(sides: Sequence[Side], at: int, service: str) -> list[Glimpse]:
+    """Both histories at this instant (us)."""
+    return [side.glimpse(at, service) for side in sides]
 
 
 class Pair:
-    """Plays two recordings with the same end, and looks at both at the instant `at` (us)."""
+    """Plays two recordings with the same end, and looks at both at the instant `at` (us).
 
-    def __init__(self, one: Side, other: Side, at: int, service: str) -> None:
+    `shown` are the services that have a tile, the selected one first.
+    """
+
+    def __init__(self, one: Side, other: Side, at: int, shown: Sequence[str]) -> None:
         self.sides = one, other
-        self.parting = divergence(one.recording, other.recording)
-        columns = [Column(letter, [measured(side.recording)]) for letter, side in zip(LETTERS, self.sides, strict=True)]
+        self.parting = _parting(self.sides)
+        services = concerned(one.recording.spec, other.recording.spec, shown)
+        service = services[0]
+        columns = [Column(letter, [_figures(side, services)]) for letter, side in zip(LETTERS, self.sides, strict=True)]
         # Room is short, so harm comes first, then the main figures, and of those the service whose tiles are shown.
         table = ComparisonTable(columns)
         self.same = table.same_in_all()
@@ -88,85 +103,128 @@ class Pair:
         self.glimpses = glimpses(self.sides, at, service)
 
 
-def glimpses(sides: Sequence[Side], at: int, service: str) -> list[Glimpse]:
-    """Both histories at this instant (us)."""
-    return [side.glimpse(letter, at, service) for letter, side in zip(LETTERS, sides, strict=True)]
+def _parting(sides: Sequence[Side]) -> Divergence | None:
+    return divergence(sides[0].recording, sides[1].recording, decimals=3)
 
 
-class Comparison(Sheet):
-    """Keys move both histories through time."""
+def _figures(side: Side, services: Sequence[str]) -> RunFigures:
+    figures = measured(side.recording)
+    return figures._replace(services={name: own for name, own in figures.services.items() if name in services})
 
-    def __init__(self, controls: Controls, pair: Pair) -> None:
+
+class BothRuns(Sheet):
+    """Keys move two histories through time. Subclasses draw their `glimpses`."""
+
+    def __init__(self, controls: Controls, sides: Sequence[Side], first: list[Glimpse]) -> None:
         super().__init__(controls)
-        self._sides, self._parting, self._rows, self._stride = pair.sides, pair.parting, pair.rows, 50_000
-        self._same = pair.same
-        self._show(pair.glimpses)
+        self.sides = sides
+        self.stride = STRIDE
+        self._show(first)
 
     def _show(self, glimpses: list[Glimpse]) -> None:
-        self._glimpses, self.at = glimpses, glimpses[0].picture.run.now
+        self.glimpses = glimpses
+        self.at = glimpses[0].picture.run.now
+        self.service = glimpses[0].picture.view.service
 
-    def _go(self, at: int) -> None:
-        self.work_out(
-            "playing both runs",
-            lambda: glimpses(self._sides, at, self.controls.selection.service),
-            self._show,
-        )
+    def _go(self, at: int, service: str = "") -> None:
+        self.work_out("playing both runs", lambda: glimpses(self.sides, at, service or self.service), self._show)
+
+    @property
+    def instant(self) -> str:
+        """The time that is shown, with just the digits that a stride changes."""
+        decimals = max(2, 7 - len(str(self.stride)))
+        return f"{self.at / 1e6:.{decimals}f} s"
+
+    def services(self) -> tuple[str, ...]:
+        """Those that the key `v` shows in turn."""
+        return tuple(each.name for each in self.sides[0].recording.spec.services)
+
+    def remarks(self, name: str) -> list[str]:
+        """A sentence on the commands that the second run, which has this `name`, did not repeat to the letter."""
+        branch = self.sides[1].branch
+        return [f"In {name}, {'; '.join(branch.remarks)}."] if branch and branch.remarks else []
+
+    @property
+    def other_branch(self) -> Branch | None:
+        """The second run's, unless it is the branch on the dashboard."""
+        branch = self.sides[1].branch
+        return None if branch is self.controls.run.branches.current else branch
+
+    def press(self, key: str) -> None:
+        end = self.sides[0].recording.until
+        places = {"left": self.at - self.stride, "right": self.at + self.stride, "home": 0, "end": end}
+        if key in ("escape", "q"):
+            self.dismiss()
+        elif key == "enter" and (branch := self.other_branch):
+            self.go_on_in(branch)
+        elif key in ("+", "=", "-"):
+            self.stride = min(self.stride * 10, 50_000_000) if key != "-" else max(self.stride // 10, 50)
+        elif key == "v":
+            names = self.services()
+            following = dict(zip(names, (*names[1:], names[0]), strict=True))
+            self._go(self.at, following.get(self.service, names[0]))
+        elif key == "d":
+            self.work_out("playing both runs", self._at_parting, self._show)
+        elif key in places:
+            self._go(max(0, min(end, places[key])))
+
+    def go_on_in(self, branch: Branch) -> None:
+        """Leave for the end of this branch."""
+        self.dismiss()
+        self.controls.voice.attempt(lambda: self.controls.travel.go_to_moment(branch.end, branch))
+
+    def parting(self) -> Divergence | None:
+        """Where the runs diverge. This plays them up to there."""
+        return _parting(self.sides)
+
+    def _at_parting(self) -> list[Glimpse]:
+        parting = self.parting()
+        return glimpses(self.sides, parting.at, self.service) if parting else self.glimpses
+
+
+class Comparison(BothRuns):
+    """Any two histories, over a table of their figures."""
+
+    def __init__(self, controls: Controls, pair: Pair) -> None:
+        super().__init__(controls, pair.sides, pair.glimpses)
+        self._pair = pair
+
+    def parting(self) -> Divergence | None:
+        return self._pair.parting
 
     def draw(self, canvas: Canvas) -> None:
         lines, half = self._lines(canvas.width - 4), canvas.width // 2
         top = max(canvas.height // 2, canvas.height - len(lines) - 2)
-        for place, glimpse in enumerate(self._glimpses):
-            glimpse.draw(canvas.part(place * half, 0, half, top))
+        for place, (letter, side, glimpse) in enumerate(zip(LETTERS, self.sides, self.glimpses, strict=True)):
+            own = canvas.part(place * half, 0, half, top)
+            own.fitted(1, 0, f"{letter}: {side.title}", canvas.colors.gold, bold=True)
+            glimpse.draw(own.part(0, 1, half, top - 2))
+            own.part(1, top - 1, half - 2, 1).fitted(0, 0, glimpse.event, canvas.colors.text)
         box = canvas.part(0, top, canvas.width, canvas.height - top)
-        draw_box(box, f"both at {self.at / 1e6:.6f} s")
+        draw_box(box, f"both at {self.instant}")
         draw_hint(box, 0, "One seed only; the differences may be chance.")
         for y, line in enumerate(lines[: box.height - 2], 1):
             box.part(2, y, box.width - 4, 1).fitted(0, 0, line, canvas.colors.text)
 
     def _lines(self, width: int) -> list[str]:
-        branch = self._sides[1].branch
-        remarks = [f"In B, {'; '.join(branch.remarks)}."] if branch and branch.remarks else []
-        if (found := self._parting) is None:
+        remarks = self.remarks("B")
+        if (found := self.parting()) is None:
             return ["The runs are identical.", *remarks]
         # Runs of different clusters diverge as they boot, which tells nothing.
         parting = f"The runs diverge at {found.at / 1e6:.3f} s:", f"  A  {found.one}", f"  B  {found.other}"
-        return [*remarks, *self._table(width), *self._same, *(parting if found.at else ())]
+        return [*remarks, *self._table(width), *self._pair.same, *(parting if found.at else ())]
 
     def _table(self, width: int) -> list[str]:
         """As many figures side by side as fit."""
-        if not self._rows:
+        if not (figures := self._pair.rows):
             return []
-        value = max(len(text) for _, *texts in self._rows for text in texts) + 2
-        abreast = max(1, min(len(self._rows), (width + GAP) // (LABEL + 2 * value + GAP)))
-        heading = (f"up to {self._sides[0].recording.until / 1e6:.3f} s", *LETTERS)
-        rows = [heading] * abreast + self._rows
+        value = max(len(text) for _, *texts in figures for text in texts) + 2
+        abreast = max(1, min(len(figures), (width + GAP) // (LABEL + 2 * value + GAP)))
+        heading = (f"up to {lasting(self.sides[0].recording.until)}", *LETTERS)
+        rows = [heading] * abreast + figures
         cells = [f"{clip(name, LABEL):<{LABEL}}{a:>{value}}{b:>{value}}" for name, a, b in rows]
         return [(" " * GAP).join(cells[first : first + abreast]) for first in range(0, len(cells), abreast)]
 
-    @property
-    def _other_branch(self) -> Branch | None:
-        """B, unless it is the branch on the dashboard."""
-        branch = self._sides[1].branch
-        return None if branch is self.controls.run.branches.current else branch
-
     def keys(self) -> dict[str, str]:
-        moves = {"← →": duration(self._stride), "+ -": "Stride", "d": "Divergence", "v": "Service"}
-        return moves | ({"enter": "Go on in B"} if self._other_branch else {}) | {"esc": "Out"}
-
-    def press(self, key: str) -> None:
-        end = self._sides[0].recording.until
-        places = {"left": self.at - self._stride, "right": self.at + self._stride, "home": 0, "end": end}
-        if key in ("escape", "q"):
-            self.dismiss()
-        elif key == "enter" and (branch := self._other_branch):
-            self.dismiss()
-            self.controls.voice.attempt(lambda: self.controls.travel.go_to_moment(branch.end, branch))
-        elif key in ("+", "=", "-"):
-            self._stride = min(self._stride * 10, 50_000_000) if key != "-" else max(self._stride // 10, 50)
-        elif key == "v":
-            self.controls.selection.action_service()
-            self._go(self.at)
-        elif key == "d" and self._parting is not None:
-            self._go(self._parting.at)
-        elif key in places:
-            self._go(max(0, min(end, places[key])))
+        moves = {"← →": duration(self.stride), "+ -": "Stride", "d": "Divergence", "v": "Service"}
+        return moves | ({"enter": "Go on in B"} if self.other_branch else {}) | {"esc": "Out"}

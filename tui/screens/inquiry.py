@@ -101,7 +101,7 @@ class Inquiry:
         branches = self._controls.run.branches
         self._voice.attempt(lambda: self.compare((branches.current.parent or branches.all[-1]).name))
 
-    def compare(self, name: str, aftermath: int = 0) -> str:
+    def compare(self, name: str) -> str:
         """Open another branch or a saved run beside this branch; see `Answers.comparison`. Raises BadInput."""
         self._controls.playback.stand_still()
         run = self._controls.run
@@ -109,4 +109,9 @@ class Inquiry:
         if name == run.branches.current.name:
             how = ': go back and give a command, or change a setting in "What if"' if run.can_go_back else ""
             raise BadInput(f"this needs another branch{how or ', and this run cannot have one'}")
-        return self._ask("comparing the two runs", lambda answers: answers.comparison(name, aftermath))
+        shown = self.shown_services()
+        return self._ask("comparing the two runs", lambda answers: answers.comparison(name, shown))
+
+    def shown_services(self) -> list[str]:
+        """Those that have a tile, the selected one first."""
+        return list(dict.fromkeys((self._selection.service, *self._controls.view.viewpoint.tiles)))

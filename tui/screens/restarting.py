@@ -16,7 +16,7 @@ from playground.runs.scenarios.scenario import Scenario
 from playground.session.default_cluster import showcase
 from playground.session.own_code import is_hosted, programs_of
 from tui.control.controls import Controls
-from tui.drawing.glyphs import SETS
+from tui.drawing.glyphs import SETS, Glyphs
 from tui.input.key_commands import CannotNow, Choice
 from tui.live.live import LiveRun
 from tui.live.pace import Pace
@@ -24,14 +24,14 @@ from tui.live.runs import keep_branches, presented, started
 from tui.screens.tools import Tools
 
 if TYPE_CHECKING:
-    from playground.debug.travel.branches import Branch
+    from tui.live.answering import Answer
     from tui.live.what_if import WhatIf
+    from tui.screens.comparison import Glimpse
     from tui.screens.inquiry import Inquiry
+    from tui.systems.questions import Question
 
 MOST_EARLIER = 5
 """Runs that stay in memory after another has taken their place. Each has its keyframes."""
-AFTERMATH = 5_000_000
-"""How long both runs go on after their last fault, so that even the longest election timeout runs out (us)."""
 
 
 class Shown(Struct, frozen=True, eq=False):
@@ -67,22 +67,45 @@ class Restarting:
     # ------------------------------------------------------------ other numbers
 
     def action_what_if(self) -> None:
-        self._voice.attempt(self._open_form)
+        self._voice.attempt(self._offer_questions)
+
+    def _offer_questions(self) -> None:
+        """The form opens at once if there is no question to offer."""
+        from tui.dialogs.what_if import QuestionsWindow
+        from tui.live.last_fault import last_fault
+        from tui.live.what_if import suggestions
+
+        run = self._controls.run
+        spec = run.session.spec
+        if self._tools.irreplaceable:
+            raise CannotNow(f"The numbers cannot change here: {self._tools.irreplaceable}.")
+        if is_hosted(spec) or programs_of(spec):
+            raise CannotNow('This cluster runs your own code. To change its numbers, use "playground play --set".')
+        run.note_branch()
+        present = self._present()
+        fault = last_fault(run.branches.current.interventions, spec)
+        questions = suggestions(run, present, fault, self._inquiry.shown_services())
+        if not questions or not run.can_go_back:
+            self._open_form()
+            return
+
+        def ask(question: Question) -> None:
+            self._ask(present.with_further(question.settings), question)
+
+        self._controls.screen.app.push_screen(QuestionsWindow(fault, questions, self._glyphs, ask, self._open_form))
 
     def _open_form(self) -> None:
         from tui.dashboard.form import Form
         from tui.dialogs.form import FormWindow
 
-        controls, spec = self._controls, self._controls.run.session.spec
-        if self._tools.irreplaceable:
-            raise CannotNow(f"The numbers cannot change here: {self._tools.irreplaceable}.")
-        if is_hosted(spec) or programs_of(spec):
-            raise CannotNow('This cluster runs your own code. To change its numbers, use "playground play --set".')
-        controls.run.note_branch()
-        has_faults = bool(controls.run.branches.current.interventions) and controls.run.can_go_back
-        form = Form(self._present(), controls.run.monitor.title, has_faults)
-        window = FormWindow(form, SETS[controls.config.glyphs], self._start_afresh, self._replay)
-        controls.screen.app.push_screen(window)
+        run = self._controls.run
+        has_faults = bool(run.branches.current.interventions) and run.can_go_back
+        form = Form(self._present(), run.monitor.title, self._inquiry.shown_services(), has_faults)
+        self._controls.screen.app.push_screen(FormWindow(form, self._glyphs, self._start_afresh, self._ask))
+
+    @property
+    def _glyphs(self) -> Glyphs:
+        return SETS[self._controls.config.glyphs]
 
     def _present(self) -> WhatIf:
         """A branch, or the seed of a profile, may have changed the settings further."""
@@ -93,18 +116,34 @@ class Restarting:
             return self.what_if
         return WhatIf(spec if scenario is None else replace(scenario, spec=spec))
 
-    def _replay(self, what_if: WhatIf, changes: Sequence[str]) -> None:
-        """Repeat this run's faults under the new settings, in a branch, and open it beside this one."""
+    def _ask(self, what_if: WhatIf, question: Question) -> None:
+        """Repeat this run's faults in a branch that has the question's settings, and show the answer."""
+        from tui.dialogs.what_if import AnswerWindow
+        from tui.live.answering import answer_to
         from tui.live.what_if import spec_of
 
-        run, service = self._controls.run, self._controls.selection.service
+        self._controls.playback.stand_still()
+        run = self._controls.run
         run.note_branch()
-        replay = partial(run.branches.with_settings, run.session, changes, False, service, spec_of(what_if.applied()))
+        shown = self._inquiry.shown_services()
+        work = partial(answer_to, question, spec_of(what_if.applied()), run.session, run.branches, shown)
 
-        def compare(branch: Branch) -> str:
-            return self._inquiry.compare(branch.name, AFTERMATH)
+        def show(answer: Answer) -> str:
+            window = AnswerWindow(answer, self._glyphs, partial(self._watch, answer), self.action_what_if)
+            self._controls.screen.app.push_screen(window)
+            return ""
 
-        self._voice.attempt(lambda: self._controls.jobs.work_out("replaying your faults", replay, compare))
+        self._voice.attempt(lambda: self._controls.jobs.work_out("playing both runs", work, show))
+
+    def _watch(self, answer: Answer) -> None:
+        from tui.screens.watching import Watching, first_glimpses
+
+        def show(first: list[Glimpse]) -> str:
+            self._controls.screen.app.push_screen(Watching(self._controls, answer, first))
+            return ""
+
+        work = partial(first_glimpses, answer, self._controls.run.session.seed)
+        self._voice.attempt(lambda: self._controls.jobs.work_out("playing both runs", work, show))
 
     def _start_afresh(self, what_if: WhatIf) -> None:
         pace = self._controls.run.pace

@@ -6,7 +6,7 @@ Health, leaders and the story are not here: the screen takes them from the servi
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -20,6 +20,7 @@ from tui.drawing.glyphs import Kind
 from tui.frame.moment import View
 from tui.frame.scene import Scene
 from tui.systems import usual
+from tui.systems.questions import Question, Situation
 
 Facts = tuple[tuple[str, str], ...]
 """Pairs of name and value, in order of importance."""
@@ -81,6 +82,10 @@ def _no_words(request: str, outcome: Record) -> None:
     """Outcomes that all systems have are reported in the same way."""
 
 
+def _no_questions(situation: Situation) -> Iterable[Question]:
+    return ()
+
+
 @dataclass(frozen=True, slots=True)
 class Display:
     """How a system is shown."""
@@ -104,6 +109,8 @@ class Display:
     """How to get a machine's view. A system with expensive views can leave out parts of them."""
     details: Mapping[str, Detail] = field(default_factory=dict)
     """By the id of a rule: the detail with which a lesson hides its notes from the event log."""
+    questions: Callable[[Situation], Iterable[Question]] = _no_questions
+    """The questions "what if" whose answers are likely to differ after the user's last fault, the best first."""
 
     def kind(self, message: Record) -> Kind:
         """The message's kind, which decides its glyph and colour."""

@@ -45,13 +45,14 @@ class Divergence(NamedTuple):
 # ---------------------------------------------------------------- where two runs part
 
 
-def divergence(one: Recording, other: Recording) -> Divergence | None:
-    """The first observation that differs, notes apart; None if the histories are equal."""
+def divergence(one: Recording, other: Recording, decimals: int = 6) -> Divergence | None:
+    """The first observation that differs, notes apart; None if the histories are equal. Times have `decimals`."""
     turns = 0
     for ours, theirs in zip_longest(_observations(one), _observations(other)):
         if _bare(ours) != _bare(theirs):
             at = min(each.at for each in (ours, theirs) if each is not None)
-            return Divergence(turns, words_of(ours, theirs, one.spec), words_of(theirs, ours, other.spec), at)
+            words = words_of(ours, theirs, one.spec, decimals), words_of(theirs, ours, other.spec, decimals)
+            return Divergence(turns, *words, at)
         turns += type(ours) is Turn
     return None
 
@@ -72,7 +73,7 @@ def _bare(seen: Observation | None) -> Observation | None:
     return without_notes(seen) if type(seen) is Turn else seen
 
 
-def words_of(seen: Observation | None, instead: Observation | None, spec: Spec | None = None) -> str:
+def words_of(seen: Observation | None, instead: Observation | None, spec: Spec | None = None, decimals: int = 6) -> str:
     """What one run does, with the stress on what differs from `instead`, which the other run does.
 
     With the run's `spec`, a machine's notes become the sentences of the event log.
@@ -91,7 +92,7 @@ def words_of(seen: Observation | None, instead: Observation | None, spec: Spec |
             what = f"{seen.node} crashes: {seen.reason}"
         case Booted():
             what = f"{seen.node} boots"
-    return f"{seen.at / 1e6:.6f} s  {what}"
+    return f"{seen.at / 1e6:.{decimals}f} s  {what}"
 
 
 def _turn_words(turn: Turn, instead: Observation | None, system: str) -> str:

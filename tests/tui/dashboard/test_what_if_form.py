@@ -1,6 +1,5 @@
 """Other numbers without a file: the form, the way back, voters, and partitions with three sides."""
 
-import re
 from pathlib import Path
 
 import pytest
@@ -8,19 +7,19 @@ from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, te
 
 from playground.runs.scenarios.scenario import load
 from playground.session.default_cluster import showcase, working
-from playground.session.language import read_duration
 from playground.session.recording import read
 from playground.session.spec import Spec, service_of
 from tui.dashboard.form import Form
 from tui.dialogs.waiting import Waiting
 from tui.live.runs import started
 from tui.live.what_if import WhatIf
-from tui.screens.comparison import Comparison
 from tui.screens.restarting import Replaced, Shown
+
+TILES = ("ring", "raft", "broker")
 
 
 def filled(base, settings=(), **values):
-    form = Form(WhatIf(base, settings), str)
+    form = Form(WhatIf(base, settings), str, TILES)
     for key, value in values.items():
         form.select([each.key for each in form.fields].index(key.replace("__", ".")))
         for character in str(value):
@@ -57,6 +56,12 @@ def test_impossible_numbers_get_a_sentence(values, sentence):
     assert filled(showcase(), **values).refusal == sentence
 
 
+def test_the_form_has_only_services_with_a_tile_and_puts_its_changes_as_a_question():
+    form = filled(showcase(), nodes=7, ring__w=3)
+    assert {each.service for each in form.fields} == {"", *TILES}
+    assert form.question.words == "nodes were set to 7 and ring's write quorum (W) were set to 3"
+
+
 def test_the_form_says_which_numbers_the_steps_of_a_scenario_overrule():
     form = filled(load("broker-leader-crash"))
     assert "partitions" in {each.variable.label for each in form.fields if form.is_overruled(each)}
@@ -86,7 +91,7 @@ async def test_a_restart_keeps_the_run_before_with_its_future(monkeypatch):
         await let_pass(app, pilot, 100_000)
         commands, end = texts(app), app.main.run.now
         answer(app, "go -150ms")
-        await press(pilot, "W", "up", "up", "9", "s")
+        await press(pilot, "W", "m", "up", "up", "9", "s")
         assert "Raft cannot have 9 voters on 5 nodes." in shown(app)
         await another_screen(app, pilot, "backspace", "down", "down", "3", "s")
         assert app.main.run.session.recording().spec.nodes == ("n1", "n2", "n3")
@@ -105,23 +110,6 @@ def test_the_election_timeout_is_a_range_and_the_load_concerns_every_service():
     assert (raft.election_timeout_shortest, raft.election_timeout_longest) == (2_000_000, 4_000_000)
     assert all(spec.work(each.name).rate == 2 * usual.work(each.name).rate for each in spec.services)
     assert filled(usual, form.result.settings, load=1, zones=1).result.applied().work("ring") == usual.work("ring")
-
-
-@pytest.mark.slow
-async def test_enter_replays_the_faults_beside_this_run_and_enter_again_goes_on_in_the_new_one(monkeypatch):
-    monkeypatch.setattr(Waiting, "after", 600.0)
-    app = without_frames(newcomer(working(Spec())))
-    async with app.run_test(size=(80, 24)) as pilot:
-        await let_pass(app, pilot, 600_000)
-        answer(app, "kill leader")
-        await press(pilot, "W", "7", "up", "right", "right", "right", "enter")
-        while not isinstance(app.screen, Comparison):
-            await pilot.pause()
-        (outages,) = re.findall(r"raft: longest outage +(\S+ m?s) +(\S+ m?s)", shown(app))
-        short, long = (read_duration(outage.replace(" ", "")) for outage in outages)
-        assert short < 600_000 < long
-        await press(pilot, "enter")
-        assert len(app.main.run.session.spec.nodes) == 7
 
 
 @pytest.mark.slow

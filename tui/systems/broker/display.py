@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from algorithms.machine import Ok, Record
+from tui.systems.broker.questions import questions
 from tui.systems.broker.tile import draw_tile
 from tui.systems.broker.words import MESSAGES, outcome_words
 from tui.systems.display import Display
@@ -25,4 +26,5 @@ DISPLAY = Display(
     picture=draw_tile,
     messages=MESSAGES,
     outcome=outcome,
+    questions=questions,
 )

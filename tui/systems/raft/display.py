@@ -6,6 +6,7 @@ from algorithms.raft import rules
 from nodes.world import World
 from tui.systems.display import Display
 from tui.systems.raft.messages import MESSAGES
+from tui.systems.raft.questions import questions
 from tui.systems.raft.tile import draw_tile
 from tui.systems.replicated import change_voters, heir
 
@@ -24,4 +25,5 @@ DISPLAY = Display(
     messages=MESSAGES,
     actions={"elect": transfer, "voter": change_voters},
     details={rules.PRE_VOTE.id: "pre-votes", rules.ANSWER_PRE_VOTE.id: "pre-votes"},
+    questions=questions,
 )

@@ -11,6 +11,7 @@ from playground.systems.ring.lookup import table
 from tui.input.key_commands import CannotNow
 from tui.systems.display import NOTHING, Display, Inspection
 from tui.systems.ring.messages import MESSAGES
+from tui.systems.ring.questions import questions
 from tui.systems.ring.tile import draw_tile
 from tui.systems.ring.words import result_words
 
@@ -58,4 +59,5 @@ DISPLAY = Display(
     inspect=inspect,
     outcome=outcome,
     actions={"grow": add_node, "shrink": remove_node},
+    questions=questions,
 )

@@ -1,0 +1,175 @@
+"""Draws the questions "what if", and the answer to one: a sentence, and the requests of both runs."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from algorithms.units import SECOND
+from playground.figures.history import Quality, RequestHistory
+from playground.status.words import lasting
+from tui.dashboard.about import wrapped
+from tui.dashboard.picture import draw_box, draw_hint
+from tui.dashboard.request_strip import SIGNS, color_of, draw_strip
+from tui.drawing.canvas import Canvas
+from tui.live.answering import Answer
+from tui.live.contrast import LEAST_UNREAD
+from tui.live.effects import Effect
+from tui.systems.questions import LastFault, Question
+
+WIDTH = 78
+MARGIN = 3
+MORE = "m"
+"""The key that leads from the questions to the form."""
+MOST_ROWS = 4
+"""For a question or a sentence."""
+
+RUNS = ("as it is", "what if")
+BEFORE = 8
+"""The strips begin before the fault, by this part of the time that they show after it."""
+MEANINGS = {Quality.SERVED: "served", Quality.TROUBLED: "some wait", Quality.OUTAGE: "all wait"}
+
+
+# ---------------------------------------------------------------- the questions
+
+
+def draw_questions(canvas: Canvas, fault: LastFault, questions: Sequence[Question], selected: int) -> int:
+    """The last place, after the questions, is that of the form. Returns how many rows the window needs."""
+    colors = canvas.colors
+    draw_box(canvas, "what if", colors.sky, is_selected=True)
+    inner = _inside(canvas)
+    opening = f"{_capitalised(fault.words)}. " if fault.words else ""
+    y = _paragraph(inner, 2, f"{opening}What if ...", colors.bright) + 1
+    choices = [(str(number), f"{question.words}?") for number, question in enumerate(questions, 1)]
+    for place, (key, words) in enumerate((*choices, (MORE, "More: change any setting"))):
+        lines = wrapped(words, inner.width - 3, MOST_ROWS)
+        row = canvas.part(1, y, canvas.width - 2, len(lines))
+        _draw_choice(row, key, lines, place == selected)
+        y += len(lines) + 1
+    draw_hint(canvas, canvas.height - 1, "Enter: ask", "Esc: close")
+    return y + 1
+
+
+def _draw_choice(rows: Canvas, key: str, lines: Sequence[str], is_selected: bool) -> None:
+    colors = rows.colors
+    color = colors.dim if key == MORE else colors.text
+    if is_selected:
+        rows.ground = rows.look.tint(rows.ground, colors.sky, 0.22)
+        color = colors.bright
+    for y, line in enumerate(lines):
+        rows.text(0, y, " " * rows.width)
+        rows.text(MARGIN + 2, y, line, color, bold=is_selected)
+        rows.target(0, y, rows.width, "key", key)
+    if is_selected:
+        rows.text(0, 0, rows.look.glyphs.pointer, colors.bright)
+    rows.text(MARGIN - 1, 0, key, colors.gold, bold=True)
+
+
+# ---------------------------------------------------------------- the answer
+
+
+def draw_answer(canvas: Canvas, answer: Answer) -> int:
+    """Returns how many rows the window needs."""
+    draw_box(canvas, "what if", canvas.colors.sky, is_selected=True)
+    inner = _inside(canvas)
+    y = 2 + draw_sentence(inner.part(0, 2, inner.width, inner.height), answer) + 1
+    y += _draw_strips(inner.part(0, y, inner.width, inner.height), answer)
+    if not answer.is_same_fault and (remarks := answer.branches[1].remarks):
+        y = _paragraph(inner, y + 1, f"In the new run, {'; '.join(remarks)}.", canvas.colors.dim, bold=False)
+    draw_hint(canvas, canvas.height - 1, "Enter: watch both", "W: ask again", "Esc: close", after=0)
+    return y + 2
+
+
+def draw_sentence(canvas: Canvas, answer: Answer) -> int:
+    """Draw the question, and its answer below it. Returns how many rows they take."""
+    y = _paragraph(canvas, 0, f"What if {answer.question.words}?", canvas.colors.text, bold=False)
+    return _paragraph(canvas, y, answer.sentence, canvas.colors.bright)
+
+
+def run_names(question: Question) -> list[str]:
+    """What the two runs are called: `as it is: 150 ms`."""
+    return [f"{run}: {value}" if value else run for run, value in zip(RUNS, question.values, strict=True)]
+
+
+def _draw_strips(canvas: Canvas, answer: Answer) -> int:
+    """Both strips have the fault in the same column, although it may have come later in the new run."""
+    colors = canvas.colors
+    is_wide = canvas.width >= 60
+    values = answer.question.values if is_wide else ("", "")
+    amounts = answer.differences[0].amounts if answer.differences and is_wide else ("", "")
+    left = len(RUNS[0]) + 2 + _room_for(values)
+    width = canvas.width - left - _room_for(amounts)
+    after = _time_shown(answer)
+    before = after // BEFORE if answer.fault.words else 0
+    seen: set[Quality] = set()
+    for place, effect in enumerate(answer.effects):
+        y = 1 + 2 * place
+        color = colors.gold if place else colors.text
+        canvas.text(0, y, RUNS[place])
+        canvas.text(len(RUNS[0]) + 2, y, values[place], color, bold=True)
+        history = _with_unread(effect) if answer.is_about_reading else effect.history
+        span = (effect.since - before, effect.since + after)
+        draw_strip(canvas.part(left, y, width, 1), history, *span)
+        seen.update(history.slices(max(1, width), *span))
+        canvas.text(left + width + 2, y, amounts[place], color, bold=True)
+    _draw_axis(canvas.part(left, 0, width, 1), answer.fault, before, after)
+    _draw_legend(canvas.part(left, 5, canvas.width, 1), answer, seen)
+    return 6
+
+
+def _room_for(texts: Sequence[str]) -> int:
+    """The columns that the longest one takes with its gap."""
+    return max(map(len, texts)) + 2 if any(texts) else 0
+
+
+def _time_shown(answer: Answer) -> int:
+    """Whole seconds after the fault: all that was watched, unless the waits that matter were over much sooner."""
+    watched = min(effect.length for effect in answer.effects)
+    last = max((until for _, until in answer.troubles), default=watched)
+    return min(watched, (last * 3 // 2 // SECOND + 1) * SECOND)
+
+
+def _with_unread(effect: Effect) -> RequestHistory:
+    """The history in which consumers count as waiting while their records lie unread."""
+    waits = ((wait.since, wait.until) for wait in effect.unread if wait.length >= LEAST_UNREAD)
+    return replace(effect.history, troubled=(*effect.history.troubled, *waits))
+
+
+def _draw_axis(row: Canvas, fault: LastFault, before: int, after: int) -> None:
+    end = 0
+    if fault.words:
+        x = row.text(before * row.width // (before + after), 0, "↓ ", row.colors.bright)
+        end = row.fitted(x, 0, fault.words, row.colors.text)
+    later = f"{lasting(after)} later"
+    if end + 2 + len(later) <= row.width:
+        row.right(0, later)
+
+
+def _draw_legend(row: Canvas, answer: Answer, seen: set[Quality]) -> None:
+    x = row.text(0, 0, "records  " if answer.is_about_reading else "requests  ") if row.width >= 45 else 0
+    for quality, meaning in MEANINGS.items():
+        if quality in seen:
+            x = row.text(x, 0, SIGNS[quality][0], color_of(row, quality))
+            x = row.text(x + 1, 0, meaning) + 2
+
+
+# ---------------------------------------------------------------- text
+
+
+def _inside(canvas: Canvas) -> Canvas:
+    return canvas.part(MARGIN, 0, canvas.width - 2 * MARGIN, canvas.height - 1)
+
+
+def _paragraph(canvas: Canvas, y: int, text: str, color: str, bold: bool = True) -> int:
+    """Returns the row after it."""
+    lines = wrapped(text, max(1, canvas.width), MOST_ROWS)
+    for row, line in enumerate(lines, y):
+        canvas.text(0, row, line, color, bold)
+    return y + len(lines)
+
+
+def _capitalised(clause: str) -> str:
+    """A node's name keeps its case."""
+    first = clause.partition(" ")[0]
+    return clause[0].upper() + clause[1:] if first in ("the", "several") else clause

@@ -1,0 +1,88 @@
+"""Finds the last fault among the commands of a run."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from nodes import faults
+from playground.runs.commands.add_and_remove_nodes import adds_node
+from playground.runs.commands.standing_faults import Part, ended_parts, lasting_parts
+from playground.session.language import Ask, faults_of, parse
+from playground.session.language.requests import nodes_of, request_of
+from playground.session.language.sockets import is_socket_line
+from playground.session.language.values import names_in
+from playground.session.recording import Intervention
+from playground.session.spec import Spec
+from playground.status.words import listed
+from tui.systems.questions import FaultKind, LastFault
+
+STOPS = {faults.Kill: "killed", faults.PowerLoss: "switched off", faults.ShutDown: "shut down", faults.Pause: "paused"}
+CUTS = (faults.Partition, faults.Cut)
+ON_LINKS = {faults.Cut: "cut", faults.Slow: "slowed", faults.Delay: "slowed", faults.Lose: "made lossy"}
+OF_CONSUMERS = {"consume": "joined", "consume stop": "left"}
+"""By the verb of a request: what its client did."""
+
+
+def last_fault(commands: Sequence[Intervention], spec: Spec) -> LastFault:
+    """Whether or not it is still in force. A command that only mends something is no fault."""
+    found = LastFault()
+    servers = list(spec.nodes)
+    in_force: list[Part] = []
+    for given in commands:
+        if is_socket_line(given.text):
+            continue
+        command = parse(given.text)
+        # A new node comes with further commands, which give it its side of a partition and its share.
+        is_welcome = found.kind is FaultKind.NODE and found.at == given.at
+        if isinstance(command, Ask):
+            if adds_node(command):
+                servers += (name for name in names_in(nodes_of(command.request)) if name not in servers)
+            if not is_welcome:
+                found = _of_request(command, given.at) or found
+            continue
+        done = faults_of(command)
+        ended = ended_parts(done, in_force)
+        parts = [part for fault in done for part in lasting_parts(fault, servers)]
+        in_force = [*(part for part in in_force if part not in ended), *parts]
+        if parts and not (is_welcome and parts[0][0] in CUTS):
+            found = _of_parts(given, parts, in_force, servers)
+    return found
+
+
+def _of_request(command: Ask, at: int) -> LastFault | None:
+    if (row := request_of(type(command.request))) is None:
+        return None
+    if row.verb in OF_CONSUMERS:
+        return LastFault(FaultKind.CONSUMER, at, f"the consumer {command.client} {OF_CONSUMERS[row.verb]}")
+    if row.makes_node or row.verb == "remove node":
+        verb = "added" if row.makes_node else "removed"
+        return LastFault(FaultKind.NODE, at, f"{listed(names_in(nodes_of(command.request)))} was {verb}")
+    return None
+
+
+def _of_parts(given: Intervention, parts: list[Part], in_force: list[Part], servers: list[str]) -> LastFault:
+    """`parts` are what the command has broken."""
+    kind = parts[0][0]
+    hit = tuple(name for name in servers if any(name in place for _, place in parts))
+    if kind in STOPS and hit:
+        down = tuple(name for name in servers if any((stop, (name,)) in in_force for stop in STOPS))
+        if len(down) == 1:
+            return LastFault(FaultKind.KILL, given.at, f"{down[0]} was {STOPS[kind]}", down)
+        return LastFault(FaultKind.KILLS, given.at, f"{listed(down)} went down", down)
+    ends = list(dict.fromkeys(name for _, place in parts for name in place[:2]))
+    if kind in ON_LINKS and len(ends) == 2:
+        return LastFault(FaultKind.LINK, given.at, f"the link between {listed(ends)} was {ON_LINKS[kind]}", hit)
+    if kind in CUTS:
+        minority = tuple(name for name in servers if _is_cut_off(name, servers, parts))
+        words = f"{minority[0]} was cut off" if len(minority) == 1 else "the network was partitioned"
+        return LastFault(FaultKind.PARTITION, given.at, words, minority)
+    if kind in ON_LINKS:
+        return LastFault(FaultKind.LINK, given.at, f"several links were {ON_LINKS[kind]}", hit)
+    return LastFault(FaultKind.OTHER, given.at, f'"{given.text}" was done')
+
+
+def _is_cut_off(name: str, servers: list[str], parts: list[Part]) -> bool:
+    """Whether the server is left without a majority."""
+    links = {place for _, place in parts}
+    reached = [other for other in servers if (name, other) not in links and (other, name) not in links]
+    return 2 * len(reached) <= len(servers)

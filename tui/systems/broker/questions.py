@@ -1,0 +1,87 @@
+"""The questions "what if" about the broker."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from algorithms.units import SECOND
+from playground.session.language import write_duration
+from playground.status.words import lasting
+from tui.systems.questions import FaultKind, Question, Situation
+
+LONG_SESSION = 2 * SECOND
+
+
+def questions(situation: Situation) -> Iterator[Question]:
+    """The best first."""
+    match situation.fault.kind:
+        case FaultKind.KILL:
+            yield _other_session_timeout(situation)
+            yield _one_replica(situation)
+        case FaultKind.KILLS:
+            yield _one_in_sync(situation)
+            yield _leader_alone(situation)
+        case FaultKind.PARTITION | FaultKind.LINK | FaultKind.NONE | FaultKind.OTHER:
+            yield _leader_alone(situation)
+            yield _one_replica(situation)
+        case FaultKind.CONSUMER:
+            yield from _other_rebalances(situation)
+
+
+def _other_session_timeout(situation: Situation) -> Question:
+    timeout = situation.service.settings.broker_session_timeout
+    other = LONG_SESSION if 2 * timeout < LONG_SESSION else timeout // 3
+    return Question(
+        words=f"{situation.title} waited {lasting(other)} before it replaced a silent node",
+        settings=(f"{situation.service.name}.broker_session_timeout={write_duration(other)}",),
+        values=(lasting(timeout), lasting(other)),
+    )
+
+
+def _one_replica(situation: Situation) -> Question:
+    name = situation.service.name
+    return Question(
+        words=f"{situation.title} kept only one copy of each record",
+        settings=(f"{name}.default_replication_factor=1", f"{name}.min_insync_replicas=1"),
+        values=(f"{situation.service.settings.default_replication_factor} copies", "1 copy"),
+    )
+
+
+def _one_in_sync(situation: Situation) -> Question:
+    return Question(
+        words=f"{situation.title} took writes with only one replica left",
+        settings=(f"{situation.service.name}.min_insync_replicas=1",),
+        values=(f"{situation.service.settings.min_insync_replicas} in sync", "1 in sync"),
+    )
+
+
+def _leader_alone(situation: Situation) -> Question:
+    return Question(
+        words=f"a write to {situation.title} waited only for the leader",
+        settings=(f"{situation.service.name}.client.acks=1",),
+        values=(f"acks={situation.service.client.acks}", "acks=1"),
+    )
+
+
+def _other_rebalances(situation: Situation) -> Iterator[Question]:
+    """In an eager rebalance, every consumer stops reading until the last one has let go of its partitions."""
+    client = situation.service.client
+    prefix = f"{situation.service.name}.client"
+    if client.group_protocol != "classic" or client.partition_assignment_strategy == "cooperative_sticky":
+        return
+    yield Question(
+        words="consumers gave up only the partitions that move",
+        settings=(f"{prefix}.partition_assignment_strategy=cooperative_sticky",),
+        values=("eager", "cooperative"),
+    )
+    slow = client.revoke_time + 2 * SECOND
+    yield Question(
+        words="a consumer took 2 s longer to give up its partitions",
+        settings=(f"{prefix}.revoke_time={write_duration(slow)}",),
+        values=(lasting(client.revoke_time), lasting(slow)),
+    )
+    yield Question(
+        words=f"{situation.title} itself assigned the partitions, as Kafka 4 can",
+        settings=(f"{prefix}.group_protocol=consumer",),
+        values=("classic", "KIP-848"),
+    )

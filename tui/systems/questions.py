@@ -1,0 +1,74 @@
+"""The questions "what if" that a system offers, and what it knows when it chooses them."""
+
+from __future__ import annotations
+
+from enum import Enum, auto
+
+from msgspec import Struct
+
+from playground.session.spec import ServiceSpec
+
+
+class FaultKind(Enum):
+    """What the user did last, as far as that decides which questions are worth asking."""
+
+    NONE = auto()
+    KILL = auto()
+    """One server is down or paused."""
+    KILLS = auto()
+    """Several are."""
+    PARTITION = auto()
+    LINK = auto()
+    """Single links are cut, slow or lossy."""
+    NODE = auto()
+    """A server has joined or left."""
+    CONSUMER = auto()
+    """A consumer has joined or left its group."""
+    OTHER = auto()
+
+
+class LastFault(Struct, frozen=True):
+    """The user's last fault, which began `at` this instant (us). `words` are a clause, such as `n3 was killed`."""
+
+    kind: FaultKind = FaultKind.NONE
+    at: int = 0
+    words: str = ""
+    servers: tuple[str, ...] = ()
+    """Those that are down, cut off from the majority, or at the ends of the links."""
+
+
+class Situation(Struct, frozen=True):
+    """One service at the moment of the last fault. `title` is what sentences call it."""
+
+    fault: LastFault
+    service: ServiceSpec
+    title: str
+    servers: tuple[str, ...]
+    """Those that the service began with."""
+    leader: str
+    """Who led until the fault; empty if nobody did."""
+
+    @property
+    def hit_the_leader(self) -> bool:
+        return self.leader in self.fault.servers
+
+
+class Count(Struct, frozen=True):
+    """A `kind` of recovery in the service's figures. `noun` and `verb` follow its number: `copies`, `move`."""
+
+    kind: str
+    noun: str
+    verb: str = "are needed"
+
+
+class Question(Struct, frozen=True):
+    """`words` go on from "What if", and `settings` are as `--set` takes them."""
+
+    words: str
+    settings: tuple[str, ...]
+    values: tuple[str, str] = ("", "")
+    """What is changed, in a word or two: as it is, and as it would be."""
+    service: str = ""
+    """The one that the answer is about; empty for the one that differs most."""
+    count: Count | None = None
+    """What it is about, if that is not what the clients get."""
