@@ -76,7 +76,7 @@ def _calm(scene: Scene, graph: Graph, member: Member) -> Member:
         return follower
     leaders = (each.target for each in graph.spokes if each.source == member.name and not each.strong)
     is_led = any(not (world.node(name).paused or world.network.blocked(name, member.name)) for name in leaders)
-    if is_led and timer.whole - timer.left <= OVERDUE * scene.spec.settings.heartbeat_interval:
+    if is_led and timer.whole - timer.left <= OVERDUE * scene.timeline.spec.settings.heartbeat_interval:
         return follower
     return member._replace(timer=timer.fraction, countdown=max(0, timer.left))
 
@@ -86,7 +86,9 @@ def _length(canvas: Canvas, logs: Logs, name: str) -> Length:
     log = logs.copies.get(name)
     if log is None:
         return Length(entries=0, missing=0, open=0, words=("no log",))
-    lag = logs.lag(name)
+    # A log is not behind for lacking entries that may still be lost, such as those of a leader that is cut off.
+    final = max(each.last - each.open_tail for each in logs.copies.values())
+    lag = max(0, final - log.last)
     tail = log.open_tail
     is_in_conflict = name in logs.conflicts(log.last)
     if tail > IN_TRANSIT or (tail and is_in_conflict):

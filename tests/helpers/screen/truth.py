@@ -7,7 +7,7 @@ import re
 from collections import Counter
 
 from algorithms.broker.topics import INTERNAL
-from helpers.screen.pictures import grid_of, health_of
+from helpers.screen.pictures import TILE, grid_of, health_of, text_of
 from nodes.observation import Turn, Watch
 from tui.dashboard.layout import tile_id
 
@@ -135,7 +135,7 @@ class Truth:
             self.check_absences(text)
         self.check_raft(tiles["raft"])
         self.check_votes(board.text("raft", (100, 30)))
-        self.check_logs(board.text("raft"))
+        self.check_logs(text_of(board, "raft", TILE))
         self.check_ring(tiles["ring"])
         self.check_broker(tiles["broker"])
         self.check_machines(board.text("machines", (230, 4)))

@@ -29,7 +29,7 @@ def test_every_picture_has_the_wall_and_the_same_sides_even_when_the_larger_one_
     with closing(Watched()) as board:
         board.do(partition_command(board.run.session, {"n1", "n2"}), "kill n4", then=100 * MS)
         board.do("kill n5")
-        for text in (board.text("machines", (120, 4)), *map(board.text, ("raft", "broker"))):
+        for text in (board.text("machines", (120, 4)), board.text("raft"), text_of(board, "broker", TILE)):
             assert names_by_side(text) == [{"n3", "n4", "n5"}, {"n1", "n2"}], text
         assert set(re.findall(r"╳(n\d)", board.text("ring"))) == {"n1", "n2"}
 

@@ -5,7 +5,7 @@ from contextlib import closing
 
 import pytest
 from helpers.screen.boards import LOOK, Watched, alone, cluster_for, only
-from helpers.screen.pictures import grid_of, health_of, played
+from helpers.screen.pictures import TILE, grid_of, health_of, played, text_of
 from helpers.screen.started import at_work
 from textual.geometry import Size
 
@@ -127,15 +127,15 @@ def test_a_dead_consumer_keeps_its_wires_while_its_lag_grows(board):
     board.do("kill c2", then=900 * MS)
     text = board.text("broker")
     assert "✕c2" in text
-    assert int(re.search(r"p5 .* (\d+) [─▮]", text)[1]) >= 2
+    assert int(re.search(r"p5 .* (\d+) [─▮]", text_of(board, "broker", TILE))[1]) >= 2
     board.do(then=1_500 * MS)
-    assert "c2" not in "".join(board.text("broker").splitlines()[:13])
+    assert not re.search(r"p\d.*✕c2", board.text("broker"))
 
 
 @only("broker")
 def test_a_partition_whose_leader_is_dead_says_so_and_internal_topics_are_hidden(board):
     board.do("kill partition-leader(orders/2)", then=100 * MS)
-    assert re.search(r" p2 no leader", board.text("broker"))
+    assert re.search(r" p2 +no leader", board.text("broker"))
     assert "__cons" not in board.text("broker")
     board.view.everything = True
     assert "__cons" in board.text("broker")
@@ -449,7 +449,7 @@ def test_nobody_catches_up_with_a_restarted_leader_before_it_has_its_log(board):
 def test_a_paused_follower_is_marked_in_the_rows_of_its_partitions(board):
     board.do("pause n2")
     assert re.search(r"p0 .*‖n2", board.text("broker", (100, 24)))
-    assert re.search(r"p0 (waits for|needs) n2", board.text("broker"))
+    assert re.search(r"✕p0 .*\n.* wait for n2", board.text("broker"))
 
 
 @only("raft")

@@ -259,7 +259,8 @@ def _draw_followers(room: Canvas, partition: Partition) -> None:
         room.ailment(x, 0, name)
         x = draw_plainly(room, x + 1, 0, partition, name) + 1
     if late := [name for name in followers if room.is_up(name) and name not in partition.record.in_sync_replicas]:
-        room.text(1, 1, _first_fit((f"{' '.join(late)} out of sync", "out of sync"), room.width - 1))
+        why = "out of reach" if all(name in partition.out_of_reach for name in late) else "out of sync"
+        room.text(1, 1, _first_fit((f"{' '.join(late)} {why}", why), room.width - 1))
 
 
 def _remark_at_the_end(lane: Canvas, columns: Columns, words: str, color: str) -> None:

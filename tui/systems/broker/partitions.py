@@ -32,6 +32,8 @@ class Partition(NamedTuple):
     """Whether the broker that the metadata name acts as the leader. Only then does it wear the crown."""
     is_down: bool
     """Whether the service's state counts it among those that take no writes."""
+    out_of_reach: tuple[str, ...]
+    """The followers that run, and that its running leader cannot talk to."""
 
     @property
     def key(self) -> TopicPartition:
@@ -82,7 +84,16 @@ def _partition(state: BrokerState, record: PartitionRecord, is_down: bool) -> Pa
         trouble = (f"new records wait for {awaited}", f"waits for {awaited}", f"needs {awaited}", "stuck")
     elif (count := len(record.in_sync_replicas)) < needs:
         trouble = ("too few replicas in sync", f"only {count} in sync", f"{count} in sync", f"{count} synced", "stuck")
-    return Partition(record=record, log=log, needs=needs, trouble=trouble, is_led=is_led, is_down=is_down)
+    running = filter(state.servers.runs, record.replicas) if state.servers.runs(leader) else ()
+    return Partition(
+        record=record,
+        log=log,
+        needs=needs,
+        trouble=trouble,
+        is_led=is_led,
+        is_down=is_down,
+        out_of_reach=tuple(name for name in running if not state.servers.talk(leader, name)),
+    )
 
 
 def draw_replica(canvas: Canvas, x: int, y: int, partition: Partition, name: str) -> int:

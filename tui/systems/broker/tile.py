@@ -36,7 +36,8 @@ LOGS = 7
 
 def draw_tile(canvas: Canvas, scene: Scene) -> None:
     """Draw one broker cluster. Internal topics are left out unless the user asks for everything."""
-    if scene.is_calm and scene.followed is None and not scene.chosen and len(scene.timeline.shards) > FEW:
+    wants_details = scene.followed is not None or scene.chosen or scene.everything
+    if scene.is_calm and not wants_details and len(scene.timeline.shards) > FEW:
         scene.steady(canvas, "lanes", lambda own: _lanes(own, scene))
         return
     width, height = canvas.width, canvas.height
