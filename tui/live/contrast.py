@@ -127,9 +127,15 @@ def _stop(old: Outage | None, new: Outage | None) -> Difference:
 def _reading(old: Effect, new: Effect) -> Iterator[Difference]:
     before = longest_unread(old)
     after = longest_unread(new)
-    if before and after and _last_differently(before, after, LEAST_UNREAD):
-        clause = f"records lie unread for {_time(after)} instead of {_time(before)}"
-        yield Difference(Topic.READING, clause, after.length > before.length)
+    if not _last_differently(before, after, LEAST_UNREAD):
+        return
+    if after is not None:
+        instead = _time(before) if before else "being read at once"
+        clause = f"records lie unread for {_time(after)} instead of {instead}"
+        yield Difference(Topic.READING, clause, after.length > _length(before))
+    elif before is not None:
+        clause = f"records are read at once instead of lying unread for {_time(before)}"
+        yield Difference(Topic.READING, clause, is_worse=False)
 
 
 def _latency(old: Effect, new: Effect) -> Iterator[Difference]:

@@ -14,6 +14,7 @@ from playground.session.default_cluster import showcase, working
 from playground.session.recording import Intervention
 from playground.session.spec import Spec
 from playground.session.variation import varied
+from playground.status.backlog import Unread
 from tui.dialogs.waiting import Waiting
 from tui.filming.replay import Replay
 from tui.live.answering import answer_to
@@ -69,6 +70,7 @@ def effect(outage=0, is_open=False, **figures):
         (effect(200), effect(6000, is_open=True), "Requests stop for at least 6.0 s instead of 0.2 s."),
         (effect(900), effect(lost_writes=1), "1 acknowledged write is lost instead of none, but requests go on"),
         (effect(), effect(latency=4 * MS), "A typical request takes 4 ms instead of 9 ms."),
+        (effect(unread=[Unread("g", "p0", 0, 800 * MS, False)]), effect(), "Records are read at once instead of lying"),
         (effect(210), effect(240), "No clear difference: in both runs, requests stop for 0.2 s."),
         (effect(), effect(slow=2), "No clear difference in 6 s: both runs serve every request."),
         (effect(6000, is_open=True), effect(3000, is_open=True), "No difference in 6 s: requests stop in both runs"),
@@ -124,7 +126,6 @@ def test_each_question_that_is_offered_has_an_answer_that_differs(story):
     assert questions
     for question in questions:
         found = asked(run, question)
-        print(story, "|", question.words, "|", found.sentence, found.effects[0].length)
         assert found.differences, f"What if {question.words}? {found.sentence}"
     assert run.branches.names == ["main"]
 
