@@ -18,7 +18,7 @@ def questions(situation: Situation) -> Iterator[Question]:
             yield _all_replicas(situation)
             if settings.sloppy_quorum and lost > settings.n - settings.w:
                 yield _without_stand_ins(situation)
-            if settings.remove_dead_after:
+            if settings.remove_dead_after and lost == 1:
                 yield _modulo(situation)
         case FaultKind.LINK:
             yield _all_replicas(situation)
