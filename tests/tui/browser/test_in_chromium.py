@@ -19,7 +19,7 @@ TOUR = (
     ("Enter", "Only a side with a majority"),
     ("H", "Where logs differ"),
     ("n", "Tour, 4 of"),
-    ("W", "Change a setting to compare"),
+    ("W", "More: change any setting"),
     ("Escape", "Tour, 6 of"),
     ("L", "This course"),
 )

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from algorithms.broker.client_settings import BrokerClientSettings
+from algorithms.broker.settings import BrokerSettings
 from algorithms.units import SECOND
 from playground.session.language import write_duration
 from playground.status.words import lasting
@@ -29,7 +31,7 @@ def questions(situation: Situation) -> Iterator[Question]:
 
 
 def _other_session_timeout(situation: Situation) -> Question:
-    timeout = situation.service.settings.broker_session_timeout
+    timeout = _settings(situation).broker_session_timeout
     other = LONG_SESSION if 2 * timeout < LONG_SESSION else timeout // 3
     return Question(
         words=f"{situation.title} waited {lasting(other)} before it replaced a silent node",
@@ -43,7 +45,7 @@ def _one_replica(situation: Situation) -> Question:
     return Question(
         words=f"{situation.title} kept only one copy of each record",
         settings=(f"{name}.default_replication_factor=1", f"{name}.min_insync_replicas=1"),
-        values=(f"{situation.service.settings.default_replication_factor} copies", "1 copy"),
+        values=(f"{_settings(situation).default_replication_factor} copies", "1 copy"),
     )
 
 
@@ -51,7 +53,7 @@ def _one_in_sync(situation: Situation) -> Question:
     return Question(
         words=f"{situation.title} took writes with only one replica left",
         settings=(f"{situation.service.name}.min_insync_replicas=1",),
-        values=(f"{situation.service.settings.min_insync_replicas} in sync", "1 in sync"),
+        values=(f"{_settings(situation).min_insync_replicas} in sync", "1 in sync"),
     )
 
 
@@ -59,13 +61,13 @@ def _leader_alone(situation: Situation) -> Question:
     return Question(
         words=f"a write to {situation.title} waited only for the leader",
         settings=(f"{situation.service.name}.client.acks=1",),
-        values=(f"acks={situation.service.client.acks}", "acks=1"),
+        values=(f"acks={_client(situation).acks}", "acks=1"),
     )
 
 
 def _other_rebalances(situation: Situation) -> Iterator[Question]:
     """In an eager rebalance, every consumer stops reading until the last one has let go of its partitions."""
-    client = situation.service.client
+    client = _client(situation)
     prefix = f"{situation.service.name}.client"
     if client.group_protocol != "classic" or client.partition_assignment_strategy == "cooperative_sticky":
         return
@@ -85,3 +87,15 @@ def _other_rebalances(situation: Situation) -> Iterator[Question]:
         settings=(f"{prefix}.group_protocol=consumer",),
         values=("classic", "KIP-848"),
     )
+
+
+def _settings(situation: Situation) -> BrokerSettings:
+    settings = situation.service.settings
+    assert isinstance(settings, BrokerSettings), "A system is asked only about its own services."
+    return settings
+
+
+def _client(situation: Situation) -> BrokerClientSettings:
+    client = situation.service.client
+    assert isinstance(client, BrokerClientSettings), "A system is asked only about its own services."
+    return client

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from algorithms.machine import counted
+from algorithms.raft.settings import RaftSettings
 from algorithms.units import MS
 from playground.session.language import write_duration
 from playground.session.plugin.faults import write_list
@@ -21,7 +22,7 @@ def questions(situation: Situation) -> Iterator[Question]:
     if kind is FaultKind.KILLS:
         yield from _other_size(situation)
     if kind is FaultKind.LINK:
-        if situation.hit_the_leader and situation.service.settings.pre_vote:
+        if situation.hit_the_leader and _settings(situation).pre_vote:
             yield _without_pre_vote(situation)
     elif situation.hit_the_leader:
         yield _other_timeout(situation)
@@ -52,7 +53,7 @@ def _other_size(situation: Situation) -> Iterator[Question]:
 
 def _other_timeout(situation: Situation) -> Question:
     name = situation.service.name
-    timeout = situation.service.settings.election_timeout_shortest
+    timeout = _settings(situation).election_timeout_shortest
     other = LONG_TIMEOUT if 2 * timeout < LONG_TIMEOUT else USUAL_TIMEOUT
     return Question(
         words=f"{situation.title}'s election timeout were {lasting(other)}",
@@ -71,3 +72,9 @@ def _without_pre_vote(situation: Situation) -> Question:
         settings=(f"{name}.pre_vote=false", f"{name}.leader_stickiness=false"),
         values=("pre-vote", "no pre-vote"),
     )
+
+
+def _settings(situation: Situation) -> RaftSettings:
+    settings = situation.service.settings
+    assert isinstance(settings, RaftSettings), "A system is asked only about its own services."
+    return settings

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from algorithms.ring.settings import RingSettings
 from tui.systems.questions import Count, FaultKind, Question, Situation
 
 COPIED = Count("copied-keys", "copies", "move")
@@ -11,7 +12,7 @@ COPIED = Count("copied-keys", "copies", "move")
 
 def questions(situation: Situation) -> Iterator[Question]:
     """The best first. A sloppy quorum hides most faults from clients, so most questions take some of it away."""
-    settings = situation.service.settings
+    settings = _settings(situation)
     lost = len(situation.fault.servers)
     match situation.fault.kind:
         case FaultKind.KILL | FaultKind.KILLS | FaultKind.PARTITION:
@@ -38,7 +39,7 @@ def _without_stand_ins(situation: Situation) -> Question:
 
 def _all_replicas(situation: Situation) -> Question:
     name = situation.service.name
-    settings = situation.service.settings
+    settings = _settings(situation)
     return Question(
         words=f"a write to {situation.title} needed all {settings.n} of its replicas",
         settings=(f"{name}.w={settings.n}", f"{name}.sloppy_quorum=false"),
@@ -61,16 +62,22 @@ def _one_copy(situation: Situation) -> Question:
     return Question(
         words=f"{situation.title} kept only one copy of each key",
         settings=(f"{name}.n=1", f"{name}.r=1", f"{name}.w=1"),
-        values=(f"{situation.service.settings.n} copies", "1 copy"),
+        values=(f"{_settings(situation).n} copies", "1 copy"),
         count=COPIED,
     )
 
 
 def _more_copies(situation: Situation) -> Question:
-    copies = situation.service.settings.n
+    copies = _settings(situation).n
     return Question(
         words=f"{situation.title} kept {copies + 2} copies of each key",
         settings=(f"{situation.service.name}.n={copies + 2}",),
         values=(f"{copies} copies", f"{copies + 2} copies"),
         count=COPIED,
     )
+
+
+def _settings(situation: Situation) -> RingSettings:
+    settings = situation.service.settings
+    assert isinstance(settings, RingSettings), "A system is asked only about its own services."
+    return settings
