@@ -96,7 +96,7 @@ def test_results_come_when_they_arrive(run: LiveRun) -> None:
     run.do("put x 41")
     assert run.answers() == []
     run.run_to(3 * SECOND)
-    assert [outcome for _, outcome in run.answers()] == [Ok(None)]
+    assert [outcome for _, _, outcome in run.answers()] == [Ok(None)]
     assert run.answers() == []
 
 
@@ -177,10 +177,10 @@ def test_a_file_that_was_read_back_is_compared_and_reported(both: LiveRun, tmp_p
     both.run_to(SECOND)
     both.do(f'file put "{tmp_path / "note"}" as note')
     both.run_to(2 * SECOND)
-    assert [outcome for _, outcome in both.answers()] == [Ok("note")]
+    assert [outcome for _, _, outcome in both.answers()] == [Ok("note")]
     both.do("file get note")
     both.run_to(3 * SECOND)
-    [(told, _)] = both.answers()
+    [(_, told, _)] = both.answers()
     assert told.startswith("note: 3 chunks, 11.0 kB, came back whole, SHA-256 ")
     assert both.answers() == []
 

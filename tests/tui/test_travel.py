@@ -230,5 +230,5 @@ def test_a_request_gets_its_answer_after_a_jump_forwards() -> None:
     asked = first.do("put x 1").text
     run = moment(first, SECOND)
     run.arrive()
-    assert [text for text, _ in run.answers()] == [asked]
+    assert [text for _, text, _ in run.answers()] == [asked]
     run.close()

@@ -1,6 +1,9 @@
-"""The keys and the console command that follow a request or an action step by step, or replay the last fault."""
+"""The keys and the console command that follow a request or an action step by step, or replay the last action."""
 
 from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import partial
 
 from textual.actions import SkipAction
 
@@ -9,7 +12,6 @@ from playground.runs.commands.add_and_remove_nodes import removes_node
 from playground.runs.commands.implied_targets import in_view, read, service_named
 from playground.session.language import Ask, parse
 from playground.session.language.requests import whole_shutdown
-from playground.status.episodes import last_episode
 from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.control.travel import Travel
@@ -17,6 +19,7 @@ from tui.control.voice import Voice
 from tui.dashboard.narrative import last_action
 from tui.input.key_commands import CannotNow
 from tui.live.following import FIRST_VALUE, Following, Present
+from tui.live.replaying import last_change, reacting
 from tui.live.story import Remembered
 
 
@@ -75,10 +78,9 @@ class FollowControl:
         return run.session.answers.requests[done.request_id].service or self._selection.service
 
     def _act(self, text: str, service: str) -> str:
-        from playground.runs.narration.console import UNCHANGED
-
-        if (answer := self._playback.carry_out(text, service, "console")).startswith(UNCHANGED):
-            raise BadInput(answer)
+        answer = self._playback.carry_out(text, service, "console")
+        if answer.is_void:
+            raise BadInput(answer.first_line)
         return service
 
     def _begin(self, following: Following, service: str) -> None:
@@ -101,7 +103,7 @@ class FollowControl:
         if following is not None and following.service:
             self._look_at_replay(following)
             if self._has_run_past_the_end(following):
-                self.action_out()  # The user has gone on from a step that has turned out to be the last.
+                self._go_on_from(following)  # The user has gone on from a step that has turned out to be the last.
             return
         if following is None or following is self._at_leader or (followed := following.followed) is None:
             return
@@ -122,11 +124,17 @@ class FollowControl:
             self._voice.paint()
             return
         if run.following.is_over and not self._replays_another_action():
-            if self._way_back() is not None:
-                self.action_out()
+            if run.following.next_services or self._way_back() is not None:
+                self._go_on_from(run.following)
                 return
             run.stop_following()
         raise SkipAction
+
+    def _go_on_from(self, ended: Following) -> None:
+        if ended.next_services:
+            self._replay_next(ended)
+        else:
+            self.action_out()
 
     def action_step_back(self) -> None:
         """Go back to the step before, with the cluster as it was then."""
@@ -164,46 +172,63 @@ class FollowControl:
             self._voice.attempt(lambda: self._return_to(present))
         self._playback.go_or_stand()
 
-    # ------------------------------------------------------------ the replay of the last fault
+    # ------------------------------------------------------------ the replay of the last action
 
     def action_repeat(self) -> None:
-        """Replay the last fault step by step, or what is followed from its first step. A lesson repeats its page."""
+        """Replay the last action step by step, or what is followed from its first step. A lesson repeats its page."""
         if not self._playback.run.can_go_back:
             raise SkipAction
         self._voice.attempt(self._repeat)
 
     def _repeat(self) -> None:
-        run, service = self._playback.run, self._selection.service
+        run, selected = self._playback.run, self._selection.service
         run.arrive()
         following = run.following
-        if following is not None and following.follower is not None and following.service in ("", service):
+        if following is None or following.follower is None:
+            began = self._last_action()
+            services = sorted(reacting(run, run.watched, began), key=lambda name: name != selected)
+            self._replay(began, services or [selected], run.paused)
+        elif following.service in ("", selected):
             steps = following.follower.steps
             self._go_to_step(following, 1, steps[0].at if steps else following.follower.began)
-            return
-        present = self._way_back() or Present(run.branches.current, run.now, run.paused)
-        began = following.follower.began if following and following.follower else self._last_fault(service)
+        else:
+            others = [name for name in following.next_services if name != selected]
+            self._replay(following.follower.began, [selected, *others], run.paused)
+
+    def _last_action(self) -> int:
+        """Its instant."""
+        run = self._playback.run
+        action = last_action(run)
+        at = action.at if action is not None else 0
+        at = last_change(run, since=at) or at
+        if not at:
+            raise CannotNow("Nothing has happened yet that could be replayed.")
+        return at
+
+    def _replay(self, began: int, services: Sequence[str], was_paused: bool) -> None:
+        """Go back to the action of this instant, and follow the first of the services from there."""
+        run = self._playback.run
+        present = self._way_back() or Present(run.branches.current, run.now, was_paused, self._selection.service)
         run.stop_following()
+        self._selection.look_at(services[0])
         self._travel.go_to_moment(max(0, began - 1))
         run = self._playback.run
         commands = (number for number, each in enumerate(run.branches.current.interventions) if each.at == began)
         run.run_to(max(0, began - 1))
-        following = run.following = Following(run.session, next(commands, None), service, began)
-        following.present, following.most_shown = present, 1
+        following = run.following = Following(run.session, next(commands, None), services[0], began)
+        following.present = present
+        following.next_services = tuple(services[1:])
+        following.most_shown = 1
         run.rush_to(began)
         following.most_shown = None
         run.paused = bool(following.shown)
         self._voice.say("")
         self._playback.go_or_stand()
 
-    def _last_fault(self, service: str) -> int:
-        """Its instant. Faults that came before the service had got over the first of them are replayed together."""
-        run = self._playback.run
-        episode = last_episode(run.monitor.story, {service: run.session.timelines[service]}, run.now + 1)
-        instants = [episode.began] if episode is not None and episode.began else []
-        instants += [action.at] if (action := last_action(run)) is not None else []
-        if not instants:
-            raise CannotNow("Nothing has happened yet that could be replayed.")
-        return min(instants)
+    def _replay_next(self, following: Following) -> None:
+        assert following.follower is not None, "The walk that has ended had begun."
+        was_paused = following.present is not None and following.present.was_paused
+        self._voice.attempt(partial(self._replay, following.follower.began, following.next_services, was_paused))
 
     def _has_run_past_the_end(self, following: Following) -> bool:
         run = self._playback.run
@@ -225,17 +250,25 @@ class FollowControl:
     def _look_at_replay(self, following: Following) -> None:
         """A replay that reaches the present goes on as a walk, or ends there if no step is near."""
         run = self._playback.run
-        if following.present is None or self._way_back() is not None:
+        if self._way_back() is not None:
+            return
+        is_idle = not (run.paused or following.sets_the_pace or following.has_unseen)
+        if is_idle and following.next_services and following.follower is not None:
+            self._replay_next(following)
+            return
+        if following.present is None:
             return
         has_stopped_beyond = run.paused and run.now > following.present.at
         if following.present.branch is not run.branches.current or has_stopped_beyond:
             following.present = None
-        elif not (run.paused or following.sets_the_pace or following.has_unseen):
+        elif is_idle:
             run.stop_following()
             run.paused = following.present.was_paused
+            self._selection.look_at(following.present.service)
             self._voice.say("The replay has reached the present.")
 
     def _return_to(self, present: Present) -> None:
+        self._selection.look_at(present.service)
         self._travel.go_to_moment(present.at)
         run = self._playback.run
         run.paused &= present.was_paused

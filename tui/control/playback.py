@@ -5,12 +5,14 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Mapping
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from textual.message_pump import MessagePump
 from textual.timer import Timer
 
 from algorithms.machine import Failed, Ok, Record, Unknown
 from playground.io.wording import value_words
+from playground.session.language.requests import verb_of
 from tui.config import Config
 from tui.control.voice import Voice
 from tui.input.actions import idle_clients
@@ -18,6 +20,12 @@ from tui.input.key_commands import CannotNow, left_after_healing
 from tui.live.driver import Driver
 from tui.live.live import LiveRun
 from tui.live.pace import AUTOMATIC, Pace
+
+if TYPE_CHECKING:
+    from playground.runs.narration.console import Answer
+
+READS = ("get", "get PATH")
+"""The requests for which an answer without a value means that there is none."""
 
 SLOW_PANES = 3
 """What moves is painted in every frame, everything else in every third."""
@@ -104,46 +112,44 @@ class Playback:
 
     def _act(self, command: str) -> None:
         """The story tells what has changed, unless the steps of a followed request take its place."""
-        from playground.runs.narration.console import UNCHANGED
-
         run = self.run
         answer = self.carry_out(command, run.session.spec.services[0].name, "key")
-        said = answer if run.following is not None or answer.startswith(UNCHANGED) else ""
+        said = answer.first_line if run.following is not None or answer.is_void else ""
         left = left_after_healing(run.session.world, self._keys) if command == "heal" else ""
         self._voice.say(f"{said} {left}".strip())
 
-    def carry_out(self, command: str, service: str, where: str) -> str:
-        """Give a command as the console does while `service` is selected. Returns the first line of its answer."""
+    def carry_out(self, command: str, service: str, where: str) -> Answer:
+        """Give a command as the console does while `service` is selected."""
         from playground.runs.advice.situation import Situation
-        from playground.runs.narration.console import carry_out
+        from playground.runs.narration.console import answer_to
 
         run, spare = self.run, idle_clients(self.run.session)
         run.arrive()
         run.settle()
         machines = [name for name in run.session.world.names if name not in spare]
         situation = Situation(run.session, service, machines, run.watched)
-        return carry_out(situation, command, lambda line: run.do(line, where)).partition("\n")[0]
+        return answer_to(situation, command, lambda line: run.do(line, where))
 
     def report(self) -> None:
         """Tell which requests have ended and which breakpoint was hit. Raises the exception that ended the run."""
         run = self.run
         if run.failure is not None:
             raise run.failure
-        for text, outcome in run.answers():
+        for number, text, outcome in run.answers():
             from playground.runs.narration.console import answered
 
-            words, is_good = self._in_words(text, outcome)
+            words, is_good = self._in_words(run.session.answers.requests[number].request, text, outcome)
             self._voice.tell(answered(run.session, words, is_good), is_good)
         if run.hit:
             self._voice.tell(f"paused at {run.now / 1e6:.2f} s by {run.hit}", False)
             run.hit = ""
 
-    def _in_words(self, text: str, outcome: Record) -> tuple[str, bool]:
+    def _in_words(self, request: Record, text: str, outcome: Record) -> tuple[str, bool]:
         if own := next(filter(None, (each.outcome(text, outcome) for each in self.run.log.displays.values())), None):
             return own
         match outcome:
             case Ok(value):
-                nothing = "null" if text.split(": ")[-1].startswith("get ") else "ok"
+                nothing = "null" if verb_of(request) in READS else "ok"
                 return f"{text}: {nothing if value is None else value_words(value)}", True
             case Failed(reason):
                 return f"{text}: failed, {reason}", False

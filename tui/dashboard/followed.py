@@ -56,6 +56,8 @@ def _hints(picture: Picture, followed: Followed) -> list[str]:
     present = run.following.present if run.following is not None else None
     returns = present is not None and present.at > run.now
     back = [f"{keys['step_back']}: step back"] if followed.steps[1:] else []
+    if followed.is_over and run.following is not None and run.following.next_services:
+        return [f"{keys['pause']}: on to {run.monitor.title(run.following.next_services[0])}", *back]
     if followed.is_over:
         return [f"{keys['pause']}: {'back to the present' if returns else 'go on'}", *back]
     onward = [f"{keys['pause']}: next step"] if run.paused else []

@@ -100,7 +100,7 @@ KEYS: tuple[Key, ...] = (
     Key("step", "full_stop", ".", "Step", "Pause, and run to the next event."),
     Key("step_back", "comma", ",", "Step back", "Pause, and undo the last event, or go back one step of a walk."),
     Key("jump_forth", "greater_than_sign", ">", "Forward", 'Go to the next fault or repair, or repeat "go next".'),
-    Key("repeat", "R", "R", "Replay", "Show again what the last fault caused, step by step."),
+    Key("repeat", "R", "R", "Replay", "Show again what your last action caused, step by step."),
     Key("present", "P", "P", "Present", "For a lecture: stop at each outcome, and go back by outcome."),
     Key("branches", "b", "b", "Branches", "List the branches: a command in the past starts one.", True),
     Key("compare", "V", "V", "Compare", "Show this branch beside the one that it came from.", True),

@@ -30,6 +30,8 @@ class Present(NamedTuple):
     branch: Branch
     at: int
     was_paused: bool
+    service: str
+    """The one that was selected."""
 
 
 class Following:
@@ -51,6 +53,8 @@ class Following:
         self.follower: BaseFollower | None = None
         self.present: Present | None = None
         """Where to return after the last step, in a replay."""
+        self.next_services: tuple[str, ...] = ()
+        """Those for which the same action is replayed after this one."""
         self.most_shown: int | None = None
         """The step at which a jump back ends, if its instant has several."""
         self.shown = 0
@@ -93,7 +97,10 @@ class Following:
         began, commands = self.follower.began, self._session.interventions[self.number : self.number + 1]
         has_number = not self.service or any(each.at == began for each in commands)
         other = Following(session, self.number if has_number else None, self.service, began)
-        other.present, other.most_shown, self.most_shown = self.present, self.most_shown, None
+        other.present = self.present
+        other.next_services = self.next_services
+        other.most_shown = self.most_shown
+        self.most_shown = None
         return other
 
     def close(self) -> None:
@@ -142,7 +149,8 @@ class Following:
             self.shown += 1
 
     def show_all(self) -> None:
-        """Show every step so far, since the user has caused them."""
+        """Show every step so far, since the user has caused them. The action that was replayed is no longer the last."""
+        self.next_services = ()
         self.most_shown = None
         self.show_passed()
 

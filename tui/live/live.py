@@ -533,10 +533,10 @@ class LiveRun:
             self._due = None
         return done
 
-    def answers(self) -> list[tuple[str, Record]]:
-        """The requests that have ended since the last call, as commands and outcomes."""
+    def answers(self) -> list[tuple[int, str, Record]]:
+        """The requests that have ended since the last call, as numbers, commands and outcomes."""
         found = [(number, self.session.outcome(number)) for number in self.awaited]
-        return [(self._told(number), outcome) for number, outcome in found if outcome is not None]
+        return [(number, self._told(number), outcome) for number, outcome in found if outcome is not None]
 
     def _told(self, number: int) -> str:
         """The command, or for a file that was read back, whether its content is the same."""

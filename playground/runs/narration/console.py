@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
+from typing import NamedTuple
 
 from algorithms.machine import counted
 from nodes.faults import Fault
@@ -50,8 +51,24 @@ OF_STORES = ("put", "get", "cas", "append", "delete", "get PATH", "set", "delete
 """Requests whose words do not tell which system takes them."""
 
 
+class Answer(NamedTuple):
+    """What the console says about a line. It `is_void` if the line asked for faults, and none changed anything."""
+
+    text: str
+    is_void: bool = False
+
+    @property
+    def first_line(self) -> str:
+        return self.text.partition("\n")[0]
+
+
 def carry_out(situation: Situation, line: str, do: Callable[[str], Done]) -> str:
-    """`do` gives a line to the cluster. Raises its BadInput."""
+    """The text of `answer_to`."""
+    return answer_to(situation, line, do).text
+
+
+def answer_to(situation: Situation, line: str, do: Callable[[str], Done]) -> Answer:
+    """Carry out a line, which `do` gives to the cluster. Raises its BadInput."""
     session, given = situation.session, read(situation.session, line)
     if given and session.spec.services[1:] and (whole := whole_shutdown(given)):
         line = write(whole)
@@ -79,12 +96,12 @@ def carry_out(situation: Situation, line: str, do: Callable[[str], Done]) -> str
         session.world.remove_observer(watch)
     typed = read(session, aimed) or done
     if isinstance(done, Ask) and removes_node(given) and session.spec.services[1:]:
-        return "\n".join((_request(situation, done), *_removal(situation, result, do)))
+        return Answer("\n".join((_request(situation, done), *_removal(situation, result, do))))
     if isinstance(done, Ask):
-        return "\n".join((_request(situation, done), *_about_request(situation, typed, done, before)))
+        return Answer("\n".join((_request(situation, done), *_about_request(situation, typed, done, before))))
     text = " ".join((_fault(situation, typed, done, before, void), *results))
     remarks = (_remark(situation, each) for each in shortfalls.so_far() if each.kind not in ANSWERED)
-    return "\n".join((text, *_about_fault(situation, typed, done), *remarks))
+    return Answer("\n".join((text, *_about_fault(situation, typed, done), *remarks)), _is_void(done, void))
 
 
 def _remark(situation: Situation, shortfall: Shortfall) -> str:
@@ -113,9 +130,13 @@ def offer(situation: Situation, purpose: str, line: str) -> str:
 # ---------------------------------------------------------------- faults
 
 
+def _is_void(done: Command, void: dict[Fault, str]) -> bool:
+    return bool(faults_of(done)) and not worth_telling({each: void.get(each) for each in faults_of(done)})
+
+
 def _fault(situation: Situation, typed: Command, done: Command, before: dict[str, str], void: dict[Fault, str]) -> str:
     faults = worth_telling({each: void.get(each) for each in faults_of(done)})
-    if faults_of(done) and not faults:
+    if _is_void(done, void):
         names = names_in(done.nodes) if isinstance(done, OnNodes) else ()
         way = offer(situation, f"start {'them' if names[1:] else 'it'} again", f"restart {' '.join(names)}")
         return f"{UNCHANGED}: {listed(list(dict.fromkeys(void[each] for each in faults_of(done))), ALL)}.{way}"

@@ -5,6 +5,8 @@ import re
 import pytest
 from helpers.screen.hunting import spec_of
 from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts, without_frames
+from helpers.tiers import cases
+from textual.actions import SkipAction
 
 from playground.session.default_cluster import working
 from playground.session.spec import Spec
@@ -163,6 +165,63 @@ async def test_r_replays_the_last_fault_step_by_step_and_returns_to_the_present(
             assert not app.main.run.paused or app.main.run.following is None
         run = app.main.run
         assert (run.now, texts(app), run.following, len(run.branches.all)) == (present, commands, None, 1)
+
+
+def replayed(app):
+    """Press Space to the end of a replay. Returns the steps that were shown, by service and in their order."""
+    steps = {}
+    for _ in range(400):
+        run = app.main.run
+        if run.following is None:
+            return steps
+        if not run.paused:
+            run.advance(3.0)
+            run.work(60.0)
+            app.main.playback.go_or_stand()
+            continue
+        steps[run.following.service] = run.following.followed.steps
+        assert app.main.selection.service == run.following.service
+        try:
+            app.main.controls.following.action_pause()
+        except SkipAction:
+            app.main.playback.action_pause()
+    raise AssertionError(steps)
+
+
+@pytest.mark.parametrize(
+    ("keys", "then", "services"),
+    cases(
+        slow=[(["m"], 500_000, {"broker"})],
+        long=[
+            (["x"], 6_000_000, {"raft", "broker", "ring"}),
+            (["x"], 0, {"raft", "broker", "ring"}),
+            (["n"], 2_000_000, {"broker", "ring"}),
+            (["p", "s"], 2_000_000, {"raft", "broker", "ring"}),
+            (["cut n1 -- n3"], 2_000_000, {"raft", "broker", "ring"}),
+            (["ring: remove node n1"], 2_000_000, {"ring"}),
+        ],
+    ),
+)
+async def test_r_replays_the_last_action_in_each_system_that_reacted_and_no_older_one(keys, then, services):
+    app = without_frames(newcomer())
+    async with app.run_test(size=(120, 36)) as pilot:
+        await press(pilot, "escape")
+        answer(app, "restart n5")
+        await let_pass(app, pilot, 800_000)
+        for key in keys:
+            if len(key) == 1:
+                await press(pilot, key)
+            else:
+                answer(app, key)
+        acted = app.main.run.now
+        await let_pass(app, pilot, then)
+        commands = texts(app)
+        await press(pilot, "R")
+        steps = replayed(app)
+        assert set(steps) == services
+        assert all(step.at >= acted for each in steps.values() for step in each)
+        assert app.main.run.now >= acted + then
+        assert (texts(app), len(app.main.run.branches.all)) == (commands, 1)
 
 
 @pytest.mark.slow

@@ -8,7 +8,7 @@ from helpers.screen.boards import Watched
 from playground.debug.causes.graph import Graph
 from playground.debug.causes.summary import fault_words
 from playground.runs.advice.situation import Situation
-from playground.runs.narration.console import UNCHANGED, carry_out
+from playground.runs.narration.console import answer_to
 from playground.session.spec import Spec
 
 FAULTS = (
@@ -35,9 +35,9 @@ def is_told(run, line):
     """The answers of all who may tell of it."""
     session = run.session
     run.run_to(run.now + 1)
-    answer = carry_out(Situation(session, "raft", session.world.names, run.watched), line, run.do)
+    answer = answer_to(Situation(session, "raft", session.world.names, run.watched), line, run.do)
     return {
-        not answer.startswith(UNCHANGED),
+        not answer.is_void,
         any(each.at == run.now and not each.service for each in run.monitor.story),
         any(each.at == run.now and not each.service for each in run.log.lines),
         any(at == run.now for at, _, _ in run.log.faults),
