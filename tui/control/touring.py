@@ -15,7 +15,7 @@ from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.control.voice import Voice
 from tui.dashboard.picture import Spotlight, Viewpoint
-from tui.dashboard.tour import Phase, Tour
+from tui.dashboard.tour import ELECTING, Tour
 from tui.input.actions import consumers
 from tui.live.live import LiveRun
 from tui.widgets.keybar import CoachLine
@@ -43,8 +43,8 @@ class Touring:
         self.tour: Tour | None = None
         self._left: Tour | None = None
         """The tour that the user has left before its end."""
-        self._spotlight = Spotlight()
-        self._subjects: list[tuple[int, str]] = []
+        self._is_aiming = False
+        """Whether the view's spotlight is the tour's. Otherwise it may be a lesson's."""
         self._commands = 0
         self._known: set[tuple[int, str]] = set()
         """The commands that it has seen, with their instants. They happen again when the user replays the past."""
@@ -61,7 +61,7 @@ class Touring:
         """Start the tour, or resume it. Returns False if this cluster lacks something that it shows."""
         run = self._playback.run
         # Not the selected one: the tour's words are about the first.
-        service = next((name for name, display in run.log.displays.items() if "elect" in display.actions), "")
+        service = next((name for name, display in run.log.displays.items() if ELECTING in display.actions), "")
         if not (service and self._selection.able("grow") and consumers(run.session)):
             return False
         self.tour, self._left = self._left or Tour(service, self._keys), None
@@ -72,7 +72,6 @@ class Touring:
     def _end(self) -> None:
         self.tour = None
         self._let_time_run()
-        self._light(Spotlight())
         self._screen.remove_class("coached")
         with suppress(OSError):  # On a read-only disk the tour merely comes back.
             _receipt().parent.mkdir(parents=True, exist_ok=True)
@@ -87,20 +86,20 @@ class Touring:
             self._voice.say(f"You have left the tour. Press {self._keys['tutor']} to {again}.")
 
     def aim(self, view: Viewpoint) -> None:
-        """Show and select what the tour speaks of. Where there has been none, the spotlight may be a lesson's."""
-        if self._subjects:
-            is_new = self._spotlight.service not in ("", self._tile)
-            # A zoom stays where the user has put it, and the console keeps the service to which its requests go.
-            if is_new and not view.zoom and not self._screen.has_class("typing"):
-                self._tile = self._spotlight.service
-                self._selection.look_at(self._tile)
-            view.spotlight, view.subjects = self._spotlight, self._subjects
-
-    def _light(self, spotlight: Spotlight) -> None:
-        if spotlight.service != self._spotlight.service:
-            # The lines of this instant are on the screen already, unless this is the first picture.
-            self._subjects.append((self._playback.run.now - (not self._subjects), spotlight.service))
-        self._spotlight = spotlight
+        """Show and select what the tour speaks of."""
+        tour, run = self.tour, self._playback.run
+        if tour is None:
+            if self._is_aiming:
+                view.spotlight = Spotlight()
+            self._is_aiming = False
+            return
+        self._is_aiming = True
+        view.spotlight = tour.spotlight(run)
+        service = tour.service(run)
+        # A zoom stays where the user has put it, and the console keeps the service to which its requests go.
+        if service != self._tile and not (view.zoom or run.following or self._screen.has_class("typing")):
+            self._tile = service
+            self._selection.look_at(service)
 
     def action_tutor(self) -> None:
         """Leave the tour, or start or resume it."""
@@ -119,8 +118,13 @@ class Touring:
             self._voice.paint()
         raise SkipAction
 
+    def action_links(self) -> None:
+        """The menu opens as usual."""
+        self.opened("links")
+        raise SkipAction
+
     def action_what_if(self) -> None:
-        """The form opens as usual."""
+        """The window opens as usual."""
         self.opened("what_if")
         raise SkipAction
 
@@ -129,9 +133,9 @@ class Touring:
         return self.tour is not None and self.tour.opened(action)
 
     def action_pause(self) -> None:
-        """Go on from an outcome."""
+        """Go on from a result, if the tour asks for this key."""
         tour, run = self.tour, self._playback.run
-        if tour is None or tour.phase is not Phase.STOPPED or self._was_elsewhere:
+        if tour is None or not (tour.is_at_result and tour.step.action == "pause") or self._was_elsewhere:
             raise SkipAction
         tour.go_on(run)
         self._holds_time = run.paused
@@ -152,16 +156,17 @@ class Touring:
             return
         self._catch_up(tour, run)
         self._was_elsewhere = run.following is not None or run.is_past
-        if not (self._was_elsewhere or run.rushing_to or run.seeking) and tour.outcome_in(run):
-            self._holds_time, run.paused = not run.paused, True
+        if not (self._was_elsewhere or run.rushing_to or run.seeking) and tour.has_result(run):
             run.settle()  # The sentence is about the instant at which time stands.
             tour.look(run)
+            if tour.is_at_result:
+                self._holds_time = not run.paused
+                run.paused = True
         subject = tour.subject(run)
         if subject and subject != self._subject:
             self._selection.node = subject
         self._subject = subject
-        self._light(tour.spotlight(run))
-        self.line.show(tour.text, tour.outcome, self._ways(tour, run))
+        self.line.show(tour.text(run), self._ways(tour, run))
 
     def _catch_up(self, tour: Tour, run: LiveRun) -> None:
         self._holds_time &= run.paused
@@ -173,7 +178,7 @@ class Touring:
         if self._was_covered and not run.is_covered:
             tour.closed()
         self._was_covered = run.is_covered
-        if new or not tour.needs_stillness:
+        if new or not tour.is_at_result:
             self._let_time_run()
 
     def _ways(self, tour: Tour, run: LiveRun) -> str:
@@ -186,6 +191,3 @@ class Touring:
 
     def _went_elsewhere(self, run: LiveRun) -> None:
         self._commands = len(run.session.interventions)
-        if (run.rushing_to or run.now) < self._playback.run.now:
-            # What happens again from here is told as the present step wants it.
-            self._subjects = [(min(since, run.rushing_to or run.now), service) for since, service in self._subjects]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec import Struct, field
@@ -124,8 +124,6 @@ class Viewpoint(Struct):
     keys: Mapping[str, str] = field(default_factory=dict)
     """The names of the keys, by action."""
     spotlight: Spotlight = Spotlight()
-    subjects: Sequence[tuple[int, str]] = ()
-    """From which instant on the tour has spoken of which service; empty for all of them."""
     modulo: tuple[int, ...] = ()
     """The numbers of nodes for which a lesson sketches hash mod n, in place of the selected service's tile."""
     hidden: frozenset[Detail] = frozenset()
@@ -143,11 +141,6 @@ class Viewpoint(Struct):
     def is_aside(self, service: str) -> bool:
         """Whether the tour or a lesson speaks of a tile beside this one."""
         return self.shows_several and self.spotlight.service in self.tiles and service != self.spotlight.service
-
-    def tells(self, line: Line) -> bool:
-        """Whether the story has this line: the tour lets in only the service that it spoke of at the time."""
-        subject = next((service for since, service in reversed(self.subjects) if since < line.at), "")
-        return not line.service or subject in ("", line.service)
 
 
 class Picture(Struct, frozen=True):

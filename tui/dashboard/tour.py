@@ -1,28 +1,26 @@
-"""The tour for a newcomer: it asks for a key, lets one system react, and stops at the outcome until the user goes on.
+"""The tour for a newcomer: it asks for a key, says what the systems do, and stops once the picture shows the result.
 
-Its own sentences are rules of the systems, which hold whatever the user has done. What it says about the run is a line
-of the story or the service's status, so it stays true if the user presses other keys than it asks for.
+What it says about the run comes from `sights`, which read the present state. So it stays true if the user presses
+other keys than it asks for.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from enum import Enum
-from itertools import takewhile
 from typing import NamedTuple
 
 from playground.runs.commands.topology import topology_of
+from tui.dashboard import sights
 from tui.dashboard.picture import Spotlight
-from tui.input.actions import consumers
+from tui.dashboard.sights import NOTICED, Sight, Situation
 from tui.live.live import LiveRun
 
-AT_LEAST = 400_000
-"""Virtual time after which a service that has nothing to work out counts as unaffected (us). Faults begin silently."""
 AT_MOST = 8_000_000
-"""After so long the tour stops without an outcome, because other faults keep the service busy."""
+"""After so long the tour goes on without a result, because other faults keep the service busy (us)."""
 
-ELECTING, GROWING, CONSUMED = "electing", "growing", "consumed"
-"""The parts that the services play in the tour: Raft, the ring and the broker."""
+ELECTING, GROWING = "elect", "grow"
+"""The parts that Raft and the ring play in the tour. A service is known by having a key for this action."""
 
 
 class Phase(Enum):
@@ -31,113 +29,83 @@ class Phase(Enum):
     ASKING = "asking"
     """Its key."""
     WATCHING = "watching"
-    """The outcome, while time passes."""
-    STOPPED = "stopped"
-    """The user, who reads the outcome."""
+    """The result, while time passes."""
 
 
 class Step(NamedTuple):
-    """`ask` is said until the user carries out `action`, and `watch` from then on. `does` is what its key is for.
-
-    A step without an action watches another service react to the one before.
-    """
+    """The user is asked to carry out `action`, whose key `does` something, and then watches what follows."""
 
     number: int
-    action: str = ""
+    action: str
+    does: str
     ask: str = ""
-    does: str = ""
-    watch: str = ""
-    part: str = ""
-    thing: str = ""
-    """What the arrow points at in the service's picture while it is watched."""
-    episode: str = ""
-    """A long episode whose end is the outcome. What ends meanwhile is left over from an earlier step."""
+    """What is said until then. Without it, time stands on the result of the step before, and that is said."""
+    sight: Callable[[Situation], Sight | None] | None = None
+    """What is said from then on, about the service that plays the `part`."""
+    part: str = ELECTING
+    dims: bool = False
+    """Whether the other tiles are dimmed meanwhile."""
+    is_repair: bool = False
+    """A repair may be left out. It is watched until all services are at rest."""
 
 
 STEPS = (
     Step(
         1,
         "kill",
-        "Each tile is one system, and all run on the same nodes. In Raft, one node leads, and copies each write to "
-        "the others.",
-        "kill the leader {node}",
-        "If the leader is silent, the others elect one for a new term.",
-        ELECTING,
-        "timer",
+        "kill {node}, which leads Raft",
+        ask="Each tile is one system, and all three run on the nodes above. What if a node dies?",
+        sight=sights.election,
+        dims=True,
     ),
-    Step(1, watch="In the broker, as in Kafka, each lane has a leader of its own.", part=CONSUMED),
-    Step(
-        2,
-        "restart",
-        "A node that is killed forgets what it had in memory, but keeps its disk.",
-        "restart {node}",
-        "When a node returns, the leader sends it the writes it missed.",
-        ELECTING,
-        "logs",
-    ),
+    Step(2, "pause", "go on to the ring", sight=sights.moving_keys, part=GROWING, dims=True),
+    Step(2, "restart", "restart {node}", part=GROWING, is_repair=True),
     Step(
         3,
-        "partition",
-        "In a network partition, the nodes still run, but some cannot reach the others.",
-        "cut the network",
-        "Only a side with a majority of the nodes can elect a leader.",
-        ELECTING,
-        "timer",
+        "links",
+        "cut a link of {node}",
+        ask="The network can fail too. What if just two nodes cannot talk to each other?",
+        sight=sights.cut_link,
     ),
-    Step(
-        3,
-        "heal",
-        "A write is committed, which makes it final, once a majority has it. A leader that is cut off cannot commit.",
-        "heal the network",
-        "Where logs differ, the leader's writes win.",
-        ELECTING,
-        "logs",
-    ),
+    Step(3, "heal", "heal the link", is_repair=True),
     Step(
         4,
-        "grow",
-        "The ring has no leader. Keys and nodes have places on a circle, and each key is stored on the next nodes "
-        "clockwise.",
-        "add a node",
-        "A new node gets the keys near its places. The others stay.",
-        GROWING,
-        episode="rebalance",
+        "partition",
+        "partition the network",
+        ask="A network partition splits the nodes into sides that cannot talk to each other.",
+        sight=sights.partition,
     ),
-    Step(
-        5,
-        "what_if",
-        "What if the cluster had other settings? The playground can replay your faults with them, and show both runs "
-        "side by side.",
-        "choose a setting",
-    ),
+    Step(4, "heal", "heal the network", is_repair=True),
+    Step(5, "what_if", "choose a question", ask="What if a setting were different? Your faults can be played again."),
     Step(
         6,
         "library",
-        "That was the tour. The lessons explain each system; begin with the first. {follow_write} follows one write, "
-        "and {help} explains every key.",
-        "list the lessons and scenarios",
+        "list the lessons",
+        ask="That was the tour. The lessons explain each system, and {help} explains every key.",
     ),
 )
 
-IN_WINDOW = {"partition": "Enter: cut it there.", "what_if": "Arrows: change a setting. Enter: compare."}
+IN_WINDOW = {
+    "links": "Choose the other node, and then cut the link.",
+    "partition": "Enter: cut it there.",
+    "what_if": "Enter: ask the first question.",
+}
 """How to go on in the window that an action opens."""
 
-COMMANDS = {
-    "kill ": "kill", "restart ": "restart", "partition ": "partition", "isolate ": "partition", "cut ": "partition",
-    "heal": "heal", "calm": "heal", "add node": "grow",
-}  # fmt: skip
-
-
-def action_of(command: str) -> str:
-    """The action of the tour that a recorded command carries out; empty for none."""
-    return next((action for words, action in COMMANDS.items() if command.split(": ")[-1].startswith(words)), "")
+ACTIONS = {
+    "kill": "kill",
+    "restart": "restart",
+    "cut": "links",
+    "partition": "partition",
+    "isolate": "partition",
+    "heal": "heal",
+    "calm": "heal",
+}
+"""The tour's actions, by the verb of the command that carries one out."""
 
 
 class Tour:
-    """Follows the leader of `service`. `keys` are the keys' names by action.
-
-    Only `acted`, `opened`, `closed` and `go_on`, which the user causes, replace its `text`. `look` adds the `outcome`.
-    """
+    """Follows the leader of `service`. `keys` are the keys' names by action."""
 
     def __init__(self, service: str, keys: Mapping[str, str]) -> None:
         self._service = service
@@ -145,10 +113,9 @@ class Tour:
         self._keys["restart"] = self._keys["kill"]
         self._place = 0
         self.phase = Phase.ASKING
-        self.outcome = ""
-        """The sentence at which it has stopped."""
         self._since = 0
         """When the user carried out the action that is watched."""
+        self._old_leader = ""
         self._killed: list[str] = []
         self._has_strayed = False
         """Whether the user has done something else than this step asks for."""
@@ -164,99 +131,126 @@ class Tour:
         return self._place == len(STEPS) - 1
 
     @property
-    def needs_stillness(self) -> bool:
-        """Whether time should stand while the user reads: at an outcome, and while a fault waits for its repair."""
-        return self.phase is Phase.STOPPED or (self.phase is Phase.ASKING and self.step.action in ("restart", "heal"))
+    def is_at_result(self) -> bool:
+        """Whether it shows the result of the step before. Time should stand while the user reads that."""
+        return self.phase is Phase.ASKING and not self.step.ask
 
     @property
-    def _coming(self) -> int:
-        """The place of the step whose action comes next. The user need not wait until it is asked for."""
-        first = self._place + (self.phase is not Phase.ASKING)
-        return next(place for place in range(first, len(STEPS)) if STEPS[place].action)
+    def _shown(self) -> Step:
+        """The step that the text is about."""
+        return STEPS[self._place - 1] if self.is_at_result else self.step
+
+    def _place_of(self, action: str) -> int | None:
+        """The step that this action begins, if it may come next. The user need not wait until it is asked for."""
+        first = self._place if self.phase is Phase.ASKING else self._place + 1
+        for place, step in enumerate(STEPS[first:], first):
+            if step.action == action:
+                return place
+            if step.ask:
+                break
+        return None
 
     # ------------------------------------------------------------ what the user does
 
     def acted(self, command: str, run: LiveRun, at: int) -> None:
         """The user has given this command, resolved, at the instant `at`."""
-        action = action_of(command)
+        verb, *names = command.split()
+        action = ACTIONS.get(verb, "")
         if action == "kill":
-            self._killed += command.split()[1:]
-        if action == STEPS[self._coming].action:
-            self._turn_to(self._coming, Phase.WATCHING)
-            self._since = at
-        elif self.phase is Phase.ASKING:
+            self._killed += names
+        place = self._place_of(action)
+        if place is None:
             self._has_strayed = True
             self._skip_needless(run)
+            return
+        if action == "kill":
+            self._old_leader = run.session.timelines[self._service].seat.last
+        self._watch(place, at)
+
+    def go_on(self, run: LiveRun) -> None:
+        """The user has read a result, and lets time run."""
+        self._watch(self._place, run.now)
 
     def opened(self, action: str) -> bool:
         """The user opens the window of an action. Returns whether the tour was about to ask for it."""
-        if action != STEPS[self._coming].action:
+        place = self._place_of(action)
+        if place is None:
             return False
-        self._turn_to(self._coming, Phase.ASKING)
+        self._turn_to(place, Phase.ASKING)
         self._has_window = True
         return True
 
     def closed(self) -> None:
         """The last window has closed. That ends a step which leaves nothing to watch."""
-        if self._has_window and not self.step.watch:
+        if self._has_window and self.step.sight is None:
             self._turn_to(self._place + 1, Phase.ASKING)
         self._has_window = False
 
-    def go_on(self, run: LiveRun) -> None:
-        """The user has read the outcome."""
-        place = self._place + 1
-        self._turn_to(place, Phase.ASKING if STEPS[place].action else Phase.WATCHING)
-        self._skip_needless(run)
+    def _watch(self, place: int, since: int) -> None:
+        self._turn_to(place, Phase.WATCHING)
+        self._since = since
 
     def _turn_to(self, place: int, phase: Phase) -> None:
-        self._place, self.phase, self.outcome = place, phase, ""
+        self._place = place
+        self.phase = phase
         self._has_strayed = self._has_window = False
 
     def _skip_needless(self, run: LiveRun) -> None:
         """Leave out a repair if the user has made it in another way."""
-        if self.step.action == "restart" and not self.subject(run):
+        if self.phase is not Phase.ASKING or not self.step.is_repair:
+            return
+        session = run.session
+        if self.step.action == "restart":
+            is_needless = not self.subject(run)
+        else:
+            servers = tuple(session.state(self._service).servers)
+            is_needless = topology_of(session.world, servers, session.spec.clients).is_whole
+        if is_needless:
             self._turn_to(self._place + 1, Phase.ASKING)
-        elif self.step.action == "heal":
-            session = run.session
-            if topology_of(session.world, tuple(session.state(self._service).servers), session.spec.clients).is_whole:
-                self._turn_to(self._place + 1, Phase.ASKING)
 
     # ------------------------------------------------------------ what time does
 
-    def outcome_in(self, run: LiveRun) -> str:
-        """The outcome of the watched service, or its status if none is to come; empty until then."""
-        if self.phase is not Phase.WATCHING:
-            return ""
-        service = self._service_in(run)
-        waited, status = run.now - self._since, run.monitor.status(service)
-        news = takewhile(lambda line: line.at > self._since, reversed(run.monitor.story))
-        outcomes = [line for line in news if line.is_outcome and line.service == service]
-        awaited = self.step.episode
-        if outcomes and not (awaited and status.episode == awaited):
-            line = outcomes[0] if awaited else outcomes[-1]
-            return f"At {line.at / 1e6:.2f} s: {line.text}"
-        is_over = waited >= AT_MOST or (waited >= AT_LEAST and not status.episode)
-        return f"At {run.now / 1e6:.2f} s: {status.sentence}" if is_over else ""
+    def has_result(self, run: LiveRun) -> bool:
+        """Whether the watching is over."""
+        return self.phase is Phase.WATCHING and (self._sight(run).is_final or run.now - self._since >= AT_MOST)
 
     def look(self, run: LiveRun) -> None:
-        """Stop if the outcome has come. The caller stops time."""
-        if outcome := self.outcome_in(run):
-            self.phase, self.outcome = Phase.STOPPED, outcome
+        """Ask for the next key if the result has come. The caller stops time if it then `is_at_result`."""
+        if self.has_result(run):
+            self._turn_to(self._place + 1, Phase.ASKING)
+            self._skip_needless(run)
+
+    def _sight(self, run: LiveRun) -> Sight:
+        step, waited = self._shown, run.now - self._since
+        if step.sight is None:
+            is_busy = any(run.monitor.status(name).episode for name in run.watched)
+            return Sight("Each tile says how its system recovers.", is_final=waited >= NOTICED and not is_busy)
+        service = self.service(run)
+        title = run.monitor.title(service)
+        sight = step.sight(Situation(run.session.state(service), title, self._old_leader, waited))
+        if sight is not None:
+            return sight
+        is_over = waited >= NOTICED and not run.monitor.status(service).episode
+        return Sight(f"The tile of {title} says what comes of this.", is_final=is_over)
 
     # ------------------------------------------------------------ what it shows
 
-    @property
-    def text(self) -> str:
-        """What to read, before the `outcome`."""
-        words = self.step.ask.format_map(self._keys) if self.phase is Phase.ASKING else self.step.watch
-        return f"Tour, {self.step.number} of {STEPS[-1].number}: {words}"
+    def text(self, run: LiveRun) -> str:
+        """What to read."""
+        if self.phase is Phase.ASKING and self.step.ask:
+            words = self.step.ask.format_map(self._keys)
+        else:
+            words = self._sight(run).sentence
+        return f"Tour, {self._shown.number} of {STEPS[-1].number}: {words}"
 
     def subject(self, run: LiveRun) -> str:
         """The node that must be selected for the key that it asks for; empty if any will do, or there is none."""
-        asked, world = self.step.action if self.phase is Phase.ASKING else "", run.session.world
-        if asked == "restart":
+        if self.phase is not Phase.ASKING:
+            return ""
+        if self.step.action == "restart":
+            world = run.session.world
             return next((name for name in self._killed if name in world.nodes and not world.node(name).up), "")
-        return run.session.timelines[self._service].state().leader if asked == "kill" else ""
+        return run.session.state(self._service).leader if self.step.action in ("kill", "links") else ""
 
     def way_on(self, run: LiveRun, selected: str) -> str:
         """The key that leads on from here, and what it does."""
@@ -267,30 +261,26 @@ class Tour:
             return f"{keys['pause']}: next step. {keys['out']}: back to the tour."
         if run.is_past:
             return f"This is the past. {keys['pause']}: let time run." if run.paused else "This is the past."
-        if self.phase is Phase.STOPPED:
-            replay = f" {keys['repeat']}: replay it step by step." if self._place == 0 else ""
-            return f"{keys['pause']}: go on.{replay}"
         if self.phase is Phase.WATCHING:
-            return f"{keys['pause']}: let time run." if run.paused else "Time stops at the outcome."
+            return f"{keys['pause']}: let time run." if run.paused else "Just watch."
         if step.action == "kill" and not subject:
             return f"Raft has no leader now. {keys['calm']}: end all faults. {keys[step.action]}: kill another node."
+        press = f"{keys[step.action]}: {step.does.format(node=subject or selected)}."
+        if step.action == "restart" and not self._has_strayed:
+            press += f" {keys['repeat']}: replay it step by step."
         if subject and subject != selected:
-            return f"Select {subject} with the arrows, then {keys[step.action]}: {step.does.format(node=subject)}."
-        return f"{keys[step.action]}: {step.does.format(node=subject)}."
+            return f"Select {subject} with the arrows, then {press}"
+        return press
+
+    def service(self, run: LiveRun) -> str:
+        """The service that the text is about."""
+        if self._shown.part == ELECTING:
+            return self._service
+        return next(name for name, display in run.log.displays.items() if GROWING in display.actions)
 
     def spotlight(self, run: LiveRun) -> Spotlight:
-        """What the text speaks of. A user who tries something else gets to see all tiles meanwhile."""
-        if self._has_strayed:
-            return Spotlight()
-        if subject := self.subject(run):
-            return Spotlight(self._service_in(run), ("node", subject))
-        is_pointed_at = self.step.thing and self.phase is Phase.WATCHING
-        return Spotlight(self._service_in(run), ("thing", self.step.thing) if is_pointed_at else None)
-
-    def _service_in(self, run: LiveRun) -> str:
-        services = {
-            ELECTING: self._service,
-            GROWING: next(name for name, display in run.log.displays.items() if "grow" in display.actions),
-            CONSUMED: next((consumer.service for consumer in consumers(run.session)), self._service),
-        }
-        return services.get(self.step.part, "")
+        """The only tile that stays lit, if the text speaks of one. A user who tries something else sees all tiles."""
+        is_under_way = self.phase is Phase.WATCHING or self.is_at_result
+        if self._shown.dims and is_under_way and not self._has_strayed and run.following is None:
+            return Spotlight(self.service(run))
+        return Spotlight()

@@ -28,7 +28,6 @@ from tui.drawing.theme import ink, mix
 from tui.drawing.wrapping import wrap
 from tui.filming.replay import Replay
 from tui.filming.shapes import HEIGHT, LEVEL, WIDTH, outline
-from tui.input.actions import add_machine
 from tui.input.keys import KEYS
 from tui.live.following import FIRST_VALUE, Following
 
@@ -65,14 +64,12 @@ def pictures() -> Iterator[Paper]:
     service = next(name for name in run.watched if "elect" in run.log.displays[name].actions)
     tour, view, frames, waited = Tour(service, keys), Viewpoint(run.watched, service=service, keys=keys), 0, 0
     yield from _followed_write(run, board, view)
-    view.subjects = subjects = list[tuple[int, str]]()
     while tour.step.action != "what_if":
         view.node, view.pace = tour.subject(run) or view.node, run.pace_words()
         view.spotlight = tour.spotlight(run)
-        view.service = view.spotlight.service or view.service
-        subjects.append((run.now, view.spotlight.service))
+        view.service = tour.service(run)
         taken = board.take(run, view, FRAME)
-        if tour.needs_stillness:
+        if tour.is_at_result:
             yield from [_page(paint_board(taken, BOARD, LOOK), _caption(run, tour, view.node))] * READING
             _go_on(run, tour, service, view.node)
             continue
@@ -86,7 +83,9 @@ def pictures() -> Iterator[Paper]:
 
 
 def _caption(run: Replay, tour: Tour, node: str) -> str:
-    return f"{tour.text} {tour.way_on(run, node) if tour.phase is Phase.ASKING else tour.outcome}"
+    if tour.phase is Phase.WATCHING:
+        return tour.text(run)
+    return f"{tour.text(run)} {tour.way_on(run, node)}"
 
 
 def _page(painted: Paper, words: str) -> Paper:
@@ -116,18 +115,19 @@ def _followed_write(run: Replay, board: Board, view: Viewpoint) -> Iterator[Pape
 
 def _go_on(run: Replay, tour: Tour, service: str, node: str) -> None:
     """Press the key that the tour waits for."""
-    session, action = run.session, tour.step.action
-    if tour.phase is Phase.STOPPED:
+    action, state = tour.step.action, run.session.state(service)
+    if action == "pause":
         tour.go_on(run)
         return
     if action == "partition":
-        commands = [partition_command(session, leader_minority(session, session.timelines[service].leader))]
-    elif action == "grow":
-        commands = list(add_machine(session).commands)
+        command = partition_command(run.session, leader_minority(run.session, state.leader))
+    elif action == "links":
+        command = f"cut {node} -- {next(name for name in state.voters if name != node)}"
+    elif action == "heal":
+        command = "heal"
     else:
-        commands = ["heal" if action == "heal" else f"{action} {node}"]
-    for command in commands:
-        tour.acted(run.do(command).text, run, run.now)
+        command = f"{action} {node}"
+    tour.acted(run.do(command).text, run, run.now)
 
 
 def _name(color: Color | None) -> str:

@@ -149,7 +149,7 @@ class Following:
             self.shown += 1
 
     def show_all(self) -> None:
-        """Show every step so far, since the user has caused them. The action that was replayed is no longer the last."""
+        """Show every step so far, since the user has caused them. A replay then has no next service."""
         self.next_services = ()
         self.most_shown = None
         self.show_passed()

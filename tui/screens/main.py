@@ -170,13 +170,13 @@ class MainScreen(SteadyScreen[None]):
     def labels(self) -> dict[str, str]:
         """What the footer calls its keys now, by action. An empty name hides a key that is of no use now."""
         run, selection, world = self.run, self.selection, self.run.session.world
-        has_fault = any(each.at and not each.is_request for each in reversed(run.session.interventions))
+        has_acted = any(each.at for each in reversed(run.session.interventions))
         needs_heal = has_bad_links(world, world.names)
         remedy = remedy_for(world, world.names, selection.node)
         is_of_use = {
             "heal": needs_heal,
             "calm": not needs_heal and remedy is not None and remedy.action == "calm",
-            "repeat": has_fault and run.following is None and run.can_go_back,
+            "repeat": has_acted and run.following is None and run.can_go_back,
             "grow": bool(selection.able("grow")),
             "add_consumer": takes_consumers(run.session),
         }

@@ -150,8 +150,7 @@ class DashboardView:
         self._controls.touring.aim(view)
         if self._regions(self.widget.size) != placed:
             self.widget.rearrange()
-        spoken_of = tuple(name for name in view.tiles if name == view.spotlight.service)
-        run.watched = (view.service,) if view.zoom == TILE else spoken_of or view.tiles
+        run.watched = (view.service,) if view.zoom == TILE else view.tiles
         shown = self.past or run
         view.node = selection.node if selection.node in shown.session.world.names else shown.session.spec.nodes[0]
         view.link, view.everything = selection.link, selection.everything

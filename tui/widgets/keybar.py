@@ -59,10 +59,9 @@ class CoachLine(Widget):
     plain = ""
     _content = Content()
 
-    def show(self, text: str, outcome: str, keys: str) -> None:
-        """Each of the three begins a row. The screen is laid out again only for another length."""
-        rows = Content(text), Content.styled(outcome, "bold"), Content.styled(keys, "bold $text-accent")
-        content = Content("\n").join(row for row in rows if row)
+    def show(self, text: str, keys: str) -> None:
+        """Each of the two begins a row. The screen is laid out again only for another length."""
+        content = Content("\n").join((Content(text), Content.styled(keys, "bold $text-accent")))
         if content.plain != self.plain:
             old, self.plain, self._content = self.plain, content.plain, content
             self.refresh(layout=len(old) != len(self.plain))

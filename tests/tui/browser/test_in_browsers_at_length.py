@@ -65,7 +65,7 @@ def test_the_tour_stops_when_raft_has_a_new_leader(page):
     page.open()
     page.until(r"(?s)Tour, 1 of.*x: kill")
     page.press("x")
-    page.until(r"(?s)Tour, 1 of.*wins term.*Space: go on")
+    page.until(r"(?s)Tour, 1 of.*has won.*Space: go on")
 
 
 def test_a_reload_comes_back_to_the_lesson_and_its_answers(page):

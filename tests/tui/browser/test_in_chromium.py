@@ -15,11 +15,13 @@ SMALL = {"width": 840, "height": 540}
 
 TOUR = (
     ("x", "Tour, 2 of"),
+    ("l", "Choose the other node"),
+    ("1", "Cut it one way"),
+    ("c", "Space: let time run"),
+    ("H", "how its system recovers"),
     ("p", "Enter: cut it there"),
-    ("Enter", "Only a side with a majority"),
-    ("H", "Where logs differ"),
-    ("n", "Tour, 4 of"),
-    ("W", "More: change any setting"),
+    ("Enter", "Tour, 4 of"),
+    ("W", "Enter: ask the first question"),
     ("Escape", "Tour, 6 of"),
     ("L", "This course"),
 )
@@ -30,9 +32,9 @@ def take_the_tour(page):
     page.open(**SMALL)
     page.press(" ")
     page.until("paused")
-    page.until("x: kill the leader")
+    page.until("x: kill n3")
     page.click_on("Kill")
-    page.until("If the leader is silent")
+    page.until("has lost its leader")
     for key, shown in TOUR:
         page.press(key)
         page.until(shown)

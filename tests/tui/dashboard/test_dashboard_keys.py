@@ -47,23 +47,20 @@ async def test_the_tour_stops_time_at_each_outcome_and_always_names_the_way_on_a
     app = without_frames(newcomer())
     async with app.run_test(size=(80, 24)) as pilot:
         await press(pilot, "space")
-        line, run, read = app.main.controls.touring.line, app.main.run, ""
-        outcome = ("space", "Space: go on.")
-        steps = (("x", "x: kill"), outcome, outcome, ("x", "x: restart"), outcome, ("p", "p: cut"), ("enter", "Enter:"),
-                 outcome, ("H", "H: heal"), outcome, ("n", "n: add"), outcome, ("W", "W: choose"),
-                 ("escape", "Arrows:"), ("L", "L: list"))  # fmt: skip
+        line, run = app.main.controls.touring.line, app.main.run
+        steps = (
+            ("x", "x: kill"), ("space", "Space: go on"), ("x", "x: restart"), ("l", "l: cut"), ("5", "Choose the"),
+            ("c", "Choose the"), ("H", "H: heal"), ("p", "p: partition"), ("enter", "Enter:"), ("H", "H: heal"),
+            ("W", "W: choose"), ("escape", "Enter:"), ("L", "L: list"),
+        )  # fmt: skip
         for key, asked in steps:
-            while "Time stops at the outcome." in line.plain:
+            while "Just watch." in line.plain:
                 assert (run.paused, "t: leave the tour" in shown(app)) == (False, True)
-                await let_pass(app, pilot, SECOND // 10)
+                await let_pass(app, pilot, SECOND // 2)
             assert (asked in line.plain, "t: leave the tour" in line.plain) == (True, True), line.plain
-            assert run.paused or (key, asked) != outcome
-            read += line.plain
+            assert run.paused == (asked in ("Space: go on", "x: restart", "H: heal"))
             await press(pilot, key)
-        assert read.count("R: replay") == 1
-        assert [each.split(": ")[-1].split()[0] for each in texts(app) if "reassign" not in each] == [
-            "kill", "restart", "partition", "heal", "add",
-        ]  # fmt: skip
+        assert [each.split()[0] for each in texts(app)] == ["kill", "restart", "cut", "heal", "partition", "heal"]
         assert app.main.controls.touring.tour is None
         assert " lessons and scenarios " in shown(app).splitlines()[1]
 

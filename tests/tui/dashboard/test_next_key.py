@@ -73,8 +73,8 @@ def test_a_node_without_a_vote_is_offered_the_key_and_without_keys_the_command()
 async def test_the_selected_tile_follows_the_tour():
     app = newcomer()
     async with app.run_test(size=(120, 36)) as pilot:
-        await press(pilot, "x", "x", "p", "enter", "H", "colon")
-        app.main.console.enter("ring: add node n6")
+        await press(pilot, "x", "colon")
+        app.main.console.enter("restart n3")
         await press(pilot, "f2")
         assert app.main.selection.service == "raft", "Typed requests keep going to one service."
         await press(pilot, "escape", "f2")

@@ -1,14 +1,15 @@
-"""The tour stops at each outcome of what the user has really done. The sides of a partition count voters that run."""
+"""The tour says only what the cluster shows, and stops at each result. A partition's sides count running voters."""
 
-import re
 from contextlib import closing
 
 import pytest
 from helpers.screen.boards import Watched, cluster_for, only
 from helpers.screen.started import at_work
+from helpers.tiers import cases
 
+from playground.session.default_cluster import showcase
 from tui.dashboard.sides import leader_minority, partition_command
-from tui.dashboard.tour import STEPS, Phase, Tour
+from tui.dashboard.tour import Phase, Tour
 from tui.input.actions import add_machine
 from tui.input.keys import KEYS
 
@@ -26,22 +27,31 @@ class Toured(Watched):
         for command in commands:
             self.tour.acted(self.run.do(command).text, self.run, self.run.now)
 
-    def outcome(self):
-        """Let time pass until the tour stops, and return its sentence. The text before it must stay meanwhile."""
-        text = self.tour.text
-        self.tour.look(self.run)
+    def result(self, check=lambda said: None):
+        """Let time pass until the tour asks for a key, and return its text. `check` gets each text on the way."""
         while self.tour.phase is Phase.WATCHING:
-            self.do(then=20 * MS)
+            check(self.said)
+            self.do(then=40 * MS)
             self.tour.look(self.run)
-        assert (self.tour.phase, self.tour.text) == (Phase.STOPPED, text)
-        return self.tour.outcome
+        return self.said
 
-    def go_on(self):
-        self.tour.go_on(self.run)
+    @property
+    def said(self):
+        return self.tour.text(self.run)
 
     @property
     def way_on(self):
         return self.tour.way_on(self.run, self.tour.subject(self.run))
+
+    def raft(self, name):
+        return self.session.world.machine(name, "raft").state
+
+    @property
+    def leading(self):
+        """The server that leads in the newest term."""
+        up = [name for name in self.session.spec.nodes if self.session.world.node(name).up]
+        leaders = [name for name in up if self.raft(name).role == "leader"]
+        return max(leaders, key=lambda name: self.raft(name).current_term, default="")
 
 
 @pytest.fixture
@@ -50,64 +60,87 @@ def board(request):
         yield toured
 
 
-@pytest.mark.slow
-def test_each_step_stops_at_the_outcome_of_its_own_action_even_for_a_user_who_never_waits(board):
-    old = board.leader
-    board.user(f"kill {old}")
-    assert re.search(r"(n\d) wins term", board.outcome())[1] == board.session.leader("raft") != old
-    board.go_on()
-    heir = re.search(r"picks (n\d) to lead", board.outcome())[1]
-    assert heir != old
-    assert board.tour.spotlight(board.run).service == "broker"
+@pytest.mark.parametrize(
+    ("seed", "victim", "other_end"),
+    cases(slow=[(1, 0, 0)], long=[(2, 0, 1), (3, 1, 2), (4, 0, 3), (5, 3, 0)]),
+)
+def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, other_end):
+    """The victim 0 is the leader."""
+    with closing(Toured(at_work(showcase(), seed))) as board:
+        dead = (board.leader, *board.followers)[victim]
+        board.user(f"kill {dead}")
 
-    board.go_on()
-    assert board.way_on == f"x: restart {old}."
-    board.user(f"restart {old}")
-    assert f"{old} follows" in board.outcome()
+        def while_electing(said):
+            assert ("has lost its leader" in said) == (board.leading == "")
 
-    board.go_on()
-    minority = leader_minority(board.session, board.session.leader("raft"))
-    board.user(partition_command(board.session, minority))
-    assert re.search(r"(n\d) wins term", board.outcome())[1] == board.session.leader("raft") not in minority
-    board.go_on()
-    board.user("heal")
-    assert re.search(r"(n\d) (drops its uncommitted|.*follow)", board.outcome())[1] in minority
+        said = board.result(while_electing)
+        assert f"{board.leading} {'still leads' if victim else 'has won'}" in said
 
-    board.go_on()
-    board.user(*add_machine(board.session).commands)
-    assert "has 6 nodes now" in board.outcome()
-    assert len(board.session.state("ring").ring.members) == 6
-    board.go_on()
-    assert board.tour.opened("what_if")
-    board.tour.closed()
-    assert board.tour.is_at_last_step
+        progress = []
+
+        def while_moving(said):
+            ring = board.session.state("ring")
+            if "It waits" in said:
+                assert (dead in ring.ring.names, bool(ring.ring.coming)) == (True, False)
+            if ring.ring.coming:
+                assert "Keys are copied" in said
+                progress.append(ring.copies[0])
+
+        board.tour.go_on(board.run)
+        assert f"taken over the keys of {dead}" in board.result(while_moving)
+        assert dead not in board.session.state("ring").ring.names
+        assert progress[0] < progress[-1]
+
+        assert board.way_on.startswith(f"x: restart {dead}.")
+        board.user(f"restart {dead}")
+        board.result()
+        assert dead in board.session.state("ring").ring.names
+
+        leader = board.leading
+        assert board.way_on == f"l: cut a link of {leader}."
+        apart = board.session.state("raft").in_role("follower")[other_end]
+        board.user(f"cut {leader} -- {apart}")
+        assert f"{apart} falls behind. The leader {leader} still" in board.result()
+        assert board.raft(apart).log.last_index < board.raft(leader).commit_index
+        board.user("heal")
+        board.result()
+
+        minority = leader_minority(board.session, board.leading) & {*board.session.spec.nodes}
+        board.user(partition_command(board.session, minority))
+        began = board.run.now
+        assert "only the side with the majority commits" in board.result()
+        assert board.leading not in minority
+        assert all(board.raft(name).commit_index < board.raft(board.leading).commit_index for name in minority)
+        assert board.run.now - began >= SECOND
+        board.user("heal")
+        board.result()
+        assert board.tour.opened("what_if")
+        board.tour.closed()
+        assert board.tour.is_at_last_step
 
 
-def test_nothing_changes_while_the_user_reads(board):
-    asked = board.tour.text
-    board.do(then=50 * MS)
-    board.tour.look(board.run)
-    assert (board.tour.text, board.tour.outcome) == (asked, "")
+def test_all_tiles_are_lit_until_the_user_has_acted(board):
+    assert board.tour.spotlight(board.run).service == ""
     board.user(f"kill {board.leader}")
-    stop = board.outcome(), board.tour.text
-    board.do(then=600 * MS)
-    board.tour.look(board.run)
-    assert (board.tour.outcome, board.tour.text) == stop
+    assert board.tour.spotlight(board.run).service == "raft"
+    board.user("add consumer")
+    assert board.tour.spotlight(board.run).service == ""
 
 
-def test_only_the_loss_of_the_leader_brings_an_election(board):
-    board.user(f"kill {board.followers[0]}")
-    assert f"{board.leader} leads" in board.outcome()
+def test_a_result_is_taken_back_once_it_is_no_longer_true(board):
+    board.user(f"kill {board.leader}")
+    assert "has won" in board.result()
+    board.user(f"kill {board.leading}")
+    assert "has lost its leader" in board.said
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("fault", ["disk n1 n2 n4 full", "kill n1 n2", "partition n1 n2 | n3 n4 | n5"])
-def test_the_tour_says_why_no_election_comes_and_still_goes_on(board, fault):
+def test_the_tour_promises_no_election_that_cannot_come_and_still_goes_on(board, fault):
     board.do(fault)
     board.user(f"kill {board.leader}")
-    assert board.outcome().endswith(board.run.monitor.status("raft").sentence)
-    assert (board.session.state("raft").leader, "wins" in board.tour.outcome) == ("", False)
-    assert board.way_on.startswith("Space: go on.")
+    assert "The tile of Raft says" in board.result()
+    assert board.way_on.startswith("Space: go on")
 
 
 def test_without_a_leader_the_first_step_names_a_way_to_get_one(board):
@@ -115,38 +148,33 @@ def test_without_a_leader_the_first_step_names_a_way_to_get_one(board):
     assert "no leader now. C: end all faults" in board.way_on
 
 
-def test_the_key_of_the_next_step_skips_the_watching(board):
+def test_the_key_of_a_later_step_skips_the_watching(board):
     board.user(f"kill {board.leader}", f"restart {board.leader}")
     assert (board.tour.step.action, board.tour.phase) == ("restart", Phase.WATCHING)
 
 
 @pytest.mark.slow
-def test_a_step_is_left_out_if_there_is_nothing_to_undo(board):
+def test_a_repair_is_left_out_if_there_is_nothing_to_undo(board):
     board.user(f"kill {board.followers[0]}", "calm")
-    for _ in range(2):
-        board.outcome()
-        board.go_on()
-    assert board.tour.step.action == "partition"
+    board.result()
+    board.tour.go_on(board.run)
+    board.result()
+    assert board.tour.step.action == "links"
 
 
-def test_a_user_who_tries_something_else_keeps_the_step_and_sees_all_tiles(board):
-    asked = board.tour.text
-    assert board.tour.spotlight(board.run).service == "raft"
+def test_a_user_who_tries_something_else_keeps_the_step(board):
+    asked = board.said
     board.user("add consumer", "heal")
     assert not board.tour.opened("what_if")
-    assert (board.tour.text, board.tour.spotlight(board.run).service) == (asked, "")
+    assert board.said == asked
 
 
 def test_a_window_that_is_closed_without_a_choice_is_no_partition(board):
-    board.user("kill n5", "restart n5")
+    board.user("kill n5", "cut n1 -- n2")
     assert board.tour.opened("partition")
     board.tour.closed()
     board.user("heal")
-    assert board.way_on == "p: cut the network."
-
-
-def test_what_is_said_while_watching_leaves_a_row_of_80_columns_for_the_outcome():
-    assert [step.watch for step in STEPS if len(f" Tour, 1 of 6: {step.watch} ") > 80] == []
+    assert board.way_on == "p: partition the network."
 
 
 @pytest.mark.slow

@@ -1,0 +1,108 @@
+"""What the tour says about the cluster. Each sentence is found in the present state, from which the picture is drawn.
+
+A function returns None if the cluster shows nothing that it has words for, as after other keys than the tour asked for.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from playground.status.state import ServiceState
+from playground.status.values import Health
+from playground.status.words import listed, they
+
+NOTICED = 400_000
+"""Faults begin silently. After so long, a service that has nothing to work out counts as unaffected (us)."""
+
+FELT = 1_000_000
+"""A fault of the network must last so long for each tile to show what it does to the clients (us)."""
+
+BEHIND = 3
+"""A server that lacks so many committed entries is seen to lag. Some follower always lacks the very latest."""
+
+
+class Situation(NamedTuple):
+    """One service, some time after the user's action."""
+
+    state: ServiceState
+    title: str
+    old_leader: str
+    """Who led before the first kill."""
+    waited: int
+    """Since the action (us)."""
+
+
+class Sight(NamedTuple):
+    """A sentence that is true now. If it `is_final`, the tour has shown what it wanted to."""
+
+    sentence: str
+    is_final: bool = False
+
+
+def election(now: Situation) -> Sight | None:
+    """After a kill, in the service that elects its leader."""
+    leader = now.state.leader
+    if not leader and now.state.status.episode:
+        return Sight(f"{now.title} has lost its leader. The other nodes notice the silence, and elect a new one.")
+    if not leader:
+        return None
+    if leader != now.old_leader:
+        return Sight(f"{leader} has won the votes of a majority, and is the new leader of {now.title}.", is_final=True)
+    return Sight(f"{leader} still leads {now.title}, so no election is needed.", is_final=now.waited >= NOTICED)
+
+
+def moving_keys(now: Situation) -> Sight | None:
+    """After a kill, in the service that gives a dead node's keys to others."""
+    status, servers = now.state.status, now.state.servers
+    dead = [name for name in servers.world.names if name not in servers.clients and not servers.world.node(name).up]
+    if not dead:
+        return None
+    if status.episode == "rebalance":
+        return Sight("Keys are copied along the lines, from the nodes that have them to those that need them.")
+    if status.episode:
+        return Sight(f"The ring keeps each key on several nodes. It waits a while: {listed(dead, 3)} may come back.")
+    if status.health is Health.OK:
+        return Sight(f"Other nodes have taken over the keys of {listed(dead, 3)}. The other keys have stayed.", True)
+    return None
+
+
+def cut_link(now: Situation) -> Sight | None:
+    """After one link was cut, in the service that elects its leader."""
+    state, leader = now.state, now.state.leader
+    if not leader or not state.servers.cuts(state.voters):
+        return None
+    apart = _apart(state)
+    if not apart:
+        sentence = f"{now.title} does not miss this link: its leader {leader} still reaches the others."
+        return Sight(sentence, is_final=now.waited >= FELT)
+    if _are_behind(state, apart) and now.waited >= FELT:
+        lags = they(apart, "falls", "fall", 3)
+        return Sight(f"In {now.title}, {lags} behind. The leader {leader} still reaches a majority, and goes on.", True)
+    return Sight(f"{now.title}'s leader {leader} cannot talk to {listed(apart, 3)}. Watch the logs.")
+
+
+def partition(now: Situation) -> Sight | None:
+    """After a partition, in the service that elects its leader."""
+    state, leader = now.state, now.state.leader
+    if len(state.servers.sides(state.voters)) < 2:
+        return None
+    if not leader and state.status.episode:
+        return Sight(f"{now.title} has no leader on the side with the majority, so that side elects one.")
+    if not leader:
+        return None
+    apart = _apart(state)
+    if _are_behind(state, apart) and now.waited >= FELT:
+        lags = they(apart, "falls", "fall", 3)
+        return Sight(f"In {now.title}, only the side with the majority commits writes. {lags} behind.", is_final=True)
+    return Sight(f"{leader} leads {now.title} on the side with the majority. Watch the logs of both sides.")
+
+
+def _apart(state: ServiceState) -> list[str]:
+    """The voters that run, and cannot talk to the leader."""
+    servers = state.servers
+    return [name for name in state.voters if servers.runs(name) and not servers.talk(state.leader, name)]
+
+
+def _are_behind(state: ServiceState, names: list[str]) -> bool:
+    committed = state.members[state.leader].progress
+    return all(name in state.members and state.members[name].progress + BEHIND <= committed for name in names)
