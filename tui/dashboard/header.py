@@ -63,7 +63,7 @@ def _is_calm(canvas: Canvas, picture: Picture) -> bool:
 def _checks(canvas: Canvas, picture: Picture) -> str:
     count = picture.run.verdict.watched
     if count and _is_calm(canvas, picture):
-        return "✓ checks pass"
+        return "safety checks pass"
     return {0: "", 1: "1 safety check passes"}.get(count, f"{count} safety checks pass")
 
 

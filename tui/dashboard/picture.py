@@ -21,7 +21,6 @@ from playground.status.response import Stage
 from playground.status.values import Health, Line, Offer, Status
 from tui.capture.happenings import Happenings
 from tui.capture.tree import Path, Row
-from tui.dashboard.layout import RESULT
 from tui.drawing.canvas import Canvas, Machine
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
@@ -98,7 +97,7 @@ class Viewpoint(Struct):
     zoom: str = ""
     """What takes the place of the tiles: `tile` for that of `service`, or the name of a part; empty for nothing."""
     is_full: bool = False
-    """Whether the story and the timeline have made room for it, too."""
+    """Whether the story has made room for it, too."""
     is_upright: bool = False
     """Whether the screen is so narrow, as a phone's, that it shows one of the tiles at a time."""
     is_lesson: bool = False
@@ -182,16 +181,10 @@ class Picture(Struct, frozen=True):
         return run.monitor.services[service].harm.words or known or ("a check has failed" if watcher.violations else "")
 
     def status(self, service: str) -> Status:
-        """How the service is doing. One that has lost data is red, however well its servers are now."""
+        """How the service is doing, in its own terms. A sentence that names a command names the key instead."""
         status = self.run.monitor.services[service].told()
-        if offered := self.offered(service, status.offer):
-            status = replace(status, sentence=offered)
-        if status.health is Health.DOWN or not (harm := self.harm(service)):
-            return status
-        if self.view.telling == RESULT:  # The result says how much, and says it once.
-            return replace(status, health=Health.DOWN, headline="see the result")
-        sentence = f"It runs, but the harm is done: {harm}." if status.health is Health.OK else status.sentence
-        return replace(status, health=Health.DOWN, headline=harm, sentence=sentence)
+        offered = self.offered(service, status.offer)
+        return replace(status, sentence=offered) if offered else status
 
     def outcome(self, service: str) -> Outcome:
         """The service's answer to the latest action."""
@@ -259,21 +252,6 @@ def tone_color(canvas: Canvas, tone: Tone) -> str:
     """The colour of a step, a figure or a note."""
     colors = canvas.colors
     return {"plain": colors.text, "waiting": colors.gold, "good": colors.mint, "bad": colors.vermilion}[tone]
-
-
-HEALTH_SIGNS = {Health.OK: "✓", Health.DEGRADED: "!", Health.DOWN: "✕"}
-
-
-def is_planned(status: Status) -> bool:
-    """Whether the service only shares its data or its work out anew."""
-    return status.episode in ("rebalance", "reassignment") and status.health is not Health.DOWN
-
-
-def badge(canvas: Canvas, status: Status) -> tuple[str, str]:
-    """The sign and the colour of a service's health. One that is only starting or rebalancing is in no trouble."""
-    if status.is_starting or is_planned(status):
-        return "…", canvas.colors.sky
-    return HEALTH_SIGNS[status.health], health_color(canvas, status.health)
 
 
 def outcome_badge(canvas: Canvas, picture: Picture, service: str) -> tuple[str, str]:

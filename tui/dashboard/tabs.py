@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tui.dashboard.picture import Picture, badge
+from tui.dashboard.picture import Picture, outcome_badge
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink
 from tui.tiles.member import WALL
@@ -57,7 +57,7 @@ def _services(canvas: Canvas, picture: Picture) -> None:
         names.pop(0 if names[-1] == selected else -1)
     x = 1
     for name in names:
-        (sign, color), start = badge(canvas, picture.status(name)), x
+        (sign, color), start = outcome_badge(canvas, picture, name), x
         ground = canvas.look.tint(canvas.ground, colors.sky, 0.22) if name == selected else canvas.ground
         x = canvas.put(x, 0, " " if "status" in picture.view.hidden else f" {sign} ", ink(color, ground, bold=True))
         style = ink(colors.bright, ground, bold=True, underline=True) if name == selected else ink(colors.dim, ground)

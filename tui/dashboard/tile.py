@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from tui.dashboard.about import wrapped
 from tui.dashboard.layout import ROOMY
 from tui.dashboard.modulo import draw_modulo
-from tui.dashboard.outcome import draw_outcome, rows_of_outcome
+from tui.dashboard.outcome import WIDE, draw_outcome, rows_of_outcome
 from tui.dashboard.picture import Picture, draw_box, draw_hint, gateways_of, outcome_badge
 from tui.dashboard.request_strip import draw_tile_strip
 from tui.drawing.canvas import Canvas
@@ -25,6 +26,9 @@ def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
     rows = 0 if "captions" in view.hidden else rows_of_outcome(inner.width, inner.height, view.is_lesson)
     if rows:
         draw_outcome(inner.part(0, inner.height - rows, inner.width, rows), picture, service)
+    if rows and (more := _rows_of_detail(inner, picture)):
+        rows += more
+        _detail(inner.part(0, inner.height - rows, inner.width, more), picture, service)
     if inner.height - rows >= 4 and (connected := _real_clients(picture, service)):
         rows += 1
         _connected(inner.part(0, inner.height - rows, inner.width, 1), connected)
@@ -50,6 +54,24 @@ def _frame(canvas: Canvas, picture: Picture, service: str) -> None:
         draw_hint(canvas, 0, f"{view.keys['out']}: zoom out", after=end)
     if has_status:
         draw_tile_strip(canvas.part(1, canvas.height - 1, canvas.width - 2, 1), picture, service)
+
+
+def _rows_of_detail(inner: Canvas, picture: Picture) -> int:
+    """A large tile adds the status in the system's own terms. A lesson has it in place of the response."""
+    if picture.view.is_lesson or picture.followed is not None:
+        return 0
+    if inner.width >= WIDE:
+        return 1 if inner.height >= 12 else 0
+    return 2 if inner.width >= ROOMY[0] and inner.height >= ROOMY[1] else 0
+
+
+def _detail(canvas: Canvas, picture: Picture, service: str) -> None:
+    response = picture.outcome(service).response
+    status = picture.status(service)
+    if status.sentence not in response.wordings and not (response.offer and status.offer):
+        lines = wrapped(status.sentence, canvas.width, canvas.height)
+        for y, line in enumerate(lines, canvas.height - len(lines)):
+            canvas.text(0, y, line)
 
 
 def _heading(picture: Picture, service: str) -> tuple[str, str]:

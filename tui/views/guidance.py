@@ -27,8 +27,8 @@ ABOUTS = {
         About(
             TIME,
             "timeline",
-            "The health of each service over the whole run. Here, left and right go to the previous and the next "
-            "event. A click goes to that moment.",
+            "Each tile's strip shows its requests over the whole run. Here, left and right go to the previous and "
+            "the next event. A click goes to that moment.",
         ),
         About(
             layout.NODE,

@@ -161,7 +161,7 @@ class LessonView:
             self._selection.look_at(service)
 
     def _aim_at_page(self) -> None:
-        """The panes `tile`, `map`, `service` and `time` all mean the service's picture above the timeline."""
+        """The panes `tile`, `map`, `service` and `time` all mean the service's picture."""
         focus, selection, board, view = self.player.page.focus, self._selection, self._board, self._board.viewpoint
         selection.look_at(focus.service or selection.service)
         selection.filter = focus.events

@@ -46,8 +46,15 @@ def grid_of(text):
 
 
 def health_of(text):
-    """The sign in a tile's status line. A tile without one says that its service is healthy."""
-    return next(iter(re.findall("[!✕…]", text.splitlines()[-1])), "✓")
+    """The sign before a tile's outcome."""
+    return re.findall(r"^. ?([✓!✕…]) \S", text, re.MULTILINE)[-1]
+
+
+def outcome_of(text):
+    """A tile's outcome as one line, from its sign on."""
+    rows = [row[1:-1].strip() for row in text.splitlines()[1:-1]]
+    first = max(y for y, row in enumerate(rows) if row.startswith(f"{health_of(text)} "))
+    return " ".join(" ".join(rows[first:]).split())
 
 
 def played(name):

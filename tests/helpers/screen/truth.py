@@ -7,7 +7,7 @@ import re
 from collections import Counter
 
 from algorithms.broker.topics import INTERNAL
-from helpers.screen.pictures import TILE, grid_of, health_of, text_of
+from helpers.screen.pictures import TILE, grid_of, health_of, outcome_of, text_of
 from nodes.observation import Turn, Watch
 from tui.dashboard.layout import tile_id
 
@@ -139,7 +139,6 @@ class Truth:
         self.check_ring(tiles["ring"])
         self.check_broker(tiles["broker"])
         self.check_machines(board.text("machines", (230, 4)))
-        self.check_header(board.text("header", (150, 1)), tiles)
         for name, term in re.findall(r"(n\d+) wins term (\d+)", board.text("story", WIDE)):
             self.claim("winner", self.leaders.get(int(term), name) == name, f"{name} wins term {term}")
 
@@ -153,30 +152,31 @@ class Truth:
                 checks[service](part.plain)
 
     def check_absences(self, text):
-        lines = text.splitlines()
-        for names, trouble in re.findall(rf"{NAMES} (?:is |are )?(down|paused|cut off)", lines[-2] + lines[-1]):
+        said = " ".join(text.splitlines()[-4:-1]) if len(text.splitlines()[0]) > 72 else outcome_of(text)
+        for names, trouble in re.findall(rf"{NAMES} (?:is|are) (down|paused|cut off)", said):
             for name in re.findall(r"[nc]\d+", names):
                 node = self.world.node(name)
                 is_cut = self.runs(name) and not all(self.linked(name, each) for each in self.servers)
                 holds = {"down": not node.up, "paused": node.paused, "cut off": is_cut}[trouble]
                 self.claim("absence", holds, f"{name} is {trouble}")
-        for count in re.findall(r"(\d+) nodes down", lines[-1]):
-            self.claim("count", int(count) <= sum(not self.world.node(n).up for n in self.world.names), lines[-1])
-        for count in re.findall(r"(a|\d+) links? (?:is|are) cut", lines[-1]):
-            cut = sum(not self.linked(one, other) for one in self.servers for other in self.servers if one < other)
-            self.claim("links", cut == (1 if count == "a" else int(count)), lines[-1])
 
     def check_raft(self, text):
         states, working, voters = self.states("raft"), self.working_leaders(), self.session.spec.nodes
-        border = text.splitlines()[-1]
+        said = outcome_of(text)
         self.check_votes(text)
         for name, term in re.findall(r"(n\d+) leads term (\d+)", text):
             self.claim("leader", name in working and states[name].current_term == int(term), f"{name} leads {term}")
-        if "no leader" in border or "no majority" in border or "election" in border:
-            self.claim("leader", not working, border)
-        if health_of(text) == "✓" or "reaches all" in text:
-            self.claim("health", working and len(self.reach(working[0], voters)) == len(voters), border)
-        for count, whole in re.findall(r"Only (\d+) of (\d+) voters", text):
+        for name in re.findall(r"(n\d+) (?:was elected|still leads|is the leader)", said):
+            self.claim("leader", name in working, said)
+        if re.search("No leader|No majority|no other is elected", said):
+            self.claim("leader", not working, said)
+        if health_of(text) == "✓":
+            self.claim("health", working, said)
+        if "reaches all" in text:
+            self.claim("health", working and len(self.reach(working[0], voters)) == len(voters), said)
+        for count in re.findall(r"(\d+) of \d+ are enough", said):
+            self.claim("count", working and int(count) == len(self.reach(working[0], voters)), said)
+        for count, whole in re.findall(r"[Oo]nly (\d+) of (\d+) voters", text):
             most = max(len(self.reach(name, voters)) for name in voters)
             self.claim("count", (int(count), int(whole)) == (most, len(voters)), f"only {count} of {whole}")
 
@@ -215,7 +215,10 @@ class Truth:
 
     def check_ring(self, text):
         states = self.states("ring")
-        if health_of(text) == "✓":
+        for count, names in re.findall(rf"keeps? (\d+) writes? for {NAMES}", outcome_of(text)):
+            kept = sum(n for state in states.values() for target, n in state.hints.counts() if target in names)
+            self.claim("count", int(count) <= kept, f"{count} writes")
+        if "Each key belongs" in text and health_of(text) == "✓":
             members = max((state.ring for state in states.values()), key=lambda ring: ring.epoch).names
             self.claim("health", all(len(self.reach(name, members)) == len(members) for name in members), "ring")
         for count, names in re.findall(rf"keep (\d+) hints?: writes for {NAMES}\.", text):
@@ -223,7 +226,7 @@ class Truth:
             self.claim("count", int(count) <= kept, f"{count} hints")
 
     def check_broker(self, text):
-        border = text.splitlines()[-1]
+        said = outcome_of(text)
         self.claim("topic", not re.search("[Nn]o topic", text), "no topic")
         for name, partition in crowned(text):
             replicas = self.states("broker")[name].replicas.items() if name in self.states("broker") else ()
@@ -238,17 +241,17 @@ class Truth:
             row = re.search(rf"\bp{each.partition.partition} +♛{each.leader}[^\n]*", text)
             if row and len(self.reach(each.leader, each.in_sync_replicas)) < len(each.in_sync_replicas):
                 self.claim("stuck", re.search("wait|needs|stuck|paused", row[0]), row[0])
-        for count, whole in re.findall(r"(\d+) of (\d+) leaderless", border):
-            dead = sum(map(self.is_leaderless, partitions))
-            is_whole = all(self.linked(one, other) for one in self.servers for other in self.servers)
-            has_controller = any(state.active.epoch for state in self.states("broker").values())
-            holds = int(count) == dead if is_whole and has_controller else int(count) > 0
-            self.claim("count", holds and int(whole) == len(partitions), border)
+        for count, whole in re.findall(r"(\d+) of (\d+) partitions", said):
+            dead = sum(not self.runs(each.leader) for each in partitions if each.leader)
+            self.claim("count", dead <= int(count) < int(whole) == len(partitions), said)
         if health_of(text) == "✓":
+            reached = (self.reach(each.leader, each.in_sync_replicas) if each.leader else () for each in partitions)
+            self.claim("health", all(len(names) > 1 for names in reached), said)
+        if "All replicas count as in sync" in text:
             in_sync = all(
                 len(self.reach(each.leader, each.in_sync_replicas)) == len(each.replicas) for each in partitions
             )
-            self.claim("health", in_sync, border)
+            self.claim("health", in_sync, said)
         groups = self.groups()
         if health_of(text) == "✓" and groups and not any(each.members for each in groups):
             self.claim("lag", self.lag_bounds(groups[0])[0] <= 5, "healthy without consumers")
@@ -278,8 +281,3 @@ class Truth:
         for caption in re.finditer("leads Raft", captions):
             name = re.search(r"n\d+", names[caption.start() : caption.end()])[0]
             self.claim("leader", name in self.working_leaders(), f"{name} leads Raft")
-
-    def check_header(self, text, tiles):
-        worst = max(map(health_of, tiles.values()), key="…✓!✕".index)
-        if said := re.search("[✓!✕]", text):
-            self.claim("header", said[0] == worst, text)

@@ -27,14 +27,14 @@ from playground.figures.wording import what_is_down
 from playground.runs.commands.no_effect import ends_partition, is_void, worth_telling
 from playground.runs.narration.story.actions import action_line, continues, fired
 from playground.runs.narration.story.losses import Losses
-from playground.runs.narration.story.outcome import Outcome, SinceAction
+from playground.runs.narration.story.outcome import Got, Outcome, SinceAction
 from playground.session.load import load_of
 from playground.session.plugin.registry import system_of
 from playground.session.spec import Spec
 from playground.session.timelines import narrator_of
 from playground.session.workload import WorkloadSpec
 from playground.status.patience import LONG, SILENCE, VERY_LONG
-from playground.status.response import response_of
+from playground.status.response import response_of, stuck
 from playground.status.state import ServiceState
 from playground.status.timeline import Timeline
 from playground.status.values import HEADLINE, RECOVERING, SENTENCE, Health, Line, LineKind, RequestCounts, Status
@@ -351,7 +351,11 @@ class ServiceMonitor:
         status = self.status()
         response = None if status.is_starting else self.narrator.response(self.state(), self.since_action.before)
         response = response or response_of(self.told())
-        return Outcome(response, self.since_action.clients(self._world.now, response.stage))
+        clients = self.since_action.clients(self._world.now, response.stage)
+        is_unexplained = response.stage is Stage.DONE and clients.got is Got.SUFFERING
+        if is_unexplained and (fault := self.timeline.servers.weak_links()):  # The servers' state does not show it.
+            response = stuck(f"The network has {fault}.")
+        return Outcome(response, clients)
 
     def state(self) -> ServiceState:
         """The service's state at this instant."""

@@ -89,14 +89,17 @@ def _under_way(state: BrokerState, status: Status) -> Response | None:
 
 def _changes(state: BrokerState, before: Duties, is_busy: bool) -> Response:
     pairs = [(before.records[now.partition], now) for now in state.partitions if now.partition in before.records]
+    readers = duties_of(state).readers
+    read = [key for key, reader in readers.items() if before.readers.get(key, reader) != reader]
+    if read and {*readers.values()} != {*before.readers.values()}:  # A consumer has come or gone.
+        return _new_readers(state, read, readers, before.readers)
     if gained := [(name, now) for old, now in pairs for name in now.replicas if name not in old.replicas]:
         takers = _in_order(state, [name for name, _ in gained])
         partitions = state.names({record.partition for _, record in gained})
         return done(f"{they(takers, 'has', 'have', 3)} taken over copies of {partitions}.")
     if led := [(old, now) for old, now in pairs if old.leader != now.leader]:
         return _new_leaders(state, led)
-    readers = duties_of(state).readers
-    if read := [key for key, reader in readers.items() if before.readers.get(key, reader) != reader]:
+    if read:
         return _new_readers(state, read, readers, before.readers)
     thin = state.under_replicated()
     lacking = state.out_of_sync(thin)
