@@ -80,7 +80,7 @@ async def test_a_key_that_opens_something_does_not_overtake_the_keys_before_it()
         for key in ("tab", "down", "l"):
             app.post_message(events.Key(key, None))
         await pilot.pause()
-        assert app.screen._title == "a link of n3"
+        assert app.screen._title == "cut a link from n3"
 
 
 async def test_the_console_keeps_the_focus_that_the_key_before_it_has_moved() -> None:

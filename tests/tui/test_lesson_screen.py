@@ -264,7 +264,7 @@ async def test_another_cluster_and_the_next_lesson_get_their_own_panes() -> None
     written("The next.\n", name="next")
     async with reading(written(f'{ELECT}```cluster\n[cluster]\nservices = ["ring"]\n```\nA ring.\n')) as reader:
         await reader.press("n", "n")
-        assert reader.screen.query_one("#board-tile-0").plain.startswith("╭ ring ")
+        assert reader.screen.query_one("#board-tile-0").plain.startswith("╭ Hash ring ")
         await reader.press("n", "n")
         assert reader.sees.startswith("The next.")
 
@@ -365,10 +365,10 @@ async def test_the_story_tells_the_lessons_requests_from_the_readers() -> None:
 @pytest.mark.parametrize(
     ("pane", "tiles", "part", "size"),
     [
-        ("tile", 1, "lanes", SIZES[0]),
-        ("map", 1, "lanes", SIZES[1]),
-        ("service", 1, "lanes", SIZES[2]),
-        ("time", 1, "lanes", SIZES[1]),
+        ("tile", 1, "story", SIZES[0]),
+        ("map", 1, "story", SIZES[1]),
+        ("service", 1, "story", SIZES[2]),
+        ("time", 1, "story", SIZES[1]),
         *(("overview", 2, "machines", size) for size in SIZES[:2]),
         *(("events", 1, "events", size) for size in SIZES[:2]),
     ],

@@ -1,4 +1,4 @@
-"""Whatever a key enlarges stays in one frame, with the same header, story and timeline."""
+"""Whatever a key enlarges stays in one frame, with the same header and story."""
 
 import re
 
@@ -51,21 +51,21 @@ def test_the_parts_around_an_enlarged_one_cover_the_screen_without_overlap(zoom,
 
 
 @pytest.mark.parametrize("size", SMALL_IN_CI)
-async def test_each_zoom_keeps_the_header_the_story_and_the_timeline_and_escape_returns(size):
+async def test_each_zoom_keeps_the_header_and_the_story_and_escape_returns(size):
     app = newcomer()
     async with app.run_test(size=size) as pilot:
         await press(pilot, "escape", "x")
         await let_pass(app, pilot, 300_000)
         view, before = app.main.view, shown(app)
-        around = [view.parts[name].plain for name in (layout.STORY, layout.LANES)]
+        around = view.parts[layout.STORY].plain
         for key, words in (("enter", " Raft "), ("o", "unavailable"), ("E", "events of Raft")):
             await press(pilot, key)
             assert words in "".join(shown(app).splitlines()[2:])
             assert "╭ nodes " not in shown(app)
-            assert [view.parts[name].plain for name in (layout.STORY, layout.LANES)] == around
+            assert view.parts[layout.STORY].plain == around
             header = shown(app).splitlines()[0]
             assert (header[:21], header[-20:]) == (before[:21], before.splitlines()[0][-20:])
-            assert "degraded" in header, "It speaks for the tiles that are out of sight."
+            assert "… broker" in view.parts[layout.TABS].plain, "They speak for the tiles that are out of sight."
             await press(pilot, "escape")
             assert shown(app) == before
 
@@ -74,7 +74,7 @@ async def test_the_enlarged_tile_follows_the_service_and_a_second_enter_gives_it
     app = newcomer()
     async with app.run_test(size=(120, 36)) as pilot:
         await press(pilot, "escape", "enter", "v")
-        assert (app.main.run.watched, " broker " in shown(app).splitlines()[2]) == (("broker",), True)
+        assert (app.main.run.watched, " Broker " in shown(app).splitlines()[2]) == (("broker",), True)
         tabs = app.main.view.parts[layout.TABS]
         await pilot.click(tabs, offset=place_of(tabs, "service", "paxos"))
         await press(pilot, "v", "enter")
@@ -126,8 +126,8 @@ async def test_an_upright_phone_shows_one_tile_at_a_time_and_taps_reach_every_se
         seen = []
         for words in ("✓ ring", "✓ broker", "+2 more", "+2 more"):
             await click_on(pilot, words)
-            seen += re.findall(r"╭ (\w+) ─+ clients", shown(app))
-        assert seen == ["ring", "broker", "Paxos", "keeper"]
+            seen += re.findall(r"╭ (Hash ring|Broker|Paxos|keeper) ", shown(app))
+        assert seen == ["Hash ring", "Broker", "Paxos", "keeper"]
         for words in ("Partition", "Isolate the leader", "Heal"):
             await click_on(pilot, words)
         assert [each.split()[0] for each in texts(app)] == ["cut", "heal"]
@@ -240,23 +240,11 @@ async def test_keys_that_come_at_once_reach_lines_that_are_not_built_yet():
         assert (texts(app), app.main.selection.filter) == (["calm"], "wins")
 
 
-async def test_the_header_speaks_of_the_services_that_are_shown():
-    app = newcomer()
-    async with app.run_test(size=(120, 36)) as pilot:
-        app.main.playback.act("stop keeper on n1")
-        await let_pass(app, pilot, 100_000)
-        assert "healthy" not in shown(app).splitlines()[0], "The tiles say it."
-        await press(pilot, "enter")
-        assert "✓ ring, Raft and broker healthy" in shown(app).splitlines()[0]
-        await press(pilot, "o")
-        assert "! keeper: n1 stopped" in shown(app).splitlines()[0]
-
-
 async def test_a_start_is_no_trouble_until_somebody_dies():
     async with opened(at=1_000) as (app, pilot):
-        assert ("… Raft starting" in shown(app), "✕" in shown(app)) == (True, False)
-        await press(pilot, "x")
-        assert "✕ Raft: no " in shown(app)
+        assert ("│ … " in shown(app), "✕" in shown(app)) == (True, False)
+        await press(pilot, "x", "2", "x", "3", "x")
+        assert "✕ No leader" in shown(app)
 
 
 async def test_no_headline_is_cut_off_on_a_small_screen():

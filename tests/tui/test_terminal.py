@@ -77,7 +77,7 @@ def terminal(tmp_path: Path) -> Iterator[Terminal]:
 
 def leading(screen: str) -> str:
     """Raft's leader according to its tile."""
-    found = re.search(r"(n\d) leads term", screen)
+    found = re.search(r"(n\d) (?:is the leader|was elected|still leads|leads term)", screen)
     return found.group(1) if found else ""
 
 

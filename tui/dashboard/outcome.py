@@ -13,13 +13,6 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.wrapping import wrap
 from tui.input.remedies import remedy_for
 
-MEANINGS = {
-    "✓": "the system has done what it can about the latest action, and serves its clients",
-    "…": "the system is still at work",
-    "!": "something is wrong, or some clients wait",
-    "✕": "the system serves nobody, or has lost or falsified data",
-}
-
 WIDE = 72
 """In so many columns, each sentence fits into one row."""
 
@@ -97,7 +90,6 @@ def _response(canvas: Canvas, picture: Picture, service: str) -> Part:
     if "status" in picture.view.hidden:
         return Part(wordings, colors.bright, is_bold=True)
     sign, color = outcome_badge(canvas, picture, service)
-    canvas.explain(sign, color, MEANINGS[sign])
     return Part([f"{sign} {each}" for each in wordings], color, is_bold=True)
 
 

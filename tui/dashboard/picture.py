@@ -254,8 +254,24 @@ def tone_color(canvas: Canvas, tone: Tone) -> str:
     return {"plain": colors.text, "waiting": colors.gold, "good": colors.mint, "bad": colors.vermilion}[tone]
 
 
+MEANINGS = {
+    "✓": "the system has done what it can about the latest action, and serves its clients",
+    "…": "the system is still at work",
+    "!": "something is wrong, or some clients wait",
+    "✕": "the system serves nobody, or has lost or falsified data",
+}
+
+
 def outcome_badge(canvas: Canvas, picture: Picture, service: str) -> tuple[str, str]:
-    """The sign and the colour of a service's outcome. One that has done its part is well, even if a node is down."""
+    """The sign and the colour of a service's outcome, which this enters in the legend."""
+    sign, color = _badge(canvas, picture, service)
+    if "status" not in picture.view.hidden:
+        canvas.explain(sign, color, MEANINGS[sign])
+    return sign, color
+
+
+def _badge(canvas: Canvas, picture: Picture, service: str) -> tuple[str, str]:
+    """A service that has done its part is well, even if a node is down."""
     colors = canvas.colors
     outcome = picture.outcome(service)
     stage = outcome.response.stage

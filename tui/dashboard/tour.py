@@ -88,7 +88,7 @@ STEPS = (
 IN_WINDOW = {
     "links": "Choose the other node, and then cut the link.",
     "partition": "Enter: cut it there.",
-    "what_if": "Enter: ask the first question.",
+    "what_if": "Ask a question, and read the answer.",
 }
 """How to go on in the window that an action opens."""
 

@@ -97,7 +97,7 @@ def _bridging(state: RingState) -> Response:
             return done("Each side goes on with the copies that it has.", "Each side goes on alone.")
         if state.missing:
             return done(f"The others serve the keys of {listed(state.missing, 3)}.")
-        return done("No key had to move.")
+        return done(f"{state.servers.broken_link(state.present)}. No key has to move.", "No key had to move.")
     writes = counted(kept.total(), "write")
     if state.is_split:
         keeping = f"The nodes keep {writes} for those on the other side"

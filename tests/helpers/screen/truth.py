@@ -12,7 +12,7 @@ from nodes.observation import Turn, Watch
 from tui.dashboard.layout import tile_id
 
 NAMES = r"((?:[nc]\d+(?:, | and )?)+)"
-WIDE = (150, 24)
+WIDE = (150, 30)
 
 
 def crowned(text):
@@ -138,6 +138,7 @@ class Truth:
         self.check_logs(text_of(board, "raft", TILE))
         self.check_ring(tiles["ring"])
         self.check_broker(tiles["broker"])
+        self.check_broker(board.text("broker"))
         self.check_machines(board.text("machines", (230, 4)))
         for name, term in re.findall(r"(n\d+) wins term (\d+)", board.text("story", WIDE)):
             self.claim("winner", self.leaders.get(int(term), name) == name, f"{name} wins term {term}")

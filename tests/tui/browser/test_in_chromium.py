@@ -21,7 +21,7 @@ TOUR = (
     ("H", "how its system recovers"),
     ("p", "Enter: cut it there"),
     ("Enter", "Tour, 4 of"),
-    ("W", "Enter: ask the first question"),
+    ("W", "Ask a question"),
     ("Escape", "Tour, 6 of"),
     ("L", "This course"),
 )

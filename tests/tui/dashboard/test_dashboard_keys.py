@@ -1,5 +1,7 @@
 """The dashboard under keys and mouse, from the first picture through the tour."""
 
+import re
+
 import pytest
 from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts, without_frames
 from helpers.tiers import cases
@@ -23,8 +25,8 @@ async def test_the_first_picture_has_live_tiles_and_the_keys_that_matter(size, t
     async with app.run_test(size=size) as pilot:
         await press(pilot, "x")
         screen = shown(app)
-        assert screen.count(" clients ") == tiles + 1, "Each tile has a strip, and the machines have a caption."
-        assert all(words in screen for words in (" ring ", " Raft ", " broker ", "producer", "topic", "consumer"))
+        assert len(re.findall("[╰┗] requests ", screen)) == tiles
+        assert all(words in screen for words in (" Hash ring ", " Raft ", " Broker ", "partition", "leader", "reader"))
         footer = screen.splitlines()[-1]
         assert all(words in footer for words in ("x Restart n3", "l Cut a link", "p Partition", "? Help", "q Quit"))
         assert "H Heal" not in footer, "No link is broken."

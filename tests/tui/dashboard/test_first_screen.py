@@ -31,7 +31,8 @@ def test_every_picture_has_the_wall_and_the_same_sides_even_when_the_larger_one_
         board.do("kill n5")
         for text in (board.text("machines", (120, 4)), board.text("raft"), text_of(board, "broker", TILE)):
             assert names_by_side(text) == [{"n3", "n4", "n5"}, {"n1", "n2"}], text
-        assert set(re.findall(r"╳(n\d)", board.text("ring"))) == {"n1", "n2"}
+        assert set(re.findall(r"╳(n\d)", text_of(board, "ring", TILE))) == {"n1", "n2"}
+        assert "n1 and n2 are cut off" in board.text("ring")
 
 
 @pytest.mark.parametrize("fault", ["partition n1 n2 n3 app1 | n4 n5 app2", "cut n4 n5 -- n1 n2 n3"])
@@ -79,7 +80,7 @@ def test_beside_a_weak_link_the_status_is_the_fault_and_a_count(fault, badge):
         for _ in range(4):
             board.do(then=200 * MS)
             text = board.text("ring", (100, 20))
-            assert badge in text.splitlines()[-1]
+            assert f"! The network has {badge}." in text
             assert re.search(r" 0 of \d+ requests were served in the last \d+ ms\.", text)
 
 
@@ -163,14 +164,6 @@ def test_the_pointer_never_hides_that_a_client_is_dead(selected):
         board.do("kill c1")
         board.view.node = selected
         assert "✕c1" in board.text("machines", (120, 4))
-
-
-def test_a_tile_that_is_not_spoken_of_has_no_sentence():
-    with closing(Watched()) as board:
-        board.do("kill n3", then=100 * MS)
-        assert "Controller" in board.text("broker")
-        board.view.spotlight = Spotlight("raft")
-        assert "Controller" not in board.text("broker")
 
 
 def test_consumers_are_said_to_give_up_their_partitions_while_the_group_still_waits_for_them():

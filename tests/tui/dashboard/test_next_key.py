@@ -65,7 +65,7 @@ def test_a_node_without_a_vote_is_offered_the_key_and_without_keys_the_command()
         board.do(*add_machine(board.run.session).commands, then=1_000_000)
         assert 'until the command "members"' in board.text("raft", (100, 20))
         board.view.keys = {"voter": "J"}
-        assert "To let n6 vote, select it and press J." in board.text("raft", (100, 20))
+        assert "n6 has no vote yet. To give it one, select it and press J." in board.text("raft", (100, 20))
         assert "select it in Paxos and press J." in board.text("paxos", (100, 20))
         assert "n6 has no vote. To give it one, select it and press J." in board.text("story", (120, 40))
 
@@ -78,6 +78,6 @@ async def test_the_selected_tile_follows_the_tour():
         await press(pilot, "f2")
         assert app.main.selection.service == "raft", "Typed requests keep going to one service."
         await press(pilot, "escape", "f2")
-        assert ("┏ ring" in shown(app), app.main.view.zoom_subject) == (True, "ring")
+        assert ("┏ Hash ring" in shown(app), app.main.view.zoom_subject) == (True, "ring")
         await press(pilot, "v")
         assert "┏ Raft" in shown(app), "The user's own choice lasts until the tour speaks of another tile."

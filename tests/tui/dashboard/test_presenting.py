@@ -1,4 +1,4 @@
-"""The keys for a lecture: outcomes, dialogs that hold time, and the future on the timeline."""
+"""The keys for a lecture: outcomes, dialogs that hold time, and the future in the strip."""
 
 from math import inf
 
@@ -87,17 +87,17 @@ async def test_time_stands_while_a_dialog_is_open_and_then_is_as_before():
 
 
 @pytest.mark.slow
-async def test_going_back_leaves_the_future_on_the_timeline_and_the_footer_offers_it():
+async def test_going_back_leaves_the_future_in_the_strip():
     app = without_frames(newcomer())
     async with app.run_test(size=(120, 36)) as pilot:
         await let_pass(app, pilot, 300_000)
         await press(pilot, "x")
         await let_pass(app, pilot, 400_000)
-        assert "< Back" in "".join(shown(app).splitlines()[-2:])
-        lanes = app.main.view.parts["lanes"]
-        before = lanes.plain
+        tile = app.main.view.parts["tile-1"]
+        before = tile.plain.splitlines()[-1]
         answer(app, "go -600ms")
-        assert {"✕", "▄"} <= set(before)
-        assert sum(one != other for one, other in zip(before, lanes.plain, strict=True)) <= 6, "Only the heads move."
+        after = tile.plain.splitlines()[-1]
+        assert "░" in after
+        assert sum(one != other for one, other in zip(before, after, strict=True)) == 1, "It marks the moment shown."
         await press(pilot, "z")
-        assert "✕" not in lanes.plain, "Another branch has another future."
+        assert "░" not in tile.plain.splitlines()[-1], "Another branch has another future."

@@ -15,7 +15,7 @@ from playground.debug.travel.sharing import recorded
 from playground.runs.reports.on_screen.conclusion import conclude
 from playground.runs.scenarios.scenario import built_in, load, read_scenario
 from playground.session.spec import Spec
-from playground.status.values import Line, LineKind
+from playground.status.values import Line
 from tui.app import PlaygroundApp, prepared
 from tui.config import Config
 from tui.dashboard import layout
@@ -110,9 +110,10 @@ def test_a_built_in_scenario_plays_from_its_description_to_its_result_with_nothi
         assert tuple(tiles) == view.tiles
         for service, text in tiles.items():
             harm = conclusion.harm.get(service)
-            status = run.monitor.services[service].told()
-            sentence = Board().take(run, view).offered(service, status.offer) or status.sentence
-            assert has_whole(text, sentence) or (harm and has_whole(text, harm))
+            picture = Board().take(run, view)
+            response = picture.outcome(service).response
+            wordings = (picture.offered(service, response.offer), *response.wordings)
+            assert any(has_whole(text, each) for each in wordings if each)
             assert not (harm and health_of(text) == "✓")
 
 
@@ -160,7 +161,7 @@ def test_lost_or_stale_data_is_never_green_also_without_a_result(name, service, 
         assert bool(told) == bool(harm)
         if harm:
             assert "✓" not in board.text(layout.HEADER, (120, 1)) + health_of(board.text(service, (60, 20)))
-            assert "!" in board.text(layout.LANES, (120, 1))
+            assert "!" in board.text(service, (120, 20)).splitlines()[-1]
 
 
 def steps_of(name, *commands):
@@ -184,15 +185,13 @@ def test_an_answer_that_comes_only_after_a_later_step_names_that_step():
     ]
 
 
-def test_an_election_stays_in_sight_when_other_lines_scroll_it_away():
+def test_a_line_that_repeats_itself_does_not_scroll_the_others_away():
     with closing(Watched(Spec())) as board:
         run = board.run
         board.do("pause n1")
-        run.monitor.tell(Line(run.now + 1, "raft", "n2 wins.", kind=LineKind.ELECTED))
         for text in (*(f"Detail {number}." for number in range(30)), *["Again."] * 300):
             run.monitor.tell(Line(run.now + 1, "raft", text))
-        border, *rows, _ = board.text(layout.STORY, (120, 6)).splitlines()
-        assert "Raft: n2 wins." in border
+        rows = board.text(layout.STORY, (120, 6)).splitlines()[1:-1]
         assert [row.strip(" │").split()[-1] for row in rows] == ["27.", "28.", "29.", "Again."]
 
 

@@ -6,6 +6,7 @@ from contextlib import closing
 
 import pytest
 from helpers.screen.boards import Watched, alone
+from helpers.screen.pictures import TILE, text_of
 from helpers.screen.piloting import let_pass, newcomer, press
 from helpers.screen.truth import Truth
 from helpers.tiers import cases
@@ -134,7 +135,7 @@ def test_on_three_sides_partitions_say_what_they_wait_for_and_labels_fit():
         truth = Truth(board.run.session)
         board.do(THREE_SIDES, then=2_000 * MS)
         truth.check(board)
-        broker, raft = board.text("broker"), board.text("raft")
+        broker, raft = text_of(board, "broker", TILE), text_of(board, "raft", TILE)
     assert (truth.wrong, truth.claims["stuck"] > 0) == ([], True)
     assert len(re.findall(r"p\d.*(waits for|needs) n\d", broker)) == 6
     assert "lag 0" not in broker

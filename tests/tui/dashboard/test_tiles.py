@@ -11,7 +11,7 @@ from textual.geometry import Size
 
 from algorithms.ring.machine import RingMachine
 from playground.runs.scenarios.scenario import load, read_scenario
-from playground.session.spec import Spec, service_of
+from playground.session.spec import Spec
 from tui.dashboard.board import Board, paint_part
 from tui.dashboard.layout import tile_id
 from tui.dashboard.regions import paint_board
@@ -71,7 +71,7 @@ def test_an_old_picture_that_is_painted_after_a_join_does_not_hide_the_new_node_
     board.do(*add_machine(board.run.session).commands)
     paint_board(old, Size(200, 60), LOOK)
     new = films.take(board.run, board.view)
-    assert "n6" in paint_part(tile_id(board.view.tiles.index("ring")), new, Size(40, 20), LOOK).page.plain()
+    assert "n6" in paint_part(tile_id(board.view.tiles.index("ring")), new, Size(60, 30), LOOK).page.plain()
 
 
 @pytest.mark.slow
@@ -163,7 +163,7 @@ def test_the_sides_of_a_partition_are_labelled_and_have_their_clients(board):
 
 
 @pytest.mark.slow
-def test_what_happened_only_scrolls_and_keeps_the_election(board):
+def test_what_happened_only_scrolls_and_the_tile_keeps_the_election(board):
     board.do("mute n3")
     before = []
     for _ in range(40):
@@ -173,23 +173,7 @@ def test_what_happened_only_scrolls_and_keeps_the_election(board):
         kept = [row for row in before if row in rows]
         assert kept == before[len(before) - len(kept) :] == rows[: len(kept)]
         before = rows
-    assert re.search(r"n\d wins term 2", story)
-
-
-@pytest.mark.slow
-def test_the_selected_service_keeps_its_outcome_among_the_lines_of_others(board):
-    board.view.service = "raft"
-    board.do("when n2 receives RequestVote kill it", "pause n3", then=1_500 * MS)
-    assert " wins term " in board.text("story", (120, 6))
-
-
-@only("ring")
-def test_neither_the_present_nor_a_heal_hides_a_cut_on_the_timeline(board):
-    board.do("cut n1 n2")
-    assert "╳◉" in board.text("lanes", (120, 1))
-    board.do(then=MS)
-    board.do("heal", then=400 * MS)
-    assert "╳↺" in board.text("lanes", (120, 1))
+    assert "was elected in n3's place" in board.text("raft")
 
 
 def test_a_paused_client_has_its_sign_among_the_machines(board):
@@ -241,7 +225,7 @@ def test_a_file_that_takes_long_is_no_outage_unless_its_client_is_cut_off():
         assert health_of(board.text("ring")) == "✓"
         assert "c1 writes a file" in board.text("ring")
         board.do("partition c1 | A B C", then=1_500 * MS)
-        assert all(words in board.text("ring") for words in ("! degraded", "c1 waits for a chunk"))
+        assert "! c1 waits for a chunk" in board.text("ring")
 
 
 @pytest.mark.slow
@@ -286,23 +270,11 @@ def test_the_strip_says_what_hinders_a_machine_that_runs_until_that_ends(board):
 @only("raft")
 def test_a_server_with_a_full_disk_is_not_healthy_and_its_entries_are_not_drawn_as_stored(board):
     board.do("disk n1 full", then=500_000)
-    text = board.text("raft", (120, 30))
+    text = board.text("raft", (120, 32))
     assert "n1 has a full disk." in text
     assert ["(" in row(text, name) for name in ("n1", "n2")] == [True, False]
     board.do("disk n2 n4 full")
     assert "n1, n2 and n4 have full disks, and too few others can commit." in board.text("raft", (120, 30))
-
-
-def clients_word(board, service):
-    return "".join(re.findall("[a-z][a-z ]+", board.text(service).splitlines()[0].partition("clients")[2])).strip()
-
-
-def test_a_client_that_stores_a_file_is_not_idle():
-    with closing(Watched(Spec(services=(service_of("ring"),)))) as board:
-        board.do("file put input as book", then=MS)
-        assert clients_word(board, "ring") == "asking"
-        board.do(then=400 * MS)
-        assert (clients_word(board, "ring"), "▆" in board.text("ring")) == ("", True)
 
 
 def test_nobody_waits_once_a_slow_request_has_its_answer():
@@ -310,7 +282,7 @@ def test_nobody_waits_once_a_slow_request_has_its_answer():
         board.do("kill leader(raft)", "put x 1")
         while not board.run.monitor.services["raft"].requests.succeeded:
             board.do(then=10 * MS)
-        assert clients_word(board, "raft") == "slow"
+        assert "All are served now." in board.text("raft")
 
 
 def test_a_server_that_has_restarted_does_not_vote_in_an_election_that_is_over(board):
@@ -324,15 +296,6 @@ def test_a_key_does_not_live_on_replicas_that_have_never_got_it(board):
     assert "x belongs on" in board.text("ring")
     board.do("ring: delete x", then=50 * MS)
     assert "x deleted on" in board.text("ring")
-
-
-@pytest.mark.slow
-def test_a_stopped_service_is_marked_only_on_its_own_lane():
-    with closing(Watched()) as board:
-        board.do("stop raft on n3", then=200 * MS)
-        assert ["✕" in row for row in board.text("lanes", (120, 3)).splitlines()] == [False, True, False]
-        board.do("kill n4", then=200 * MS)
-        assert ["✕" in row for row in board.text("lanes", (120, 3)).splitlines()] == [True, True, True]
 
 
 @only("raft")
@@ -389,7 +352,7 @@ def test_another_fault_does_not_hide_that_a_service_has_lost_data(board):
     board.run.monitor.services["raft"].harm.lost = 1
     board.do("kill follower(raft)")
     text = board.text("raft", (120, 30))
-    assert "✕ 1 acknowledged write lost" in text
+    assert (health_of(text), "1 acknowledged write lost" in text) == ("✕", True)
     assert " is down." in text
 
 
@@ -397,7 +360,7 @@ def test_another_fault_does_not_hide_that_a_service_has_lost_data(board):
 def test_nobody_is_unserved_while_nobody_asks(board):
     board.do("kill app1 app2", then=1_200 * MS)
     board.do("kill all")
-    assert clients_word(board, "raft") == "idle"
+    assert not re.search("have waited|Waiting", board.text("raft"))
 
 
 @pytest.mark.slow
@@ -422,7 +385,7 @@ def test_a_replaced_leader_stays_old_when_its_successor_dies(board):
 @only("raft")
 def test_no_count_explains_a_shortage_among_servers_that_disagree_on_the_members(board):
     board.do("partition n1 n2", "raft: members n1 n2 --force", then=1_500 * MS)
-    assert "No voter reaches enough of the voters that its log names." in board.text("raft", (120, 30))
+    assert "no voter reaches enough of the voters that its log names." in board.text("raft", (120, 30))
 
 
 @only("raft")

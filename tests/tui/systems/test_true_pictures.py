@@ -64,7 +64,7 @@ def test_a_service_is_not_down_for_requests_that_were_given_up_before_its_new_le
     step_until(board, lambda: board.run.session.state("paxos").leader)
     board.do(then=20 * MS)
     board.view.zoom = "tile"
-    assert "Paxos: recovering" in board.text("header", (120, 1))
+    assert board.run.monitor.status("paxos").headline == "recovering"
     assert "leads now, but the clients are still unserved" in board.text("paxos", (120, 20))
     board.do(then=800 * MS)
     assert board.run.monitor.status("paxos").headline == "just enough acceptors"

@@ -34,7 +34,7 @@ from playground.session.spec import Spec
 from playground.session.timelines import narrator_of
 from playground.session.workload import WorkloadSpec
 from playground.status.patience import LONG, SILENCE, VERY_LONG
-from playground.status.response import response_of, stuck
+from playground.status.response import Stage, response_of, stuck
 from playground.status.state import ServiceState
 from playground.status.timeline import Timeline
 from playground.status.values import HEADLINE, RECOVERING, SENTENCE, Health, Line, LineKind, RequestCounts, Status
