@@ -13,6 +13,7 @@ from typing import NamedTuple
 from playground.figures.trend import OUTCOMES, Performance, Stretch
 from playground.io.amounts import duration
 from playground.session.events.happening import Sort
+from playground.status.values import Health
 from tui.dashboard.picture import Picture, draw_box, draw_scrolled, outcome_badge
 from tui.drawing.canvas import Canvas
 from tui.drawing.names import color_names
@@ -53,7 +54,7 @@ CHARTS = (
         duration,
     ),
 )
-UNAVAILABLE = "unavailable", "the share of the time in which no request was served"
+UNAVAILABLE = "unavailable", "the share of the time in which the service was down"
 
 
 def draw_charts(canvas: Canvas, picture: Picture) -> None:
@@ -109,11 +110,24 @@ def _charts(canvas: Canvas, picture: Picture, performances: Mapping[str, Perform
 
 def _unavailable(canvas: Canvas, picture: Picture, service: str, cells: int) -> None:
     run = picture.run
-    down = run.monitor.services[service].past.history(run.now).outages
+    down = _times_down(picture, service)
     edges = pairwise((run.now + 1) * cell / cells for cell in range(cells + 1))
     shares = [sum(max(0, min(end, to) - max(begin, at)) for begin, end in down) / (to - at) for at, to in edges]
     whole = sum(shares) / cells
     _bars(canvas, shares, canvas.colors.vermilion, f"{whole:.0%}" if whole >= 0.01 else "<1%" if whole else "-")
+
+
+def _times_down(picture: Picture, service: str) -> list[tuple[int, int]]:
+    """Until its first election no service works. That is no outage, unless a fault has come first."""
+    run = picture.run
+    changes = run.monitor.lane(service)
+    first_health = next((at for at, health in changes if health is Health.OK), run.now)
+    first_fault = next((at for at, _, _ in run.log.faults if at > 0), run.now)
+    start = min(first_health, first_fault)
+    if start == run.now:
+        return []
+    stretches = pairwise((*changes, (run.now + 1, Health.OK)))
+    return [(max(start, at), end) for (at, health), (end, _) in stretches if health is Health.DOWN and end > start]
 
 
 def _chart(canvas: Canvas, chart: Chart, performance: Performance, now: int, cells: int) -> None:

@@ -158,7 +158,7 @@ class Picture(Struct, frozen=True):
     progress: tuple[int, ...] = ()
     """The run's `progress_of` when the picture was taken."""
     outcomes: dict[str, Outcome] = field(default_factory=dict)
-    """Those that have been asked for."""
+    """The outcomes that have been asked for."""
 
     @property
     def is_outdated(self) -> bool:

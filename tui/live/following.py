@@ -54,7 +54,7 @@ class Following:
         self.present: Present | None = None
         """Where to return after the last step, in a replay."""
         self.next_services: tuple[str, ...] = ()
-        """Those for which the same action is replayed after this one."""
+        """The services for which the same action is replayed after this one."""
         self.most_shown: int | None = None
         """The step at which a jump back ends, if its instant has several."""
         self.shown = 0

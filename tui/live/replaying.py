@@ -26,7 +26,7 @@ def last_change(run: LiveRun, since: int) -> int | None:
 
 
 def reacting(run: LiveRun, services: Sequence[str], at: int) -> list[str]:
-    """Those of the services that have reacted to the action of this instant, in the order of their first outcomes."""
+    """The services that have reacted to the action of this instant, in the order of their first outcomes."""
     asked = [_addressee(each) for each in run.session.interventions if each.at == at]
     if asked and all(asked):
         # What the other services have done since then is left over from an earlier action.

@@ -56,7 +56,7 @@ def suggestions(run: LiveRun, present: WhatIf, fault: LastFault, services: Seque
 
 
 def _questions(run: LiveRun, present: WhatIf, fault: LastFault, service: str) -> Iterator[Question]:
-    """Those of a service that are possible in this cluster, and change something."""
+    """The questions of a service that are possible in this cluster, and change something."""
     spec = run.session.spec
     timeline = run.session.timelines[service]
     situation = Situation(

@@ -136,7 +136,7 @@ class BothRuns(Sheet):
         return f"{self.at / 1e6:.{decimals}f} s"
 
     def services(self) -> tuple[str, ...]:
-        """Those that the key `v` shows in turn."""
+        """The services that the key `v` shows in turn."""
         return tuple(each.name for each in self.sides[0].recording.spec.services)
 
     def remarks(self, name: str) -> list[str]:

@@ -113,5 +113,5 @@ class Inquiry:
         return self._ask("comparing the two runs", lambda answers: answers.comparison(name, shown))
 
     def shown_services(self) -> list[str]:
-        """Those that have a tile, the selected one first."""
+        """The services that have a tile, the selected one first."""
         return list(dict.fromkeys((self._selection.service, *self._controls.view.viewpoint.tiles)))

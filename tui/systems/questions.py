@@ -34,7 +34,7 @@ class LastFault(Struct, frozen=True):
     at: int = 0
     words: str = ""
     servers: tuple[str, ...] = ()
-    """Those that are down, cut off from the majority, or at the ends of the links."""
+    """The servers that are down, cut off from the majority, or at the ends of the links."""
 
 
 class Situation(Struct, frozen=True):
@@ -44,7 +44,7 @@ class Situation(Struct, frozen=True):
     service: ServiceSpec
     title: str
     servers: tuple[str, ...]
-    """Those that the service began with."""
+    """The servers that the service began with."""
     leader: str
     """Who led until the fault; empty if nobody did."""
 

@@ -22,7 +22,7 @@ SHARES = (0.5, 0.6, 0.4, 0.7, 0.3)
 
 
 class BrokenLinks:
-    """Those between the machines that stand at `points`."""
+    """The broken links between the machines that stand at `points`."""
 
     def __init__(self, scene: Scene, points: Mapping[str, Point]) -> None:
         self._points = points

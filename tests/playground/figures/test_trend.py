@@ -56,7 +56,7 @@ def test_memory_is_bounded_and_a_proper_no_is_not_a_failure() -> None:
     assert len(found.stretches) <= MAX_INTERVALS
 
 
-def test_a_service_that_nobody_asks_is_as_unavailable_as_on_the_timeline() -> None:
+def test_a_service_that_nobody_asks_is_unavailable_in_the_charts_while_it_is_down() -> None:
     spec = read_scenario('title = "t"\n[cluster]\nservices = ["redis_server"]', "t", "t.toml").spec
     with closing(Watched(spec)) as board:
         board.do('redis_server: call "PING"', then=1_000_000)

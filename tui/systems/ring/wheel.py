@@ -288,7 +288,7 @@ class Wheel:
             canvas.text(word, y, "write")
 
     def _latest_writes(self, seconds: float) -> Iterator[tuple[Written, float]]:
-        """Those that the screen has passed within so many seconds, each with its age. The newest is first."""
+        """The writes that the screen has passed within so many seconds, each with its age. The newest is first."""
         for write in reversed(log_of(self._scene).writes) if self._scene.followed is None else ():
             age = self._scene.time.age(write.at)
             if age >= seconds:
