@@ -17,8 +17,6 @@ class Office(NamedTuple):
     """The last leader, if there was none just then."""
     elections: int
     voters: tuple[str, ...]
-    servers: tuple[str, ...]
-    """Without those that the action has started."""
     away: tuple[str, ...]
     """The voters that were missing or behind."""
 
@@ -26,14 +24,7 @@ class Office(NamedTuple):
 def office_of(state: ElectionState) -> Office:
     timeline = state.timeline
     away = (*state.servers.missing(state.voters), *state.behind)
-    world = state.world
-    return Office(
-        leader=timeline.seat.last,
-        elections=len(timeline.elected),
-        voters=state.voters,
-        servers=tuple(name for name in state.servers.names if world.node(name).booted_at < world.now),
-        away=away,
-    )
+    return Office(leader=timeline.seat.last, elections=len(timeline.elected), voters=state.voters, away=away)
 
 
 def election_response(state: ElectionState, before: Office | None) -> Response:
@@ -86,15 +77,15 @@ def _with_same_leader(state: ElectionState, before: Office) -> Response:
         return done(f"{they(joined, 'has', 'have', 3)} joined, and {leader} still leads.")
     if left := [name for name in before.voters if name not in state.voters]:
         return done(f"{they(left, 'has', 'have', 3)} left, and {leader} still leads.")
-    if newcomers := [name for name in state.outsiders if name not in before.servers]:
-        return _with_newcomers(state, newcomers)
     if back := [name for name in reached if name in before.away]:
         return done(f"{they(back, 'follows', 'follow', 3)} the leader {leader} again.")
+    if state.outsiders and len(reached) == len(state.voters):
+        return _with_outsiders(state)
     return _unchanged(state, "still leads")
 
 
-def _with_newcomers(state: ElectionState, names: list[str]) -> Response:
-    sentence = f"{they(names, 'has', 'have', 3)} no {state.vote_noun} yet."
+def _with_outsiders(state: ElectionState) -> Response:
+    sentence = f"{they(state.outsiders, 'has', 'have', 3)} no vote yet."
     offer = state.status.offer
     if offer is not None:
         offer = Offer(offer.action, f"{sentence} To give it one, {{press}}.")

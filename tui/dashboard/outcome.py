@@ -115,4 +115,5 @@ def _remedy(canvas: Canvas, picture: Picture, service: str) -> Part:
     if remedy is None or remedy.action not in picture.view.keys:
         return nothing
     key = picture.view.keys[remedy.action]
-    return Part([f"Press {key} to {words}." for words in remedy.wordings], canvas.colors.bright, key=key)
+    wordings = [f"Press {key} to {words}." for words in remedy.wordings]
+    return Part([*wordings, f"{key}: {remedy.wordings[-1]}"], canvas.colors.bright, key=key)

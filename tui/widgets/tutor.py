@@ -97,7 +97,12 @@ class Tutor(Widget):
 
     def turn(self, pages: float) -> None:
         """Scroll by this many times the visible height. The next page begins with the first unseen line."""
-        self._move(self._end - self._top if pages == 1 else int(pages * max(1, self._room - 1)))
+        if pages == 1:
+            self._move(self._end - self._top)
+        elif pages == -1:
+            self._move(-max(1, self._room))
+        else:
+            self._move(int(pages * max(1, self._room - 1)))
 
     def skip_to_end(self) -> None:
         """Scroll to the last line, and follow what is added there."""

@@ -80,7 +80,7 @@ def test_beside_a_weak_link_the_status_is_the_fault_and_a_count(fault, badge):
         for _ in range(4):
             board.do(then=200 * MS)
             text = board.text("ring", (100, 20))
-            assert f"! The network has {badge}." in text
+            assert re.search(f"[!✕] The network has {badge}", text)
             assert re.search(r" 0 of \d+ requests were served in the last \d+ ms\.", text)
 
 

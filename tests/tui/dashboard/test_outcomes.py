@@ -58,7 +58,7 @@ def test_after_an_election_the_tile_has_both_leaders_and_the_outage_of_the_figur
 def test_a_system_that_suffers_names_the_key_that_mends_it_at_any_size(board, faults, key, repair):
     board.do(*faults, then=500 * MS)
     for size in (WIDE, (27, 16), (120, 20)):
-        assert re.search(rf"✕ No (leader|majority).* 0\.[45] s.* Press {key} to ", said(board, size=size))
+        assert re.search(rf"✕ No (leader|majority).* 0\.[45] s.* (Press {key} to|{key}:) ", said(board, size=size))
         assert ("key", key) in [target[3:] for target in board.canvas("raft", size).marks.targets]
     board.do(repair, then=900 * MS)
     assert re.fullmatch(r"✓ .* All clients waited for .* All are served now\.", said(board))

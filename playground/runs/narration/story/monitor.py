@@ -44,6 +44,9 @@ MAX_LINES = 1_000
 
 OUTAGE = "outage"
 
+PLANNED = ("rebalance", "reassignment")
+"""The episodes in which a service shares its data or its work out anew."""
+
 TALLIED = 1_000_000
 """Beside a weak link, the requests of at most so much time are counted (us)."""
 
@@ -352,8 +355,10 @@ class ServiceMonitor:
         response = None if status.is_starting else self.narrator.response(self.state(), self.since_action.before)
         response = response or response_of(self.told())
         clients = self.since_action.clients(self._world.now, response.stage)
+        # Beside a lossy or slow link, the servers suspect and repair all the time, and their state explains nothing.
+        is_guess = response.stage is Stage.WORKING and status.episode not in PLANNED
         is_unexplained = response.stage is Stage.DONE and clients.got is Got.SUFFERING
-        if is_unexplained and (fault := self.timeline.servers.weak_links()):  # The servers' state does not show it.
+        if (is_guess or is_unexplained) and (fault := self.timeline.servers.weak_links()):
             response = stuck(f"The network has {fault}.")
         return Outcome(response, clients)
 
