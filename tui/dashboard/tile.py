@@ -68,7 +68,7 @@ def _rows_of_detail(inner: Canvas, picture: Picture) -> int:
 def _detail(canvas: Canvas, picture: Picture, service: str) -> None:
     response = picture.outcome(service).response
     status = picture.status(service)
-    if status.sentence not in response.wordings and not (response.offer and status.offer):
+    if status.sentence not in response.wordings and not picture.offered(service, response.offer):
         lines = wrapped(status.sentence, canvas.width, canvas.height)
         for y, line in enumerate(lines, canvas.height - len(lines)):
             canvas.text(0, y, line)
