@@ -131,6 +131,8 @@ class SinceAction:
             return Clients(Got.RECOVERED, (*again, waited, short))
         if all(outage.length + self._pause < longest.length for outage in present):
             return Clients(Got.SUFFERING, (f"Clients waited for {time}, and wait again.", "Clients wait again."))
+        if all(outage.is_partial or outage not in shared for outage in present):
+            who = "Some requests"
         waiting = f"{who} have waited for {time}."
         if not is_shared:
             stuck = [client for client, outages in own.items() if any(outage in present for outage in outages)]
