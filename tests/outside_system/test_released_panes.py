@@ -49,4 +49,4 @@ def test_a_released_plug_in_runs_and_is_drawn_as_a_tile_and_enlarged(release, fo
         assert screen.count(" n3 ") >= 2
         assert not any(words in screen for words in ("degraded", "unavailable", "starting"))
     assert tile.count("healthy") == 0, "A healthy tile is quiet."
-    assert enlarged.count("healthy") == 1, "The header speaks for the tiles that are out of sight."
+    assert "✓" in enlarged.splitlines()[1], "The tabs speak for the tiles that are out of sight."

@@ -55,15 +55,15 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
 
 
 def _is_calm(canvas: Canvas, picture: Picture) -> bool:
-    """Whether the seed and the number of checks wait for a zoom or a larger screen. A scenario is known by its seed."""
+    """Whether the seed and the checks that pass wait for a zoom or a larger screen. A scenario is known by its seed."""
     view = picture.view
     return not (view.zoom or view.title) and canvas.width < 3 * ROOMY[0]
 
 
 def _checks(canvas: Canvas, picture: Picture) -> str:
     count = picture.run.verdict.watched
-    if count and _is_calm(canvas, picture):
-        return "safety checks pass"
+    if _is_calm(canvas, picture):
+        return ""
     return {0: "", 1: "1 safety check passes"}.get(count, f"{count} safety checks pass")
 
 

@@ -29,7 +29,7 @@ async def test_the_experiment_goes_as_the_guide_says():
         await press(pilot, "3", "enter")
         assert re.search(r"term +1 ", app.main.query_one("#board-node").plain)
         await press(pilot, "escape", "escape", "H")
-        assert await unseen(f"{repair}safety checks pass", 4) == []
+        assert await unseen(repair, 4) == []
         await press(pilot, "<", "<", "l", "1", "enter")
         assert texts(app) == ["cut n3 -- n1"]
         assert await unseen("n3 goes on leading", 1) == []

@@ -124,7 +124,7 @@ class BrokerNarrator(Narrator):
             if silent:
                 why = f"no heartbeat for over {lasting(patience)}{state.servers.by_clock(turn.node)}"
                 names = [name for name in silent if name != turn.node] + ["its own broker"] * (turn.node in silent)
-                text = f"The controller {turn.node} declares {listed(names, 5)} dead (fenced): {why}."
+                text = f"The controller {turn.node} declares {listed(names, 5)} dead: {why}."
                 self.say(text, (turn.node, *silent), Health.DEGRADED)
             self._fencing = True
         if cites(turn, rules.ELECT_UNCLEAN) and turn.node == state.leader:

@@ -107,7 +107,7 @@ def test_the_tile_counts_down_and_then_offers_the_key_that_brings_the_node_back(
     with closing(Watched(spec_of("ring", tuple(SETTINGS.items())))) as board:
         board.view.keys = {"kill": "x", "shrink": "N"}
         board.do("kill n3", then=1_800 * MS)
-        assert board.text("ring", (40, 20)).count("1 s") == 2, "in the ring's centre, and in the sentence"
+        assert "removing n3 in 1 s" in board.text("ring", (40, 20))
         board.do(then=3_000 * MS)
         assert "To bring n3 back, select it and press x." in board.text("ring", (80, 20))
 

@@ -82,7 +82,7 @@ def test_the_status_names_what_holds_the_service_back(actions, words):
         (("kill n2 n3", 50), "but still listed as in sync, which holds up p0, p1, p2, p4 and p5."),
         (
             ("skew n1 +5s --monotonic", 50),
-            "n1 declares n2, n3, n4, n5 and its own broker dead (fenced): no heartbeat for over 700 ms by its clock.",
+            "n1 declares n2, n3, n4, n5 and its own broker dead: no heartbeat for over 700 ms by its clock.",
         ),
         (("cut n4 -- n5", "skew n4 +5s --monotonic", 700), "n5 had fallen behind in p3 by the leader's clock"),
         (("kill c1", "skew n2 +5s --monotonic", 900), "has not heard c1 for too long by its clock"),
