@@ -67,7 +67,7 @@ class Spans:
                 self.add(*span)
 
 
-class HistoryKeeper:
+class HistoryRecorder:
     """Keeps the `RequestHistory` of a service. Give `add` each request that the `meter` returns."""
 
     def __init__(self, meter: ServiceMeter) -> None:

@@ -9,7 +9,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from playground.figures.experience import Experience
-from playground.figures.history import HistoryKeeper, RequestHistory
+from playground.figures.history import HistoryRecorder, RequestHistory
 from playground.figures.record import Outage, ServiceFigures
 from playground.runs.playing.run import Run
 from playground.session.recording import Recording
@@ -76,14 +76,14 @@ class Aftermath:
         measurement = self._run.measurements[service]
         experience = measurement.experience(self._now)
         before = self._before[service]
-        keeper = HistoryKeeper(measurement.meter)
+        recorder = HistoryRecorder(measurement.meter)
         for request in sorted(experience.requests, key=lambda request: request.ended):
-            keeper.add(request)
+            recorder.add(request)
         requests = [request for request in experience.requests if request.ended > self.since]
         served = [request for request in requests if request.is_served]
         return Effect(
             since=self.since,
-            history=keeper.history(self._now),
+            history=recorder.history(self._now),
             served=len(served),
             unserved=len(requests) - len(served),
             slow=sum(request.is_troubled(experience.patience) for request in served),

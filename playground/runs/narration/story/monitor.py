@@ -18,7 +18,7 @@ from nodes.faults import Fault, Kill, LinkFault, Pause, PowerLoss, Restart, Stop
 from nodes.observation import Booted, Crashed, Injected, Observation, Turn, Watch
 from nodes.world import World
 from playground.checks.harm import Harm
-from playground.figures.history import HistoryKeeper
+from playground.figures.history import HistoryRecorder
 from playground.figures.meter import ServiceMeter
 from playground.figures.recent import RecentRequests
 from playground.figures.record import Outage
@@ -207,7 +207,7 @@ class ServiceMonitor:
         self.narrator = narrator_of(self.system, timeline, monitor.tell)
         self.meter = ServiceMeter(timeline, workload)
         self.requests, self.trend = RecentRequests(self.meter), Trend(self.meter)
-        self.past = HistoryKeeper(self.meter)
+        self.past = HistoryRecorder(self.meter)
         self.since_action = SinceAction(self.meter)
         self._monitor = monitor
         self.harm, self.losses = harm, Losses(harm, self.narrator)
