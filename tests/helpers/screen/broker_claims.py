@@ -218,7 +218,7 @@ BROKER = {
     "<*> <n> has waited (<#> of|over) <t> for <*>'s heartbeat": has_waited,
     "The controller has not taken <ns> back yet": lambda f, names: not any(map(f.image.is_active, names)),
     "The controller <n> {misses} <ns>": lambda f, name, names: f.works(name) and not f.reach(name, names),
-    "The controller <n> declares <*> dead .fenced.: no heartbeat for over <t>( by its <*>)?": is_silent,
+    "The controller <n> declares <*> dead: no heartbeat for over <t>( by its <*>)?": is_silent,
     "The controller takes <n> back as a working broker": lambda f, name: not f.image.brokers[name].is_fenced,
     "The controller elects a replica that is not in sync|Any records that it lacks are lost": lambda f: (
         f.works(f.turn.node) and any(type(each) is Note and each.rule == "broker.kip-106" for each in f.turn.effects)
