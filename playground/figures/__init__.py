@@ -6,8 +6,8 @@ A `meter.ServiceMeter` observes the clients of one service, live or in a run wit
 `outages` finds the times in which the service, or a shard of it, served nobody. It builds on `full_outages`, and on
 what `diagnosis` reads from the servers' state. `latencies` has the percentiles. For a report, `experience` keeps the
 requests and adds what only the checkers know, and `recovery` counts the servers' work. For the screen, `recent` and
-`trend` keep the same requests in slices of time, and `history` the times of trouble. `wording` puts the
-figures into words.
+`trend` keep the same requests in slices of time, and `history` the times of trouble. `wording` puts the figures into
+words.
 
 Start with `record`, then read `meter`.
 """

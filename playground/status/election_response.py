@@ -24,7 +24,7 @@ class Office(NamedTuple):
 def office_of(state: ElectionState) -> Office:
     timeline = state.timeline
     away = (*state.servers.missing(state.voters), *state.behind)
-    return Office(leader=timeline.seat.last, elections=len(timeline.elected), voters=state.voters, away=away)
+    return Office(leader=timeline.seat.last, elections=timeline.elections, voters=state.voters, away=away)
 
 
 def election_response(state: ElectionState, before: Office | None) -> Response:
@@ -33,14 +33,15 @@ def election_response(state: ElectionState, before: Office | None) -> Response:
         return response_of(state.status)
     if not state.leader:
         return _without_leader(state)
-    status = state.status
     if state.servers.full(state.voters):
-        return response_of(status)
+        return response_of(state.status)
     if before is None or not before.leader:
-        return done(f"{state.leader} is the leader.") if status.health is Health.OK else _unchanged(state, "leads")
+        if state.status.health is Health.OK:
+            return done(f"{state.leader} is the leader.")
+        return _unchanged(state, "leads")
     if state.leader != before.leader:
         return _replaced(state, before.leader)
-    if len(state.timeline.elected) > before.elections:
+    if state.timeline.elections > before.elections:
         return done(f"{state.leader} was elected again.")
     return _with_same_leader(state, before)
 

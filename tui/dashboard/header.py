@@ -32,7 +32,9 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
         )
         return
     sign, color, words = "", "", ""
-    checks = "" if run.expects_failure else _checks(canvas, picture)  # The one that fails may need the whole run.
+    is_calm = _is_calm(canvas, picture)
+    # If a check is expected to fail, that may take the whole run.
+    checks = "" if is_calm or run.expects_failure else _passing(verdict.watched)
     if conclusion is not None and (run.is_at_the_end or not _harm(picture)):
         (words, tone), checks = conclusion.headline, ""
         sign, color = SIGNS[tone], tone_color(canvas, tone)
@@ -49,7 +51,7 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
             break
     if words:
         x = left.fitted(x, 0, f"{sign} {words}", color, bold=True) + 2
-    for fact in (checks, "" if _is_calm(canvas, picture) else f"seed {run.session.seed}"):
+    for fact in (checks, "" if is_calm else f"seed {run.session.seed}"):
         if fact and x + len(fact) <= left.width:
             x = left.text(x, 0, fact) + 2
 
@@ -60,10 +62,7 @@ def _is_calm(canvas: Canvas, picture: Picture) -> bool:
     return not (view.zoom or view.title) and canvas.width < 3 * ROOMY[0]
 
 
-def _checks(canvas: Canvas, picture: Picture) -> str:
-    count = picture.run.verdict.watched
-    if _is_calm(canvas, picture):
-        return ""
+def _passing(count: int) -> str:
     return {0: "", 1: "1 safety check passes"}.get(count, f"{count} safety checks pass")
 
 

@@ -29,10 +29,7 @@ class Machine(NamedTuple):
 
 
 class Target(NamedTuple):
-    """Cells of one row that a click selects: a `node`, an `item` of a tile, a `line` of the story or an `instant`.
-
-    A `thing` takes no clicks. The tour can point at it, as at the others.
-    """
+    """Cells of one row that a click selects: a `node`, an `item` of a tile, a `line` of the story or an `instant`."""
 
     x: int
     y: int
@@ -55,7 +52,7 @@ class Marks(Struct):
     def at(self, x: int, y: int) -> Target | None:
         """The target in this cell that was drawn last."""
         here = (target for target in reversed(self.targets) if target.y == y and 0 <= x - target.x < target.width)
-        return next((target for target in here if target.kind != "thing"), None)
+        return next(here, None)
 
 
 class Canvas:

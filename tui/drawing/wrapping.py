@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable
 from functools import lru_cache
 
 from rich.cells import cell_len, chop_cells
@@ -21,3 +22,8 @@ def wrap(text: str, width: int) -> tuple[str, ...]:
         else:
             rows += chop_cells(word, width)
     return tuple(rows)
+
+
+def first_fit(wordings: Iterable[str], width: int) -> str:
+    """The first of the wordings that fits into one row; empty if none does."""
+    return next((words for words in wordings if len(words) <= width), "")

@@ -9,6 +9,7 @@ from typing import NamedTuple
 from algorithms.machine import counted
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import mix
+from tui.drawing.wrapping import first_fit
 from tui.frame.moment import timer_of
 from tui.frame.scene import Scene
 from tui.tiles.graph import Graph, draw_graph, fits
@@ -111,7 +112,6 @@ def _draw_logs(canvas: Canvas, logs: Logs) -> None:
     right = max(len("123 entries"), *(len(length.words[0]) for _, length in rows)) if rows else 0
     right = min(right, canvas.width - left - SHORTEST_BAR - 1)
     for y, (names, length) in enumerate(rows, has_heading):
-        canvas.target(0, y, canvas.width, "thing", "logs")
         if len(" ".join(names)) < left:
             canvas.names(0, y, names)
         elif is_wide:
@@ -156,4 +156,4 @@ def _cells(entries: int, scale: float) -> int:
 
 
 def _draw_words(room: Canvas, length: Length) -> None:
-    room.text(0, 0, next((each for each in length.words if len(each) <= room.width), ""), length.color)
+    room.text(0, 0, first_fit(length.words, room.width), length.color)

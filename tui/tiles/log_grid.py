@@ -6,7 +6,7 @@ before an entry that conflicts. If a log ends far behind the others, all rows sh
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection
 from functools import cache, partial
 from typing import NamedTuple
 
@@ -16,6 +16,7 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.paper import clip
 from tui.drawing.theme import ON_TERM, ink, term_color
+from tui.drawing.wrapping import first_fit
 from tui.frame.scene import Scene
 from tui.tiles.logs import Entry, Log, Logs, has_unsaved_entries
 
@@ -137,14 +138,13 @@ class LogGrid:
             spare = cell.width - len(label)
             x = cell.x + (min(1, spare) if cell.at >= self._first_command else spare)
             row.text(x, 0, label, row.colors.bright if is_followed else "", is_followed)
-        row.target(0, 0, self._cells[-1].x + self._cells[-1].width if self._cells else 0, "thing", "logs")
 
     def draw_row(self, row: Canvas, name: str) -> None:
         """One server's log. If its end is not among the newest cells, words say how far behind it is."""
         log = self._logs.copies.get(name)
         if log is None or not log.last:
             absent = ("not a member", "no log") if row.is_up(name) else ("down",)
-            row.text(0, 0, _first_fit(("empty",) if log is not None else absent, row.width))
+            row.text(0, 0, first_fit(("empty",) if log is not None else absent, row.width))
             return
         own = [cell for cell in self._cells if cell.at <= log.last]
         for cell in own:
@@ -188,7 +188,7 @@ class LogGrid:
             wordings += [f"{CONFLICT} last {log.open_tail} {self._logs.terms.open}"] * bool(log.open_tail)
             wordings += [f"{CONFLICT} differs", CONFLICT]
         wordings += [f"{lag} behind", f"-{lag}"] if lag else [f"ends at {self._logs.label(log.last)}"]
-        room.text(0, 0, _first_fit(wordings, room.width), room.colors.gold if lag > END else "")
+        room.text(0, 0, first_fit(wordings, room.width), room.colors.gold if lag > END else "")
 
     def _draw_cell(self, cell: Canvas, name: str, log: Log, index: int) -> None:
         glyphs, colors, entry = cell.look.glyphs, cell.colors, log.entry(index)
@@ -250,7 +250,3 @@ class LogGrid:
         if self._followed is not None and self._is_followed(name, index):
             command = clip(self._followed.label, self._room // 2)
         return command if entry.term is None or not self._has_terms else f"{entry.term} {command}"
-
-
-def _first_fit(wordings: Sequence[str], width: int) -> str:
-    return next((words for words in wordings if len(words) <= width), "")

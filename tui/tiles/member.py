@@ -190,7 +190,6 @@ def draw_timer(canvas: Canvas, x: int, y: int, width: int, member: Member) -> in
     left, glyphs = member.timer or 0.0, canvas.look.glyphs
     meaning = "an election timer: heartbeats refill it, and when it runs out the node calls an election"
     canvas.explain(glyphs.bar_full, canvas.color_of(member.name), meaning)
-    canvas.target(x, y, width, "thing", "timer")
     return canvas.bar(x, y, width, left, canvas.colors.vermilion if left < NEARLY_OUT else canvas.color_of(member.name))
 
 
@@ -205,7 +204,6 @@ def draw_countdown(canvas: Canvas, x: int, y: int, words: str, member: Member) -
     """Write the words on a bar that drains with the member's election timer, and return the column after them."""
     colors = canvas.colors
     full = ceil((member.timer or 0.0) * len(words))
-    canvas.target(x, y, len(words), "thing", "timer")
     x = canvas.put(x, y, words[:full], ink(colors.bright, mix(canvas.ground, canvas.color_of(member.name), 0.4)))
     return canvas.put(x, y, words[full:], ink(colors.text, mix(canvas.ground, canvas.color_of(member.name), 0.1)))
 

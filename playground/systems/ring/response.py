@@ -52,8 +52,9 @@ def ring_response(state: RingState, status: Status, before: Placement | None) ->
 
 def _moving(state: RingState, status: Status) -> Response:
     ring = state.ring
-    if not status.episode or state.blocked_moves():
-        return stuck(*(f"Keys cannot move: {clause}." for clause in state.blocked_moves()), status.sentence)
+    blocked = state.blocked_moves()
+    if blocked or not status.episode:
+        return stuck(*(f"Keys cannot move: {clause}." for clause in blocked), status.sentence)
     takers = _takers(state, ring.members, ring.coming)
     if not takers:
         return working("The members change, and no key has to move.")

@@ -16,6 +16,7 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
+from tui.drawing.wrapping import first_fit
 from tui.frame.scene import Scene
 from tui.systems.broker.hand_overs import HandOver, HandOvers
 from tui.systems.broker.partitions import Partition, draw_plainly
@@ -142,7 +143,7 @@ class Lanes:
         for name in self._records.producers[: (canvas.width - x - len("write")) // (LONGEST_PRODUCER + 1)]:
             x = draw_dim_chip(canvas, x, y, clip(name, LONGEST_PRODUCER)) + 1
         verb = "write" if len(self._records.producers) > 1 else "writes"
-        canvas.text(x, y, _first_fit((f"{verb} records ▮", verb), canvas.width - x))
+        canvas.text(x, y, first_fit((f"{verb} records ▮", verb), canvas.width - x))
         lanes = {each.key: row for each, row in zip(self._partitions, rows, strict=True)}
         for (_, key), share in self._records.inbound.items():
             if share < 0.5:
@@ -159,7 +160,7 @@ class Lanes:
         if partition.trouble:
             remarks = lane.part(LABEL, 1, lane.width, 1)
             remarks.text(0, 0, " " * remarks.width)
-            remarks.text(0, 0, _first_fit(partition.trouble, remarks.width), partition.color(lane))
+            remarks.text(0, 0, first_fit(partition.trouble, remarks.width), partition.color(lane))
 
     def _draw_label(self, lane: Canvas, partition: Partition) -> None:
         lane.text(LABEL, 0, self._labels[partition.key], partition.color(lane), bold=partition.is_down)
@@ -173,7 +174,7 @@ class Lanes:
             wire = _draw_former(wire, hand_over)
             lane.text(columns.leader - len("new l"), 1, "new leader", lane.colors.sky)
         if partition.is_down and lane.height == 1:
-            wire.text(0, 0, _first_fit(partition.trouble, wire.width), lane.colors.vermilion)
+            wire.text(0, 0, first_fit(partition.trouble, wire.width), lane.colors.vermilion)
         else:
             arriving = (2 * share - 1 for (_, key), share in self._records.inbound.items() if key == partition.key)
             _draw_wire(wire, [share for share in arriving if share >= 0], partition.is_down)
@@ -216,8 +217,8 @@ def _title(partitions: Sequence[Partition], width: int) -> str:
     topics = list(dict.fromkeys(visible(each.key.topic) for each in partitions))
     parts = counted(len(partitions), "partition")
     if len(topics) > 1:
-        return _first_fit((f"{len(topics)} topics, in {parts}",), width)
-    return _first_fit((f'topic "{topics[0]}", in {parts}', f"one topic, in {parts}"), width)
+        return first_fit((f"{len(topics)} topics, in {parts}",), width)
+    return first_fit((f'topic "{topics[0]}", in {parts}', f"one topic, in {parts}"), width)
 
 
 def _draw_heading(row: Canvas, columns: Columns) -> None:
@@ -245,7 +246,7 @@ def _draw_former(wire: Canvas, hand_over: HandOver) -> Canvas:
     pointer = wire.look.glyphs.pointer
     former = hand_over.former
     wordings = (f"{former} {pointer} ", f"{former} {pointer}")
-    words = _first_fit(wordings, wire.width) or f"{former}{pointer}"
+    words = first_fit(wordings, wire.width) or f"{former}{pointer}"
     start = max(0, wire.width - len(words))
     wire.put(start, 0, words, ink(wire.colors.bright, wire.look.tint(wire.ground, wire.colors.sky, 0.3), bold=True))
     wire.explain(pointer, wire.colors.bright, "a partition has changed hands since the last action")
@@ -260,7 +261,7 @@ def _draw_followers(room: Canvas, partition: Partition) -> None:
         x = draw_plainly(room, x + 1, 0, partition, name) + 1
     if late := [name for name in followers if room.is_up(name) and name not in partition.record.in_sync_replicas]:
         why = "out of reach" if all(name in partition.out_of_reach for name in late) else "out of sync"
-        room.text(1, 1, _first_fit((f"{' '.join(late)} {why}", why), room.width - 1))
+        room.text(1, 1, first_fit((f"{' '.join(late)} {why}", why), room.width - 1))
 
 
 def _remark_at_the_end(lane: Canvas, columns: Columns, words: str, color: str) -> None:
@@ -276,7 +277,3 @@ def _draw_waiting(flow: Flow, group: Group) -> None:
     for names, words in ((idle, why), (group.outsiders, "outside the group")):
         if names:
             flow.line(2).say(f"{' '.join(names)} {words}", flow.canvas.colors.gold)
-
-
-def _first_fit(wordings: Sequence[str], width: int) -> str:
-    return next((words for words in wordings if len(words) <= width), "")

@@ -121,23 +121,22 @@ class SinceAction:
             return None
         longest = max(every, key=lambda outage: outage.length)
         time = in_tenths(longest.length)
-        present = [outage for outage in every if _goes_on(outage, now)]
         is_shared = longest in shared
-        who = "All clients" if is_shared and not longest.is_partial else "Some requests"
+        is_full = is_shared and not longest.is_partial
+        present = [outage for outage in every if _goes_on(outage, now)]
         if not present:
-            waited = f"{who} waited for {time}."
-            short = f"{who.split()[0]} waited {time}."
-            again = () if stage is Stage.STUCK else (f"{waited} All are served now.",)
-            return Clients(Got.RECOVERED, (*again, waited, short))
+            return _served_again(time, is_full, stage)
         if all(outage.length + self._pause < longest.length for outage in present):
             return Clients(Got.SUFFERING, (f"Clients waited for {time}, and wait again.", "Clients wait again."))
-        if all(outage.is_partial or outage not in shared for outage in present):
-            who = "Some requests"
-        waiting = f"{who} have waited for {time}."
-        if not is_shared:
-            stuck = [client for client, outages in own.items() if any(outage in present for outage in outages)]
-            waiting = f"{they(stuck, 'has', 'have', 2)} waited for {time}." if stuck else waiting
-        return Clients(Got.SUFFERING, (f"{waiting[:-1]} so far.", waiting, f"Waiting for {time} now."))
+        stuck = [client for client, outages in own.items() if any(outage in present for outage in outages)]
+        if stuck and not is_shared:
+            who_has = they(stuck, "has", "have", 2)
+        elif is_full and any(outage in shared and not outage.is_partial for outage in present):
+            who_has = "All clients have"
+        else:
+            who_has = "Some requests have"
+        waited = f"{who_has} waited for {time}"
+        return Clients(Got.SUFFERING, (f"{waited} so far.", f"{waited}.", f"Waiting for {time} now."))
 
     def _outages_in(self, outages: Outages, now: int) -> list[Outage]:
         found = outages.certain(now)
@@ -170,6 +169,17 @@ class SinceAction:
         if any(wait.is_open and wait.length >= self._pause for wait in self._meter.backlog.waits(now)):
             return Clients(Got.SUFFERING, (f"Consumers are up to {time} behind.", f"Consumers lag by {time}."))
         return Clients(Got.RECOVERED, (f"Consumers were {time} behind.", f"Consumers lagged {time}."))
+
+
+def _served_again(time: str, was_full: bool, stage: Stage) -> Clients:
+    """An outage has ended. While the servers are stuck, nothing is said about the present."""
+    if was_full:
+        wordings = [f"All clients waited for {time}.", f"All waited {time}."]
+    else:
+        wordings = [f"Some requests waited for {time}.", f"Some waited {time}."]
+    if stage is not Stage.STUCK:
+        wordings.insert(0, f"{wordings[0]} All are served now.")
+    return Clients(Got.RECOVERED, tuple(wordings))
 
 
 def _goes_on(outage: Outage, now: int) -> bool:

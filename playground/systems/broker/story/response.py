@@ -54,8 +54,8 @@ def _held_up(state: BrokerState, status: Status, count: int) -> Response:
     leaderless = [record.leader for record in state.leaderless()]
     if state.too_few() or not all(leaderless):
         return Response(stage, (f"{are_stuck}: too few copies are up to date.", f"{are_stuck}."))
-    awaited = {*leaderless, *(name for record in state.blocked() for name in _awaited(state, record))}
-    names = [name for name in state.world.names if name in awaited]
+    awaited = [name for record in state.blocked() for name in _awaited(state, record)]
+    names = _in_order(state, [*leaderless, *awaited])
     return Response(stage, (f"{some} {'waits' if is_one else 'wait'} for {listed(names, 3)}.",))
 
 
@@ -66,7 +66,7 @@ def _awaited(state: BrokerState, record: PartitionRecord) -> list[str]:
 
 def _under_way(state: BrokerState, status: Status) -> Response | None:
     """Trouble of the consumers or of a reassignment. Writes succeed meanwhile."""
-    if not state.leader and not state.can_fail_over:
+    if not state.can_fail_over:
         return stuck("No majority is left to replace nodes.")
     for group in state.groups.values():
         if group.cannot_rebalance:
