@@ -103,6 +103,14 @@ class Truth:
     def is_leaderless(self, record):
         return not record.leader or not self.runs(record.leader) or self.has_restarted(record)
 
+    def takes_no_writes(self, record):
+        """With acks=all, a write needs every in-sync replica, and `min.insync.replicas` of them."""
+        if self.is_leaderless(record):
+            return True
+        in_sync = record.in_sync_replicas
+        least = self.states("broker")[record.leader].settings.min_insync_replicas
+        return len(in_sync) < least or len(self.reach(record.leader, in_sync)) < len(in_sync)
+
     def lag_bounds(self, group):
         """Records beyond the furthest reader, and beyond the committed offsets.
 
@@ -140,6 +148,7 @@ class Truth:
         self.check_broker(tiles["broker"])
         self.check_broker(board.text("broker"))
         self.check_machines(board.text("machines", (230, 4)))
+        self.check_tabs(board.text("tabs", (230, 1)), tiles)
         for name, term in re.findall(r"(n\d+) wins term (\d+)", board.text("story", WIDE)):
             self.claim("winner", self.leaders.get(int(term), name) == name, f"{name} wins term {term}")
 
@@ -242,12 +251,11 @@ class Truth:
             row = re.search(rf"\bp{each.partition.partition} +♛{each.leader}[^\n]*", text)
             if row and len(self.reach(each.leader, each.in_sync_replicas)) < len(each.in_sync_replicas):
                 self.claim("stuck", re.search("wait|needs|stuck|paused", row[0]), row[0])
-        for count, whole in re.findall(r"(\d+) of (\d+) partitions", said):
-            dead = sum(not self.runs(each.leader) for each in partitions if each.leader)
-            self.claim("count", dead <= int(count) < int(whole) == len(partitions), said)
+        stuck = sum(map(self.takes_no_writes, partitions))
+        for count, whole in re.findall(r"(?:(\d+) of|All) (\d+) partitions", said):
+            self.claim("count", (int(count or whole), int(whole)) == (stuck, len(partitions)), said)
         if health_of(text) == "✓":
-            reached = (self.reach(each.leader, each.in_sync_replicas) if each.leader else () for each in partitions)
-            self.claim("health", all(len(names) > 1 for names in reached), said)
+            self.claim("health", not stuck, said)
         if "All replicas count as in sync" in text:
             in_sync = all(
                 len(self.reach(each.leader, each.in_sync_replicas)) == len(each.replicas) for each in partitions
@@ -282,3 +290,8 @@ class Truth:
         for caption in re.finditer("leads Raft", captions):
             name = re.search(r"n\d+", names[caption.start() : caption.end()])[0]
             self.claim("leader", name in self.working_leaders(), f"{name} leads Raft")
+
+    def check_tabs(self, text, tiles):
+        """They speak for the tiles that a zoom hides."""
+        for sign, name in re.findall("([✓!✕…]) (ring|Raft|broker)", text):
+            self.claim("tab", sign == health_of(tiles[name.lower()]), text)

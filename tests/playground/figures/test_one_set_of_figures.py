@@ -60,6 +60,9 @@ def test_the_tiles_the_result_on_the_screen_the_report_json_junit_and_diff_agree
     extent = f"{len(broker.outage.shards)} of 6 partitions"
     assert (tile.extent[0], tile.stalled) == (f"{extent} down", broker.longest_outage)
     assert in_junit["broker.outage_extent"] == extent
+    outcome = monitor.services["broker"].outcome()
+    assert outcome.response.wordings[0].startswith(extent)
+    assert f"waited for {broker.longest_outage / SECOND:.1f} s" in outcome.clients.wordings[0]
 
 
 @pytest.mark.slow

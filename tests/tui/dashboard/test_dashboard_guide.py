@@ -30,6 +30,7 @@ async def test_the_experiment_goes_as_the_guide_says():
         assert re.search(r"term +1 ", app.main.query_one("#board-node").plain)
         await press(pilot, "escape", "escape", "H")
         assert await unseen(repair, 4) == []
+        assert not app.main.run.verdict.violation
         await press(pilot, "<", "<", "l", "1", "enter")
         assert texts(app) == ["cut n3 -- n1"]
         assert await unseen("n3 goes on leading", 1) == []

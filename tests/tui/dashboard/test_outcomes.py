@@ -64,6 +64,16 @@ def test_a_system_that_suffers_names_the_key_that_mends_it_at_any_size(board, fa
     assert re.fullmatch(r"✓ .* All clients waited for .* All are served now\.", said(board))
 
 
+@pytest.mark.parametrize(("fault", "words"), [("kill", "Press x to restart"), ("pause", "Press z to resume")])
+def test_one_key_mends_the_selected_node(board, fault, words):
+    board.view.node = leader = board.run.session.leader("raft")
+    board.do(f"{fault} {leader}")
+    while "have waited" not in said(board):
+        board.do(then=10 * MS)
+        assert not board.run.session.state("raft").leader
+    assert f"{words} {leader}." in said(board)
+
+
 def test_a_page_without_keys_names_none(board):
     board.view.keys = {}
     board.do("kill n1 n2 n3", then=200 * MS)

@@ -126,6 +126,11 @@ def test_a_wrong_lag_is_noticed(monkeypatch):
     assert "lag: " in wrong_after("kill c1 c2", then=1_000 * MS)
 
 
+def test_a_count_of_partitions_that_leaves_out_those_with_a_dead_follower_is_noticed(monkeypatch):
+    monkeypatch.setattr(BrokerState, "blocked", BrokerState.leaderless)
+    assert "count: " in wrong_after("kill n3", then=20 * MS)
+
+
 THREE_SIDES = "partition n1 n2 | n3 n4 | n5"
 
 

@@ -260,7 +260,7 @@ def test_a_topic_is_still_shown_while_the_brokers_restart(board):
     board.do("restart all", then=5 * MS)
     assert text_of(board, "broker", TILE).count("no leader") == 6
     assert all(word not in text_of(board, "broker") for word in ("♛", "leads p"))
-    assert "All 6 partitions" in board.text("broker")
+    assert "… All 6 partitions wait for" in board.text("broker")
     assert " served" not in board.text("broker")
 
 
