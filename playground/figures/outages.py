@@ -253,6 +253,7 @@ class Outages:
         """As `all`, but an open one ends where it is known to have lasted. So its length never falls.
 
         A request that has only just begun may get a prompt answer, and the outage then ends with the last failure.
+        An open outage is still dropped if it loses its second witness.
         """
         unfinished = [self._full_outage(self.full.unfinished(now), self.full.asked)]
         for part, stretch in self._stretches.items():
