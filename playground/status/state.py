@@ -27,6 +27,9 @@ class Past(Protocol):
     memory: Any
     behind: tuple[str, ...]
 
+    @property
+    def elections(self) -> int: ...
+
     def progress_before(self, age: int) -> Mapping[Any, int]: ...
 
 
