@@ -7,3 +7,6 @@ from typing import Final
 
 MS: Final = 1_000
 SECOND: Final = 1_000_000
+
+LONG_AGO = -(1 << 60)
+"""An instant before all others. 0 is not one: the clocks of a cluster with a head start begin below it."""

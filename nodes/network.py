@@ -14,7 +14,7 @@ from typing import assert_never
 import msgspec
 
 from algorithms.machine import Record
-from algorithms.units import SECOND
+from algorithms.units import LONG_AGO, SECOND
 from algorithms.zoning import Zoning, zone_in
 from nodes.agenda import is_of_kind
 from nodes.faults import (
@@ -56,7 +56,7 @@ class Lane(BatchedStream):
         super().__init__(*key, "latency")
         self.disorder = RandomStream(*key, "disorder")
         """Decides which packets are lost, duplicated and delayed."""
-        self.last_due = 0
+        self.last_due = LONG_AGO
         """When the last packet arrives. Later ones do not overtake it."""
 
 
@@ -98,15 +98,15 @@ class Link:
 
     def empty(self) -> None:
         """Note that no packet is under way any more, so that the next one need not wait for any."""
-        self.sent_until = 0
+        self.sent_until = LONG_AGO
         for lane in self._lanes.values():
-            lane.last_due = 0
+            lane.last_due = LONG_AGO
         for link in self.kinds.values():
             link.empty()
 
     def set_limit(self, bytes_per_second: int, queue: int) -> None:
         """Limit the bandwidth; 0 is no limit. Packets under way take no room in the new queue."""
-        self.limit, self.queue, self.sent_until = bytes_per_second, queue, 0
+        self.limit, self.queue, self.sent_until = bytes_per_second, queue, LONG_AGO
 
     def disturb(self, fault: LinkFault) -> None:
         """Carry out a fault."""

@@ -12,6 +12,7 @@ from typing import final
 import msgspec
 
 from algorithms.machine import Answer, Machine, Record, Send
+from algorithms.units import LONG_AGO
 from nodes.agenda import Item, TimerDue
 from nodes.clock import Clock
 from nodes.disk import Disk
@@ -93,8 +94,8 @@ class Node:
         self.inbox: deque[Item] = deque()
         self.held = False
         """Whether new items must wait in the inbox, because of a pause or of earlier items."""
-        self.busy_until = 0
-        self.self_due = 0
+        self.busy_until = LONG_AGO
+        self.self_due = LONG_AGO
         """When its last message to itself arrives. Later ones must not overtake it when turns become shorter."""
         self.terminating: list[int] = []
         """The requests that are a `Terminate`."""

@@ -23,7 +23,7 @@ from playground.session.zones import settings_in_zones, zoning_with_clients
 def build_world(
     spec: Spec, seed: int | str, observers: tuple[Observer | Watch, ...] = (), drawn: list[Draw] | None = None
 ) -> World:
-    """Build the cluster of `spec` and boot it at time 0. Observers also receive the boot, and `drawn` every draw."""
+    """Build the cluster of `spec` and boot it. Observers also receive the boot, and `drawn` every draw."""
     world = World(seed, _as_drawn(spec, spec.network.latency), spec.shuffle_ties)
     if spec.network.between_zones is not None:
         world.network.zoning = zoning_with_clients(spec)
@@ -44,6 +44,7 @@ def build_world(
     _preset(spec, world)
     for each in spec.services:
         system_of(each.kind).user_code.connect(world, each, spec)
+    world.now = -spec.head_start
     world.start()
     return world
 

@@ -17,6 +17,7 @@ from playground.session.language.names import no_such
 from playground.session.plugin.catalogue import BUILT_IN, SIDE_BY_SIDE, names
 from playground.session.plugin.registry import load_system, system_of
 from playground.session.plugin.showing import Showing
+from playground.session.production import in_production
 from playground.session.recording import changed, spec_of
 from playground.session.spec import ClientSpec, ServiceSpec, Spec, service_of
 from playground.session.workload import WorkloadSpec
@@ -26,8 +27,8 @@ APPLICATION = ("app1", "app2")
 SLOW, START, LAST = 3, 200_000, 1_000
 """For a system without a `Showing`: each client's requests per second, when they begin (us), and its place."""
 
-FOR_SCRIPTS, DASHBOARD = CLUSTERS = ("side-by-side", "dashboard")
-"""The clusters that `use` names: the dashboard's first `TILES` services, and all of them.
+FOR_SCRIPTS, DASHBOARD, PRODUCTION = CLUSTERS = ("side-by-side", "dashboard", "production")
+"""The clusters that `use` names: the dashboard's first `TILES` services, all of them, and the first with real defaults.
 
 Services share their nodes' processors, so only the second repeats a run of the dashboard exactly."""
 TILES = 3
@@ -74,6 +75,8 @@ def named_cluster(name: str, where: str) -> Spec:
     """One of `CLUSTERS`. Raises BadInput."""
     if name not in CLUSTERS:
         raise BadInput(f"{where}: {no_such('cluster', name, CLUSTERS, CLUSTERS)}")
+    if name == PRODUCTION:
+        return in_production(named_cluster(FOR_SCRIPTS, where))
     spec = spec_of(_tables(name), where)
     return spec if name == DASHBOARD else changed(spec, READS)
 

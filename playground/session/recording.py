@@ -39,7 +39,7 @@ FORMAT = "cluster-playground recording"
 VERSION = 6
 """Incremented whenever an older playground would misread the file, and written only for runs that need it. The files of
 f575810 have neither format nor version. Version 2 adds named draws, version 3 a planted bug, version 4 gateways
-of a later edition than the first, version 5 zones, and version 6 their first edition."""
+of a later edition than the first, version 5 zones, and version 6 their first edition and the cluster `production`."""
 
 
 class Name(Record, frozen=True):
@@ -135,7 +135,7 @@ def save(recording: Recording, origin: Origin | None = None) -> bytes:
 def _version(recording: Recording) -> int:
     """The oldest version of the format that can hold this run."""
     spec = recording.spec
-    if spec.zone_edition != editions.LATEST_ZONES:
+    if spec.zone_edition != editions.LATEST_ZONES or spec.production or spec.head_start:
         return 6
     if spec.zones or spec.client_zones or spec.network.between_zones:
         return 5
@@ -304,6 +304,8 @@ def cluster_table(spec: Spec) -> dict[str, Any]:
         "service_time": write_duration(spec.service_time),
         "shuffle_ties": spec.shuffle_ties,
         **({"script_rules": True} if spec.script_rules else {}),
+        **({"production": True} if spec.production else {}),
+        **({"head_start": write_duration(spec.head_start)} if spec.head_start else {}),
         **({"zones": list(spec.zones)} if spec.zones else {}),
         **({} if spec.zone_aware else {"zone_aware": False}),
         **({"client_zones": list(spec.client_zones)} if spec.client_zones else {}),

@@ -133,6 +133,11 @@ class Spec(Record, frozen=True):
     """The clients that live in a zone, as in `app1=a`. The others are near every server."""
     zone_edition: int = editions.LATEST_ZONES
     """In the first, a service's own zones or racks give an added node none, and racks go to the first members."""
+    production: bool = False
+    """Whether the rules of the cluster `production` apply: a script's implicit waits suit the real timeouts, and a
+    workload setting that names no service reaches all."""
+    head_start: int = 0
+    """How long before time 0 the nodes boot, microseconds. Their clocks show negative times until then."""
 
     def members(self, service: str) -> tuple[str, ...]:
         """The nodes that the service begins with."""

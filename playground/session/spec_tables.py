@@ -67,7 +67,11 @@ def read_spec(table: Table) -> Spec:
         protocol_edition=_edition(table),
         script_rules=table.flag("script_rules", False),
     )
-    spec = _with_zones(spec, table, network)
+    younger = _without_tables_of_services(table, spec)
+    spec = _with_zones(spec, younger, network)
+    spec = msgspec.structs.replace(
+        spec, production=younger.flag("production", False), head_start=younger.duration("head_start", 0)
+    )
     if clients and clients[0] in spec.gateways:
         raise table.wrong("gateways", f"{clients[0]} cannot be a gateway: the first client carries out the commands")
     for each in (network, disk, table):
@@ -82,12 +86,15 @@ def _latency(network: Table, key: str) -> Latency:
     return latency
 
 
-def _with_zones(spec: Spec, cluster: Table, network: Table) -> Spec:
-    """These keys are younger than the names of services, so a service may have taken one for its table."""
+def _without_tables_of_services(cluster: Table, spec: Spec) -> Table:
+    """Some keys are younger than the names of services, so a service may have taken one for its table."""
     services = [service.name for service in spec.services]
-    table = cluster.with_values({key: value for key, value in cluster.values.items() if key not in services})
+    return cluster.with_values({key: value for key, value in cluster.values.items() if key not in services})
+
+
+def _with_zones(spec: Spec, table: Table, network: Table) -> Spec:
     zones, is_aware = read_zones(table, spec.nodes), table.flag("zone_aware", True)
-    usual = zone_edition_in(writer_of(cluster.source), spec)
+    usual = zone_edition_in(writer_of(table.source), spec)
     edition = table.whole("zone_edition", usual, Range(editions.FIRST, editions.LATEST_ZONES))
     spec = msgspec.structs.replace(spec, zones=zones, zone_aware=is_aware, zone_edition=edition)
     if spec.network.between_zones is not None and not zone_names(spec):

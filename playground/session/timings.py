@@ -27,7 +27,7 @@ def has_real_timings(spec: Spec) -> bool:
 
 def time_to_settle(spec: Spec, usual: int) -> int:
     """How long the cluster may take to recover, if it has `usual` for that with short timings (us)."""
-    return max(usual, REAL_SETTLE) if has_real_timings(spec) else usual
+    return max(usual, REAL_SETTLE) if spec.production or has_real_timings(spec) else usual
 
 
 def time_to_start(spec: Spec, usual: int) -> int:

@@ -19,6 +19,7 @@ from playground.session.language import read_duration, write_duration
 from playground.session.plugin.catalogue import system_called
 from playground.session.plugin.faults import write_list
 from playground.session.plugin.registry import system_of
+from playground.session.production import head_start_for
 from playground.session.real_timings import timing_settings
 from playground.session.recording import changed, value_of
 from playground.session.spec import ServiceSpec, Spec
@@ -33,14 +34,30 @@ def varied(spec: Spec, settings: Sequence[str], where: str = "--set") -> Spec:
     So `nodes=3` also takes the vote from the nodes that are gone. Raises BadInput.
     """
     settings = [_in_our_spelling(spec, setting) for setting in settings]
+    if spec.production:
+        settings = [each for setting in settings for each in _for_every_workload(spec, setting, settings)]
     _refuse_other_systems(spec, settings, where)
     try:
-        return changed(spec, [*_implied(spec, settings), *settings], where)
+        other = changed(spec, [*_implied(spec, settings), *settings], where)
     except BadInput:
         for setting in settings:
             _refuse_several_values(spec, setting, where)
             _refuse_if_misplaced(spec, setting, where)
         raise
+    if other.production and "head_start" not in asked_by(settings):
+        return replace(other, head_start=max(other.head_start, head_start_for(other)))
+    return other
+
+
+def _for_every_workload(spec: Spec, setting: str, settings: Sequence[str]) -> list[str]:
+    """A workload setting that names no service, once for each service whose workload has it. Any other stays."""
+    table, _, name = key_of(setting).partition(".")
+    listed = asked_by(settings).get("services")
+    staying = [each.name for each in spec.services if not isinstance(listed, list) or each.name in listed]
+    reached = [service for service in staying if name in getattr(spec.work(service), "__struct_fields__", ())]
+    if table != "workload" or not reached:
+        return [setting]
+    return [f"workload.{service}.{name}={setting.partition('=')[2]}" for service in reached]
 
 
 def key_of(setting: str) -> str:
@@ -112,7 +129,7 @@ def _implied(spec: Spec, settings: Sequence[str]) -> Iterator[str]:
         staying = tuple(service for service in spec.services if service.name in listed)
         works = tuple(replace(work, service=each.name) for each in staying if (work := spec.work(each.name)))
         spec = replace(spec, services=staying, workload=None, workloads=works)
-    if type(asked.get("real_timings")) is bool:
+    if type(asked.get("real_timings")) is bool and not spec.production:
         yield from timing_settings(spec, asked["real_timings"])
     nodes = spec.nodes
     with suppress(BadInput):  # `changed` reports it.

@@ -44,6 +44,7 @@ from playground.session.language.steps import (
 )
 from playground.session.language.table import FIGURES
 from playground.session.language.values import Named
+from playground.session.production import longest_reaction
 from playground.session.spec import Spec
 from playground.session.timings import REAL_SETTLE, REAL_START
 from playground.session.variation import asked_by, in_words, varied
@@ -114,7 +115,7 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
     all_settings = (*header.settings.values(), *further)
     if all_settings:  # They depend on each other, as a ring's n and w do, so they are checked together.
         spec = varied(spec, all_settings, place if further else _lines_of(header.settings, where))
-    lines = with_waits(tuple(read_steps(steps, spec, place)))
+    lines = with_waits(tuple(read_steps(steps, spec, place)), spec)
     settle = header.settle
     if has_real_start(spec, all_settings):
         lines = after_real_start(lines)
@@ -247,13 +248,17 @@ def names_after(step: Step, names: Names, spec: Spec) -> Names:
     return replace(names.and_nodes(added), added=(*names.added, *added)) if added else names
 
 
-def with_waits(lines: tuple[Line, ...]) -> tuple[Line, ...]:
-    """The steps with `WARM_UP` and `AFTERMATH`, where they have no wait of their own."""
+def with_waits(lines: tuple[Line, ...], spec: Spec | None = None) -> tuple[Line, ...]:
+    """The steps with `WARM_UP` and `AFTERMATH`, where they have no wait of their own.
+
+    In production, the last wait is as long as the services take to react.
+    """
+    aftermath = max(AFTERMATH, longest_reaction(spec)) if spec and spec.production else AFTERMATH
     if lines and isinstance(lines[0].step, Now | RollingRestart | Let | Expect | ExpectFor | Show):
         lines = (Line(0, Wait(WARM_UP)), *lines)
     timed = [line.step for line in lines if not isinstance(line.step, Let | Expect | Show)]
     if timed and isinstance(timed[-1], Now | At | After | Changes | RollingRestart):
-        lines = (*lines, Line(0, Wait(AFTERMATH)))
+        lines = (*lines, Line(0, Wait(aftermath)))
     elif timed and isinstance(loop := timed[-1], Every):
         place = max(place for place, line in enumerate(lines) if line.step is loop) + 1
         if lines[place:] and all(_asks_for_figures(line.step) for line in lines[place:]):
@@ -263,7 +268,7 @@ def with_waits(lines: tuple[Line, ...]) -> tuple[Line, ...]:
 
 def has_real_start(spec: Spec, settings: Iterable[str]) -> bool:
     """Whether these settings give a script real timings, with which its servers take seconds to start."""
-    return spec.script_rules and asked_by(settings).get("real_timings") is True
+    return spec.script_rules and not spec.production and asked_by(settings).get("real_timings") is True
 
 
 def after_real_start(lines: tuple[Line, ...]) -> tuple[Line, ...]:

@@ -278,7 +278,7 @@ def read_scenario(source: str, name: str, where: str) -> Scenario:
     if root.has("workload"):
         spec = with_workloads(spec, root.table("workload"))
     lines = tuple(read_steps(_written(root), spec, where))
-    lines = with_waits(lines) if root.has("use") else lines
+    lines = with_waits(lines, spec) if root.has("use") else lines
     if has_real_start(spec, switches):
         lines = after_real_start(lines)
     _refuse_draws_of_unknown_nodes(root, spec, lines)

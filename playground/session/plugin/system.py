@@ -28,6 +28,7 @@ from playground.session.plugin.checking import AllUp, Checker, Checking, Settlin
 from playground.session.plugin.faults import FaultModel
 from playground.session.plugin.inspection import Consumer, Holdings, Inspection, Ledger, Messaging, Section, Welcome
 from playground.session.plugin.machines import Machines, UserCode
+from playground.session.plugin.production import Production
 from playground.session.plugin.requests import AtServer, NoWorkloads, Requests, Unanswered, Workloads
 from playground.session.plugin.showing import Demo, Showing
 from playground.session.plugin.timings import RealTimings
@@ -74,6 +75,8 @@ class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKey
     """The timings of the real system, if its own are shorter."""
     script_timings: RealTimings | None = None
     """Real timings that only scripts and the dashboard take. TOML files have had `real_timings` without them."""
+    production: Production | None = None
+    """Its part of the cluster `production`. Only built-in systems are there."""
     earlier_gateway: Mapping[str, Any] = {}
     """Client settings with which its gateways act as they did before these settings existed, for stored runs."""
     settings_before: Mapping[str, Mapping[str, Any]] = {}

@@ -47,6 +47,7 @@ from playground.systems.broker.language.consumers import consumers
 from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.language.welcome import farewell, welcome
 from playground.systems.broker.lookup import brokers, carried, controllers, groups, has_diverging_follower, newest_image
+from playground.systems.broker.production import PRODUCTION
 from playground.systems.broker.report import BrokerLedger, recovery_in, section_of
 from playground.systems.broker.settings import CLIENT_RANGES, RANGES, REAL_TIMINGS, VARIABLES, check, implied
 from playground.systems.broker.showing import SHOWING
@@ -284,6 +285,7 @@ SYSTEM = System(
     ),
     adapter="playground.systems.broker.kafka.adapter",
     real_timings=REAL_TIMINGS,
+    production=PRODUCTION,
     settings_before={"0.5.0": {"flush_on_roll": False}},
     client_libraries=("aiokafka", "kafka"),
     earlier_gateway={"kafka_version": "2.3"},

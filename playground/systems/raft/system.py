@@ -35,6 +35,7 @@ from playground.session.workload import KvWorkload
 from playground.systems.raft.checks.checker import CHECKS, AlwaysTrue
 from playground.systems.raft.checks.safety import RaftInvariants
 from playground.systems.raft.checks.weaknesses import weaknesses
+from playground.systems.raft.production import PRODUCTION
 from playground.systems.raft.state import RaftSettling, RaftState
 from playground.systems.raft.story import RaftLog, RaftNarrator
 from playground.systems.replicated.checks.checker import OneCopy, SameStore
@@ -220,6 +221,7 @@ SYSTEM = store_on_a_log(
     checking=RaftChecking(),
     fault_model=RaftFaultModel(),
     script_timings=ETCD_TIMINGS,
+    production=PRODUCTION,
     following="playground.systems.raft.following",
     demo=Demo(
         workload=DEMO, showing=Showing(place=2, workload=KvWorkload(keys=3, get=1, cas=0, append=0, start=250_000))

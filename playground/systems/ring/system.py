@@ -47,6 +47,7 @@ from playground.systems.ring.checks.weaknesses import weaknesses
 from playground.systems.ring.fair_share import weight_for
 from playground.systems.ring.faults.kinds import HastyRingFaults, RingFaults
 from playground.systems.ring.lookup import servers, store_of, value
+from playground.systems.ring.production import PRODUCTION
 from playground.systems.ring.report import holdings, recovery_in, removed_in, section_of
 from playground.systems.ring.settings import CASSANDRA_TIMINGS, CLIENT_RANGES, RANGES, VARIABLES, check
 from playground.systems.ring.showing import SHOWING
@@ -243,6 +244,7 @@ SYSTEM = System(
     checking=RingChecking(),
     fault_model=RingFaultModel(),
     script_timings=CASSANDRA_TIMINGS,
+    production=PRODUCTION,
     following="playground.systems.ring.following",
     demo=Demo(workload=RingWorkload(keys=12, get=4, put=3, delete=0, start=500_000), showing=SHOWING),
     adapter="playground.systems.ring.gateway",

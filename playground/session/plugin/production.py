@@ -1,0 +1,41 @@
+"""A system's part of the cluster `production`: the defaults of the real system that it imitates."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any, NamedTuple
+
+import msgspec
+
+from playground.session.workload import WorkloadSpec
+
+
+class Default(NamedTuple):
+    """The value of one setting in production."""
+
+    value: Any
+    real_name: str = ""
+    """What the real system calls the setting. Empty if its behaviour is fixed there."""
+    remark: str = ""
+    """For the manual: why the value is not the real system's default, or what it stands for."""
+
+
+class Production(msgspec.Struct, frozen=True, kw_only=True):
+    """Settings are given by name. The digests of users' scripts depend on the values, so a released one stays."""
+
+    product: str
+    """The real system, with the version whose source the values are from: `Kafka 4.3`."""
+    longest_reaction: int
+    """By then servers and clients have done all that they do about one fault (us)."""
+    workload: WorkloadSpec
+    """What each of the application's client machines does."""
+    settings: Mapping[str, Default]
+    """The servers' settings."""
+    client: Mapping[str, Default]
+    """The settings of all clients."""
+    own_clients: Mapping[str, Mapping[str, Any]] = {}
+    """Client machines that only this service uses, with their further settings."""
+
+
+def values_of(defaults: Mapping[str, Default]) -> dict[str, Any]:
+    return {name: default.value for name, default in defaults.items()}
