@@ -18,6 +18,7 @@ shard stays down.
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
@@ -58,6 +59,8 @@ class Stretch:
         """By client: how many of its requests have failed, or were given up after a very long wait."""
         self.symptoms = Symptoms()
         self.is_down_now = False
+        self.had_witness = False
+        """Whether it has counted as an outage at some look, although it may no longer."""
         self.others_served: list[int] = []
         """The first and the last instant at which a newer request of the other kind was served."""
 
@@ -83,6 +86,8 @@ class Outages:
         self._stretches: dict[Part, Stretch] = {}
         """Oldest first."""
         self._ended: list[Found] = []
+        self._revoked: deque[Outage] = deque(maxlen=MOST_OUTAGES)
+        """The stretches that counted as outages for a time, and no longer did at their end."""
         self.hindrances = Symptoms()
         """The faults that were in force while requests were slow."""
         self._looked_at = 0
@@ -161,6 +166,8 @@ class Outages:
             if (has_recovered and not stretch.open) or self._is_forgotten(stretch, now):
                 self._close(part, now)
             else:
+                if now - stretch.since >= self._patience and not stretch.had_witness:
+                    stretch.had_witness = self._has_second_witness(stretch, stretch.until(now))
                 stretch.symptoms.add(symptom, diagnosis)
                 if symptom.is_hindered and stretch.open and now - stretch.since >= self._patience:
                     self.hindrances.add(symptom, diagnosis)
@@ -171,7 +178,11 @@ class Outages:
         return not stretch.open and not is_still_down and now - stretch.last_end > SILENCE
 
     def _close(self, part: Part, now: int) -> None:
-        self._keep(self._outage_of(part, self._stretches.pop(part), now))
+        stretch = self._stretches.pop(part)
+        if found := self._outage_of(part, stretch, now):
+            self._keep(found)
+        elif stretch.had_witness and (revoked := self._outage_of(part, stretch, now, is_witnessed=True)):
+            self._revoked.append(revoked.outage)
 
     def _keep(self, found: Found | None) -> None:
         if found is not None:
@@ -182,14 +193,13 @@ class Outages:
 
     # ------------------------------------------------------------ what counts as an outage
 
-    def _outage_of(self, part: Part, stretch: Stretch, now: int) -> Found | None:
+    def _outage_of(self, part: Part, stretch: Stretch, now: int, is_witnessed: bool = False) -> Found | None:
         shard, is_read = part
         since = stretch.since
         until = stretch.until(now)
         if until - since < self._patience:
             return None
-        has_second_witness = stretch.symptoms.is_down or self._fails_all_clients(stretch, until)
-        if not has_second_witness:
+        if not (is_witnessed or self._has_second_witness(stretch, until)):
             return None
         only = ""
         # Requests of the other kind must be served in both halves. At one end only, they just came back sooner.
@@ -217,6 +227,9 @@ class Outages:
             cause=symptom.cause,
             first_cause=symptom.earlier_cause,
         )
+
+    def _has_second_witness(self, stretch: Stretch, until: int) -> bool:
+        return stretch.symptoms.is_down or self._fails_all_clients(stretch, until)
 
     def _fails_all_clients(self, stretch: Stretch, until: int) -> bool:
         overdue = [client for (client, _), began in stretch.open.items() if until - began >= VERY_LONG * self._patience]
@@ -253,14 +266,15 @@ class Outages:
         """As `all`, but an open one ends where it is known to have lasted. So its length never falls.
 
         A request that has only just begun may get a prompt answer, and the outage then ends with the last failure.
-        An open outage is still dropped if it loses its second witness.
+        One that loses its second witness stays, as when its client is then cut off: that client did wait so long.
         """
         unfinished = [self._full_outage(self.full.unfinished(now), self.full.asked)]
         for part, stretch in self._stretches.items():
             has_overdue = any(now - began >= self._patience for began in stretch.open.values())
-            unfinished.append(self._outage_of(part, stretch, now if has_overdue else stretch.last_end))
+            until = now if has_overdue else stretch.last_end
+            unfinished.append(self._outage_of(part, stretch, until, is_witnessed=stretch.had_witness))
         still_open = [replace(found.outage, is_open=True) for found in unfinished if found is not None]
-        return [*(found.outage for found in self._ended), *still_open]
+        return [*(found.outage for found in self._ended), *self._revoked, *still_open]
 
     def longest(self, now: int) -> Outage | None:
         """The longest outage so far, with all shards that were down with it."""

@@ -15,6 +15,8 @@ from tui.input.remedies import remedy_for
 
 WIDE = 72
 """In so many columns, each sentence fits into one row."""
+GAP = 2
+"""The least room between a sentence and the remedy in its row."""
 
 
 class Part(NamedTuple):
@@ -40,12 +42,14 @@ def rows_of_outcome(width: int, height: int, is_lesson: bool) -> int:
 def draw_outcome(canvas: Canvas, picture: Picture, service: str) -> None:
     """Draw the longest wordings that fit together. If rows are short, the remedy and then the clients are left out."""
     parts = [part for part in _parts(canvas, picture, service) if part.wordings]
-    if parts and parts[-1].key and canvas.width >= WIDE:
-        remedy = parts.pop()
+    remedy = parts.pop() if parts and parts[-1].key and canvas.width >= WIDE else None
+    last_width = canvas.width
+    if remedy is not None:
         x = canvas.right(canvas.height - 1, remedy.wordings[0], remedy.color)
         canvas.target(x, canvas.height - 1, canvas.width - x, "key", remedy.key)
+        last_width = x - GAP
     y = 0
-    for part, lines in zip(parts, _fitted(parts, canvas.width, canvas.height), strict=False):
+    for part, lines in zip(parts, _fitted(parts, canvas.width, canvas.height, last_width), strict=False):
         for line in lines:
             end = canvas.text(0, y, line, part.color, part.is_bold)
             if part.key:
@@ -53,13 +57,15 @@ def draw_outcome(canvas: Canvas, picture: Picture, service: str) -> None:
             y += 1
 
 
-def _fitted(parts: Sequence[Part], width: int, rows: int) -> list[Sequence[str]]:
+def _fitted(parts: Sequence[Part], width: int, rows: int, last_width: int) -> list[Sequence[str]]:
+    """The rows of each part that has room. The last row may be shorter than the others."""
     for count in range(len(parts), 0, -1):
         for wordings in product(*(part.wordings for part in parts[:count])):
             lines = [_rows(each, width) for each in wordings]
-            if sum(map(len, lines)) <= rows:
+            used = sum(map(len, lines))
+            if used < rows or (used == rows and len(lines[-1][-1]) <= last_width):
                 return [*lines]
-    return [wrapped(part.wordings[-1], width, rows) for part in parts[:1]]
+    return [wrapped(part.wordings[-1], last_width, rows) for part in parts[:1]]
 
 
 def _rows(text: str, width: int) -> Sequence[str]:

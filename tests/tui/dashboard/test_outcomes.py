@@ -74,6 +74,13 @@ def test_one_key_mends_the_selected_node(board, fault, words):
     assert f"{words} {leader}." in said(board)
 
 
+def test_a_long_sentence_about_the_clients_leaves_the_remedy_whole(board, monkeypatch):
+    wordings = ("Clients have waited for a very long time, and there is no end to that in sight.", "Clients wait.")
+    monkeypatch.setattr(outcome.SinceAction, "clients", lambda *_: outcome.Clients(outcome.Got.SUFFERING, wordings))
+    board.do("kill n1 n2 n3", then=200 * MS)
+    assert re.search(r"Clients wait\. +Press C to ", board.text("raft", (90, 20)))
+
+
 def test_a_page_without_keys_names_none(board):
     board.view.keys = {}
     board.do("kill n1 n2 n3", then=200 * MS)
