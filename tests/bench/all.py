@@ -43,7 +43,7 @@ BENCHES = (
     "travel.py",
     "grading.py",
     "memory.py",
-    "etcd_failover.py",
+    "beside_real.py",
     "sweep.py",
     "election_time.py",
     "ring_lookup.py",

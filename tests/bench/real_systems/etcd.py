@@ -1,0 +1,99 @@
+"""Real etcd with its default settings, and its Go client, which knows all members."""
+
+from __future__ import annotations
+
+import json
+import re
+import shutil
+import subprocess
+import time
+from contextlib import closing
+from http.client import HTTPConnection, HTTPException
+from pathlib import Path
+from typing import Any, ClassVar
+
+from real_systems import figures
+from real_systems.cluster import CLIENTS, Cluster
+from real_systems.experiment import Experiment
+from real_systems.figures import Figures, Timeline
+from real_systems.network import address_of
+
+
+class Etcd(Cluster):
+    SETTINGS: ClassVar = {"workload.raft.clients", "workload.raft.rate", "workload.raft.get"}
+
+    @staticmethod
+    def install(cache: Path) -> None:
+        sources = cache / "etcd-sources"
+        shutil.copytree(CLIENTS / "etcd", sources, dirs_exist_ok=True)
+        subprocess.run(["go", "mod", "tidy"], cwd=sources, check=True)
+        subprocess.run(["go", "build", "-o", f"{cache / 'etcd'}/", "./..."], cwd=sources, check=True)
+
+    def versions(self) -> dict[str, str]:
+        return {"etcd": _status_of(self.servers[0])["version"]}
+
+    def command_of(self, server: str) -> list[str]:
+        members = ",".join(f"{member}={_url(member, 2380)}" for member in self.servers)
+        return [
+            str(self.cache / "etcd" / "server"),
+            f"--name={server}",
+            f"--initial-cluster={members}",
+            f"--listen-client-urls={_url(server, 2379)}",
+            f"--advertise-client-urls={_url(server, 2379)}",
+            f"--listen-peer-urls={_url(server, 2380)}",
+            f"--initial-advertise-peer-urls={_url(server, 2380)}",
+        ]
+
+    def is_healthy(self) -> bool:
+        leaders = {_status_of(server).get("leader") for server in self.servers}
+        return len(leaders) == 1 and None not in leaders
+
+    def find(self, selector: str, key: str) -> list[str]:
+        statuses = {server: _status_of(server) for server in self.servers}
+        leaders = [server for server, status in statuses.items() if status["leader"] == status["header"]["member_id"]]
+        followers = [server for server in self.servers if server not in leaders]
+        return {"leader": leaders, "follower": followers}[selector]
+
+    def begin_run(self, experiment: Experiment, logs: Path) -> None:
+        endpoints = ",".join(_url(server, 2379) for server in self.servers)
+        options = [endpoints, time.time_ns(), experiment.settings["workload.raft.rate"]]
+        self.start_client("app1", [str(self.cache / "etcd" / "client"), *map(str, options)], logs)
+        self.warm_up("app1", logs)
+
+    def figures(self, experiment: Experiment, timeline: Timeline, logs: Path) -> Figures:
+        everything = figures.requests_in(logs / "app1.events")
+        requests = figures.during(timeline, everything)
+        stored = {key for _, (key,) in figures.events_in(logs / "app1.events", "stored")}
+        elections = [at for server in self.servers for at in _elections_in(logs / f"{server}.log")]
+        return {
+            "outage": figures.longest_outage(requests, timeline.ended),
+            "without_leader": figures.first_after(timeline.faults[0].at, elections),
+            "longest_wait": figures.longest_wait(requests, timeline.ended),
+            "errors": sorted({_without_addresses(name) for name in figures.error_names(requests)}),
+            "requests": len(requests),
+            "failed": len(figures.failures(requests)),
+            "still_waiting": sum(not request.outcome for request in requests),
+            "lost": len({request.id for request in figures.successes(everything)} - stored),
+        }
+
+
+def _url(server: str, port: int) -> str:
+    return f"http://{address_of(server)}:{port}"
+
+
+def _status_of(server: str) -> dict[str, Any]:
+    """What a member says of itself; empty if it does not answer."""
+    try:
+        with closing(HTTPConnection(address_of(server), 2379, timeout=1)) as connection:
+            connection.request("POST", "/v3/maintenance/status", "{}")
+            return json.load(connection.getresponse())
+    except (OSError, HTTPException, ValueError):
+        return {}
+
+
+def _elections_in(log: Path) -> list[float]:
+    return [at for at, _ in figures.lines_with("became leader at term", log)]
+
+
+def _without_addresses(error: str) -> str:
+    return re.sub(r" tcp \S+", "", error)

@@ -1,0 +1,39 @@
+"""Fetches jars, and builds and starts Java programs."""
+
+from __future__ import annotations
+
+import subprocess
+from pathlib import Path
+
+from real_systems.cluster import CLIENTS
+
+FLAGS = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Djava.net.preferIPv4Stack=true")
+"""Several JVMs share few cores, and the duration of a restart is part of some figures, so they must start fast."""
+LOG_TIMES = (
+    "-Duser.timezone=UTC",
+    "-Dorg.slf4j.simpleLogger.showDateTime=true",
+    "-Dorg.slf4j.simpleLogger.dateTimeFormat=yyyy-MM-dd'T'HH:mm:ss.SSSXXX",
+)
+
+
+def fetch_jars(pom: Path, folder: Path) -> None:
+    if not folder.exists():
+        goal = ["dependency:copy-dependencies", f"-DoutputDirectory={folder}"]
+        subprocess.run(["mvn", "--quiet", "--batch-mode", "--file", pom, *goal], check=True)
+
+
+def compile_into(jars: Path, sources: Path) -> None:
+    files = [CLIENTS / "Events.java", *sources.glob("*.java")]
+    subprocess.run(["javac", "-proc:none", "-cp", f"{jars}/*", "-d", jars, *files], check=True)
+
+
+def java(jars: Path, *words: object, heap: str = "128m") -> list[str]:
+    return ["java", *FLAGS, *LOG_TIMES, f"-Xms{heap}", f"-Xmx{heap}", "-cp", f"{jars}:{jars}/*", *map(str, words)]
+
+
+def version_of(artifact: str, jars: Path) -> str:
+    return next(jars.glob(f"{artifact}-[0-9]*.jar")).stem.removeprefix(f"{artifact}-")
+
+
+def java_version() -> str:
+    return subprocess.check_output(["java", "--version"], text=True).split()[1]
