@@ -85,7 +85,8 @@ class Cassandra(Cluster):
             f"-Dlogback.configurationFile={SOURCES / 'logback.xml'}",
             "-Dcassandra-foreground=yes",
         ]
-        return jvm.java(jars, *opens, *options, "org.apache.cassandra.service.CassandraDaemon", heap="1g")
+        daemon = "org.apache.cassandra.service.CassandraDaemon"
+        return jvm.java(jars, *opens, *options, daemon, heap="1g", is_client=False)
 
     def is_healthy(self) -> bool:
         return all(self._serves_and_sees_all(server) for server in self.servers)

@@ -7,8 +7,17 @@ from pathlib import Path
 
 from real_systems.cluster import CLIENTS
 
-FLAGS = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Djava.net.preferIPv4Stack=true")
+FLAGS = (
+    "-XX:TieredStopAtLevel=1",
+    "-Xlog:disable",
+    "-XX:+UseSerialGC",
+    "-XX:-UsePerfData",
+    "-Djava.net.preferIPv4Stack=true",
+)
 """Several JVMs share few cores, and the duration of a restart is part of some figures, so they must start fast."""
+CLASSES = "classes"
+ARCHIVE = "classes.jsa"
+"""Classes that an earlier JVM has parsed already. It lies beside the jars."""
 LOG_TIMES = (
     "-Duser.timezone=UTC",
     "-Dorg.slf4j.simpleLogger.showDateTime=true",
@@ -24,11 +33,15 @@ def fetch_jars(pom: Path, folder: Path) -> None:
 
 def compile_into(jars: Path, sources: Path) -> None:
     files = [CLIENTS / "Events.java", *sources.glob("*.java")]
-    subprocess.run(["javac", "-proc:none", "-cp", f"{jars}/*", "-d", jars, *files], check=True)
+    subprocess.run(["javac", "-proc:none", "-cp", f"{jars}/*", "-d", jars / CLASSES, *files], check=True)
 
 
-def java(jars: Path, *words: object, heap: str = "128m") -> list[str]:
-    return ["java", *FLAGS, *LOG_TIMES, f"-Xms{heap}", f"-Xmx{heap}", "-cp", f"{jars}:{jars}/*", *map(str, words)]
+def java(jars: Path, *words: object, heap: str = "128m", is_client: bool = True) -> list[str]:
+    # A JVM can write an archive only if its class path has nothing but jars.
+    path = f"{jars}/*:{jars / CLASSES}" if is_client else f"{jars}/*"
+    memory = [f"-Xms{heap}", f"-Xmx{heap}"]
+    archive = [f"-XX:SharedArchiveFile={jars / ARCHIVE}"] if (jars / ARCHIVE).exists() else []
+    return ["java", *FLAGS, *LOG_TIMES, *memory, *archive, "-cp", path, *map(str, words)]
 
 
 def version_of(artifact: str, jars: Path) -> str:

@@ -64,6 +64,9 @@ class Kafka(Cluster):
             self.start(server)
         wait_until(lambda: self._ask("brokers") == len(self.servers), "all brokers")
         wait_until(lambda: self._ask(f"create {PARTITIONS} {MIN_ISR}"), "the topic")
+        if not (self._jars / jvm.ARCHIVE).exists():
+            self.shut_down("n1")  # It writes the archive as it ends.
+            self.start("n1")
         wait_until(self.is_healthy, "a new cluster")
 
     def _properties_of(self, server: str) -> str:
@@ -79,7 +82,9 @@ class Kafka(Cluster):
         )
 
     def command_of(self, server: str) -> list[str]:
-        return jvm.java(self._jars, "kafka.Kafka", f"{server}.properties", heap="512m")
+        archive = self._jars / jvm.ARCHIVE
+        options = [f"-XX:ArchiveClassesAtExit={archive}"] if server == "n1" and not archive.exists() else []
+        return jvm.java(self._jars, *options, "kafka.Kafka", f"{server}.properties", heap="512m", is_client=False)
 
     def close(self) -> None:
         super().close()
@@ -184,11 +189,16 @@ def _of_consumers(requests: list[Request], timeline: Timeline, logs: Path) -> Fi
     reads = [read for file in logs.glob("c*.events") for read in figures.events_in(file, "read")]
     reads = [read for read in reads if read.at <= timeline.ended]
     changes = [change.at for file in logs.glob("c*.events") for change in figures.events_in(file, "owns")]
-    return {
+    found: Figures = {
         "rebalanced_after": max(at for at in changes if at <= timeline.ended) - timeline.faults[0].at,
         "unread_for": figures.longest_unread(requests, reads, timeline.ended),
         "read_twice": figures.read_twice(reads),
     }
+    verb, consumer, at, _ = timeline.faults[0]
+    if verb == "add consumer":
+        joins = figures.lines_with("joining group", logs / f"{consumer}.log")
+        found["start_took"] = figures.first_after(at, (logged for logged, _ in joins))
+    return found
 
 
 def _of_restarts(timeline: Timeline, logs: Path) -> Figures:

@@ -36,7 +36,9 @@ def add_run(name: str, versions: dict[str, str], figures: Figures, file: Path) -
     text = json.dumps(dict(sorted(measured.items())), indent=2)
     # The values of a figure stand on one line.
     text = re.sub(r"\n {8,}|\n {6}(?=\])", " ", text).replace("[ ", "[").replace(" ]", "]")
-    file.write_text(f"{text}\n", encoding="utf-8")
+    unfinished = file.with_name(f"{name}.unfinished")
+    unfinished.write_text(f"{text}\n", encoding="utf-8")
+    unfinished.replace(file)
 
 
 def summary(values: list[Any]) -> str:
