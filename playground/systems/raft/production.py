@@ -1,19 +1,40 @@
-"""Raft in the cluster `production`: the defaults of etcd and of its client."""
+"""Raft in the cluster `production`: the defaults of etcd and of its Go client.
+
+The servers' values are from `embed/config.go` and from the package `etcdserver`.
+"""
 
 from __future__ import annotations
 
 from algorithms.units import MS, SECOND
 from playground.session.plugin.production import Default, Production
+from playground.session.plugin.timings import RealTimings
 from playground.session.workload import KvWorkload
 
 PRODUCTION = Production(
-    product="etcd",
+    product="etcd 3.6",
     longest_reaction=10 * SECOND,
     workload=KvWorkload(keys=3, get=1, cas=0, append=0),
     settings={
         "heartbeat_interval": Default(100 * MS, "--heartbeat-interval"),
         "election_timeout_shortest": Default(SECOND, "--election-timeout"),
         "election_timeout_longest": Default(2 * SECOND, remark="twice --election-timeout"),
+        "pre_vote": Default(True, "--pre-vote"),
+        "check_quorum": Default(True),
+        "reads": Default("read_index", remark="reads are linearizable unless a client asks for less"),
+        "sync_delays_heartbeats": Default(True),
+        "single_server_changes": Default(True),
+        "max_batch_bytes": Default(2**20, "maxSizePerMsg"),
+        "max_in_flight": Default(512, "maxInflightMsgs"),
+        "snapshot_after": Default(10_000, "--snapshot-count"),
+        "keep_entries": Default(5_000, "--snapshot-catchup-entries"),
     },
-    client={"request_timeout": Default(7 * SECOND, "ReqTimeout")},
+    client={"request_timeout": Default(7 * SECOND, "ReqTimeout", "5 s and two election timeouts")},
 )
+
+_TIMES = ("heartbeat_interval", "election_timeout_shortest", "election_timeout_longest")
+ETCD_TIMINGS = RealTimings(
+    "etcd",
+    settings={name: PRODUCTION.settings[name].value for name in _TIMES},
+    client={"request_timeout": PRODUCTION.client["request_timeout"].value},
+)
+"""What `real_timings` takes over from production."""

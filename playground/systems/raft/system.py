@@ -17,7 +17,6 @@ from algorithms.raft.messages import (
     Snapshot,
 )
 from algorithms.raft.settings import RaftSettings
-from algorithms.units import MS, SECOND
 from nodes.node import Factory
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
@@ -30,12 +29,11 @@ from playground.session.plugin.system import (
     Messaging,
     Showing,
 )
-from playground.session.plugin.timings import RealTimings
 from playground.session.workload import KvWorkload
 from playground.systems.raft.checks.checker import CHECKS, AlwaysTrue
 from playground.systems.raft.checks.safety import RaftInvariants
 from playground.systems.raft.checks.weaknesses import weaknesses
-from playground.systems.raft.production import PRODUCTION
+from playground.systems.raft.production import ETCD_TIMINGS, PRODUCTION
 from playground.systems.raft.state import RaftSettling, RaftState
 from playground.systems.raft.story import RaftLog, RaftNarrator
 from playground.systems.replicated.checks.checker import OneCopy, SameStore
@@ -199,17 +197,6 @@ class RaftFaultModel(LogFaultModel):
         is_live = settings.pre_vote and settings.check_quorum and settings.leader_stickiness and settings.fast_backup
         return settings.election_timeout_longest if is_live else None
 
-
-ETCD_TIMINGS = RealTimings(
-    "etcd",
-    settings={
-        "heartbeat_interval": 100 * MS,
-        "election_timeout_shortest": SECOND,
-        "election_timeout_longest": 2 * SECOND,
-    },
-    client={"request_timeout": 7 * SECOND},
-)
-"""etcd's `TickMs` and `ElectionMs`, and the `ReqTimeout` after which it gives up a request."""
 
 SYSTEM = store_on_a_log(
     "Raft",

@@ -1,22 +1,58 @@
-"""The ring in the cluster `production`: the defaults of Cassandra and of its Java driver."""
+"""The ring in the cluster `production`: the defaults of Cassandra and of its Java driver.
+
+The servers' values are from `Config`, `TableParams`, `FailureDetector` and `HintsService`, and the clients' from the
+driver's `reference.conf`.
+"""
 
 from __future__ import annotations
 
 from algorithms.units import MS, SECOND
 from playground.session.plugin.production import Default, Production
+from playground.session.plugin.timings import RealTimings
 from playground.systems.ring.workload import RingWorkload
 
+KEYS = 240
+HOUR = 3_600 * SECOND
+
 PRODUCTION = Production(
-    product="Cassandra 5",
+    product="Cassandra 5.0",
     longest_reaction=30 * SECOND,
-    workload=RingWorkload(keys=240, skew=1.0, get=1, put=1, delete=0),
+    workload=RingWorkload(keys=KEYS, skew=1.0, get=1, put=1, delete=0),
     settings={
+        "n": Default(3, "replication_factor", "a keyspace must state it"),
+        "r": Default(2, "read consistency", "QUORUM; the driver's default is LOCAL_ONE"),
+        "w": Default(2, "write consistency", "QUORUM; the driver's default is LOCAL_ONE"),
         "virtual_nodes": Default(16, "num_tokens"),
-        "probe_interval": Default(SECOND),
-        "probe_timeout": Default(500 * MS),
-        "suspicion_time": Default(17 * SECOND, "phi_convict_threshold"),
+        "hash": Default("murmur3", "partitioner"),
+        "conflicts": Default("last_write_wins"),
+        "sloppy_quorum": Default(False, remark="hints do not count towards a quorum"),
+        "hinted_handoff": Default(True, "hinted_handoff_enabled"),
+        "hint_lifetime": Default(3 * HOUR, "max_hint_window"),
+        "hint_interval": Default(10 * SECOND, "hints_flush_period"),
+        "read_repair": Default(False, remark="no repair in the background"),
+        "blocking_read_repair": Default(True, "read_repair=BLOCKING"),
+        "anti_entropy": Default(False, remark="only an operator runs `nodetool repair`"),
+        "tombstone_grace": Default(240 * HOUR, "gc_grace_seconds=864000"),
         "operation_timeout": Default(2 * SECOND, "write_request_timeout"),
-        "hint_interval": Default(10 * SECOND),
+        "transfer_rate": Default(24 * 2**20, "stream_throughput_outbound=24MiB/s"),
+        "probe_interval": Default(SECOND, remark="the interval of gossip"),
+        "probe_timeout": Default(500 * MS),
+        "suspicion_time": Default(
+            17 * SECOND, "phi_convict_threshold=8", "8 ln 10 = 18 s of silence, of which the probes take one or two"
+        ),
+        "remove_dead_after": Default(0, remark="only an operator removes a node"),
+        "preloaded_keys": Default(KEYS, remark="so that a new node has something to fetch"),
     },
     client={"avoid_down_nodes": Default(True)},
 )
+
+_TIMES = (
+    "probe_interval",
+    "probe_timeout",
+    "suspicion_time",
+    "operation_timeout",
+    "hint_interval",
+    "remove_dead_after",
+)
+CASSANDRA_TIMINGS = RealTimings("Cassandra", {name: PRODUCTION.settings[name].value for name in _TIMES})
+"""What `real_timings` takes over from production."""

@@ -9,11 +9,9 @@ from algorithms.machine import Record
 from algorithms.placement.hashing import hash_named
 from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.settings import RingSettings
-from algorithms.units import MS, SECOND
 from playground.io.errors import nearest
 from playground.io.ranges import NODES, SOME, TIME_OR_NONE, Range, Ranges
 from playground.session.plugin.machines import Variable
-from playground.session.plugin.timings import RealTimings
 
 if TYPE_CHECKING:
     from playground.io.tables import Table
@@ -38,21 +36,6 @@ VARIABLES = (
     Variable("w", "write quorum (W)", "A write is acknowledged when so many replicas have it on disk.", flag="--w"),
     Variable("virtual_nodes", "tokens", "Each node has so many tokens on the ring. More spread the keys more evenly."),
 )
-
-CASSANDRA_TIMINGS = RealTimings(
-    "Cassandra",
-    settings={
-        "probe_interval": SECOND,
-        "probe_timeout": 500 * MS,
-        "suspicion_time": 17 * SECOND,
-        "operation_timeout": 2 * SECOND,
-        "hint_interval": 10 * SECOND,
-        "remove_dead_after": 0,
-    },
-)
-"""Cassandra gossips every second, and with `phi_convict_threshold` 8 a node is down after 8 ln 10 = 18 s of silence.
-Here the probes take one or two of those seconds. A write times out after 2 s, hints are delivered every 10 s, and only
-an operator removes a node."""
 
 
 def check(table: Table, settings: Record, nodes: tuple[str, ...]) -> None:

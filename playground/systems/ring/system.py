@@ -47,9 +47,9 @@ from playground.systems.ring.checks.weaknesses import weaknesses
 from playground.systems.ring.fair_share import weight_for
 from playground.systems.ring.faults.kinds import HastyRingFaults, RingFaults
 from playground.systems.ring.lookup import servers, store_of, value
-from playground.systems.ring.production import PRODUCTION
+from playground.systems.ring.production import CASSANDRA_TIMINGS, PRODUCTION
 from playground.systems.ring.report import holdings, recovery_in, removed_in, section_of
-from playground.systems.ring.settings import CASSANDRA_TIMINGS, CLIENT_RANGES, RANGES, VARIABLES, check
+from playground.systems.ring.settings import CLIENT_RANGES, RANGES, VARIABLES, check
 from playground.systems.ring.showing import SHOWING
 from playground.systems.ring.state import RingSettling, RingState, backlog
 from playground.systems.ring.story import RingLog, RingNarrator
