@@ -108,16 +108,14 @@ def _draw_logs(canvas: Canvas, logs: Logs) -> None:
     if has_heading:
         canvas.text(0, 0, "copies of the log")
     is_wide = canvas.width > 30
-    left = len("all 5 nodes " if is_wide else "5 logs ")
+    left = len("n1 n2 n3 n4 " if is_wide else "5 logs ")
     right = max(len("123 entries"), *(len(length.words[0]) for _, length in rows)) if rows else 0
     right = min(right, canvas.width - left - SHORTEST_BAR - 1)
     for y, (names, length) in enumerate(rows, has_heading):
         if len(" ".join(names)) < left:
             canvas.names(0, y, names)
-        elif is_wide:
-            canvas.text(
-                0, y, f"all {len(names)} nodes" if len(names) == len(logs.copies) < 10 else f"{len(names)} nodes"
-            )
+        elif is_wide and len(names) == len(logs.copies) < 10:  # Not "all nodes": a new node has no log yet.
+            canvas.text(0, y, f"all {len(names)} logs")
         else:
             canvas.text(0, y, f"{len(names)} logs")
         _draw_bar(canvas.part(left, y, canvas.width - left - right - 1, 1), length, logs.last)

@@ -110,6 +110,22 @@ def test_the_broker_names_the_partitions_of_a_new_consumer():
         assert said(board, "broker").startswith("✓ c3 reads p4 and p5 now, in place of c2. No write had to wait.")
 
 
+@pytest.mark.slow
+def test_a_request_that_outlasts_the_outage_is_not_called_served():
+    with alone("broker") as board:
+        board.do("cut n3 n1")  # n3 is fenced, but does not learn it, and producers keep asking it.
+        service = board.run.monitor.services["broker"]
+        longest = 0
+        for _ in range(30):
+            board.do(then=60 * MS)
+            overdue = [request.took for request in service.meter.overdue(board.run.now)]
+            longest = max([longest, *overdue])
+            words = service.outcome().clients.wordings[0]
+            assert not (overdue and "All are served" in words)
+        assert longest > service.meter.figures(board.run.now).longest_outage + 100 * MS
+        assert float(re.search(r"waited for ([\d.]+) s", words)[1]) >= round(longest / 1e6, 1)
+
+
 def test_a_short_outage_does_not_vanish_from_a_long_strip():
     history = RequestHistory(until=1_000, served=((0, 1_000),), outages=((510, 511),))
     assert history.slices(4, 0, 1_000) == [Quality.SERVED, Quality.SERVED, Quality.OUTAGE, Quality.SERVED]

@@ -120,13 +120,17 @@ class SinceAction:
         if not every:
             return None
         longest = max(every, key=lambda outage: outage.length)
-        time = in_tenths(longest.length)
         is_shared = longest in shared
-        is_full = is_shared and not longest.is_partial
+        overdue = self._longest_overdue(now)
+        # A request can outlast the outage by far, as when its client keeps asking a leader that has been replaced.
+        longest_wait = max(longest.length, self._longest_wait, overdue)
+        is_full = is_shared and not longest.is_partial and longest_wait < longest.length + self._pause
+        time = in_tenths(longest.length if is_full else longest_wait)
         present = [outage for outage in every if _goes_on(outage, now)]
-        if not present:
-            return _served_again(time, is_full, stage)
-        if all(outage.length + self._pause < longest.length for outage in present):
+        if not present and (is_full or overdue < self._pause):
+            has_just_failed = self._failed_at > max(now - SILENCE, *(outage.until for outage in every))
+            return _served_again(time, is_full, are_all_served=not (overdue or has_just_failed or stage is Stage.STUCK))
+        if all(length + self._pause < longest.length for length in (overdue, *(one.length for one in present))):
             return Clients(Got.SUFFERING, (f"Clients waited for {time}, and wait again.", "Clients wait again."))
         stuck = [client for client, outages in own.items() if any(outage in present for outage in outages)]
         if stuck and not is_shared:
@@ -137,6 +141,12 @@ class SinceAction:
             who_has = "Some requests have"
         waited = f"{who_has} waited for {time}"
         return Clients(Got.SUFFERING, (f"{waited} so far.", f"{waited}.", f"Waiting for {time} now."))
+
+    def _overdue(self, now: int) -> list[Request]:
+        return [request for request in self._meter.overdue(now) if self._concerns(request.began, now)]
+
+    def _longest_overdue(self, now: int) -> int:
+        return max((request.took for request in self._overdue(now)), default=0)
 
     def _outages_in(self, outages: Outages, now: int) -> list[Outage]:
         found = outages.certain(now)
@@ -149,7 +159,7 @@ class SinceAction:
 
     def _single_requests(self, now: int) -> Clients | None:
         """Requests that were slow or failed, while others were served."""
-        overdue = [request for request in self._meter.overdue(now) if self._concerns(request.began, now)]
+        overdue = self._overdue(now)
         is_waiting = any(request.took >= self._pause for request in overdue)
         total = counted(self._requests + len(overdue), "request")
         if self._failed:
@@ -171,13 +181,13 @@ class SinceAction:
         return Clients(Got.RECOVERED, (f"Consumers were {time} behind.", f"Consumers lagged {time}."))
 
 
-def _served_again(time: str, was_full: bool, stage: Stage) -> Clients:
-    """An outage has ended. While the servers are stuck, nothing is said about the present."""
+def _served_again(time: str, was_full: bool, are_all_served: bool) -> Clients:
+    """An outage has ended. Nothing is said about the present unless it is good."""
     if was_full:
         wordings = [f"All clients waited for {time}.", f"All waited {time}."]
     else:
         wordings = [f"Some requests waited for {time}.", f"Some waited {time}."]
-    if stage is not Stage.STUCK:
+    if are_all_served:
         wordings.insert(0, f"{wordings[0]} All are served now.")
     return Clients(Got.RECOVERED, tuple(wordings))
 
