@@ -86,7 +86,7 @@ class Cassandra(Cluster):
             "-Dcassandra-foreground=yes",
         ]
         daemon = "org.apache.cassandra.service.CassandraDaemon"
-        return jvm.java(jars, *opens, *options, daemon, heap="1g", is_client=False)
+        return jvm.java(jars, *opens, *options, daemon, heap="512m", is_client=False)
 
     def is_healthy(self) -> bool:
         return all(self._serves_and_sees_all(server) for server in self.servers)
