@@ -102,6 +102,9 @@ jobs_option = click.option(
 dask_option = click.option(
     "--dask", metavar="ADDRESS", help="Use a Dask cluster: tcp://host:8786, or local for a new one here."
 )
+use_option = click.option(
+    "--use", metavar="CLUSTER", help="Start from this cluster: production has the real systems' defaults."
+)
 settings_option = click.option(
     "--set",
     "settings",

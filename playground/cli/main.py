@@ -29,6 +29,7 @@ from playground.cli.commands import (
     profile_of,
     settings_option,
     unfair_option,
+    use_option,
 )
 from playground.cli.completion import VARIABLE, offer_names
 from playground.cli.contents import SHOWS_ALL, MainCommands
@@ -136,7 +137,7 @@ def app(context: click.Context) -> int:
 
 
 RUN_SECTIONS = {
-    "Common options": "--seed --set --profile --verbose --html",
+    "Common options": "--seed --use --set --show-settings --profile --verbose --html",
     "What if": "--compare --seeds --jobs --dask",
     "Files": "--json --junit --save --history --input --force",
     "The event log": "--events --events-to --only --around --routine --ids",
@@ -148,7 +149,9 @@ RUN_SECTIONS = {
 @app.command(cls=Sectioned, sections=RUN_SECTIONS)
 @scenarios_argument
 @one_seed
+@use_option
 @settings_option
+@click.option("--show-settings", is_flag=True, help="Print all settings in force as `set` lines, and do not run.")
 @click.option(
     "--compare",
     multiple=True,
@@ -198,6 +201,8 @@ def run(
     seeds: str | None = None,
     jobs: int | None = None,
     dask: str | None = None,
+    use: str | None = None,
+    show_settings: bool = False,
 ) -> int:
     """Run scenarios at full speed and report which checks pass.
 
@@ -208,8 +213,11 @@ def run(
     The README has a table of the most useful lines of a script, under "A chaos script".
     """
     from playground.cli.event_options import EventOptions
-    from playground.cli.handlers.run import Options, run_all
+    from playground.cli.handlers.run import Options, print_settings, run_all
 
+    settings = _starting_from(use, settings)
+    if show_settings:
+        return print_settings(scenarios, settings)
     if given == "":
         raise BadInput("--input needs the path of a file, not an empty text")
     log = EventOptions.typed(events, events_to, only, around, routine, ids)
@@ -220,6 +228,11 @@ def run(
 
         comparing = Request(compare, seeds, jobs, dask)
     return run_all(list(scenarios), options, profile_of(profile, unfair), settings, comparing)
+
+
+def _starting_from(use: str | None, settings: tuple[str, ...]) -> tuple[str, ...]:
+    """`--use` as a setting, in which form every command takes it that a report may suggest."""
+    return settings if use is None else (f"use={use}", *settings)
 
 
 @app.command("list")
@@ -329,6 +342,7 @@ def open_run(run: str, why: bool, check: str) -> int:
 @click.option("--write", "writes", multiple=True, metavar="TEMPLATE", help="For programs: send writes, as in test.")
 @click.option("--variables", default="", metavar="NAME", help="For programs: what has a server's state, as in test.")
 @one_seed
+@use_option
 @settings_option
 @click.option("--profile", metavar="NAME", help="Add random faults to a script or a scenario, as in run.")
 @click.option("--speed", type=float, help="Simulated seconds per real second; 0.005 is slow enough to watch messages.")
@@ -347,6 +361,7 @@ def play(
     writes: tuple[str, ...] = (),
     variables: str = "",
     profile: str | None = None,
+    use: str | None = None,
 ) -> int:
     """Watch a cluster in a terminal UI, and inject faults by hand.
 
@@ -354,6 +369,7 @@ def play(
     systems run side by side, and the screen opens when each has answered a client. To watch a cluster of your own,
     give the start line of each server: playground play "raft.py 0" "raft.py 1" "raft.py 2".
     """
+    settings = _starting_from(use, settings)
     if profile is not None and (programs or not scenario):
         raise click.UsageError('--profile needs a script or a scenario, as in "play outage.chaos --profile leaders"')
     if scenario and programs:

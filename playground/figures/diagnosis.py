@@ -29,6 +29,8 @@ class Symptom(NamedTuple):
     """All shards that were down, unless the whole service was."""
     earlier_cause: str = ""
     """For the main symptom of a stretch: what showed first, if a further fault has changed the cause since."""
+    is_clients_turn: bool = False
+    """Whether the servers are ready, and the clients still wait for one that is missing."""
 
 
 class Diagnosis:
@@ -101,7 +103,8 @@ class Diagnosis:
         if slow := [node.name for node in nodes if hindrance(node)]:
             return Symptom(they(slow, "has a slow disk", "have slow disks"), is_hindered=True)
         if missing := servers.missing(servers.names):  # The others could serve, so that alone is not the cause.
-            return Symptom(f"{servers.absence(missing)}, and clients have yet to turn to another server")
+            cause = f"{servers.absence(missing)}, and clients have yet to turn to another server"
+            return Symptom(self._state.timeline.decided_by(cause, self._state.client_timeout), is_clients_turn=True)
         return Symptom(servers.broken_link(servers.names))
 
 
@@ -142,6 +145,11 @@ class Symptoms:
                 main = main._replace(earlier_cause=first)
         if not main.is_down:
             return main
+        # A client's timeout can be much longer than the servers' fail-over, and then it decides the length.
+        waits = (symptom for symptom in self._counts if symptom.is_clients_turn)
+        wait = max(waits, key=self._counts.__getitem__, default=None)
+        if wait is not None and self._counts[wait] > sum(fitting.values()):
+            main = main._replace(cause=wait.cause, earlier_cause=main.cause)
         # A look that found the whole service down counts for every shard. `least` is how many others a shard needs.
         all_down = sum(count for one, count in fitting.items() if not one.shards)
         least = NEARLY_ALL * sum(fitting.values()) - all_down

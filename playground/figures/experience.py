@@ -52,9 +52,10 @@ class Measurement:
     def _until(self, now: int) -> Experience:
         meter = self.meter
         figures = self.meter.figures(now)
+        ended = (request for request in self._requests if request.began >= meter.since)
         return Experience(
             figures=figures,
-            requests=sorted((*self._requests, *meter.overdue(now)), key=lambda request: request.began),
+            requests=sorted((*ended, *meter.overdue(now)), key=lambda request: request.began),
             outages=meter.outages.all(now),
             client_outages={client: meter.client_outages[client].all(now) for client in figures.cut_off},
             unread=meter.backlog.waits(now) if meter.backlog else (),

@@ -25,6 +25,7 @@ from playground.session.plugin.registry import system_of
 from playground.session.workload import WorkloadSpec
 from playground.status.backlog import LONG_UNREAD, Unread, time_behind
 from playground.status.timeline import Timeline
+from playground.status.values import Health
 
 LOOK = 50_000
 """The least time between two looks at the servers while requests are unserved (us)."""
@@ -40,45 +41,57 @@ class ServiceMeter:
 
     What it records depends on the observations alone, and reading it changes nothing. So the screen and a report have
     the same figures for the same run. It keeps no list of requests, so it can run for any time.
+
+    With `skips_start`, it begins anew when the service is ready, if clients have had to wait for that. A fault or a
+    command before that ends the start, so that nothing hides what it does.
     """
 
-    def __init__(self, timeline: Timeline, workload: WorkloadSpec | None) -> None:
-        system = system_of(timeline.spec.kind)
+    def __init__(self, timeline: Timeline, workload: WorkloadSpec | None, skips_start: bool = False) -> None:
+        self._system = system_of(timeline.spec.kind)
         self._timeline = timeline
         self._kind = timeline.kind
-        self._reading = system.requests.reading
+        self._reading = self._system.requests.reading
+        self._regulars = workload.clients if workload else ()
+        self._is_starting = skips_start
         self.patience = timeline.patience
         self.shard_noun = self._kind.shard_noun
-        self.open: dict[tuple[str, int], OpenRequest] = {}
-        """The plain requests that are under way, by client and number, oldest first."""
         self.lengthy: dict[tuple[str, int], OpenRequest] = {}
-        """The others that are under way."""
-        self.outages = Outages(self.patience, bool(self.shard_noun), workload.clients if workload else ())
-        self.client_outages: dict[str, Outages] = {}
-        self.backlog = system.inspection.backlog(timeline)
-        self.ends: Counter[End] = Counter()
-        """Of the requests that count. `WAITING` ones were overdue when their clients stopped."""
+        """The requests under way that are not plain, by client and number."""
         self.uncounted = 0
         """How many commands the figures leave out: no history records them, or their client stopped too soon."""
-        self._slow = 0
-        self._longest_plain_wait = 0
-        self._longest_wait = 0
         self.stale_reads = 0
         self.has_written = False
         self.has_read = False
         self._stale = StaleReads()
         self._paused: dict[tuple[str, int], Record] = {}
         """The commands of paused clients. They count no longer, but their outcomes decide which reads are stale."""
+        self._next_look = 0
+        self._measure_from(0)
+
+    def _measure_from(self, since: int) -> None:
+        self.since = since
+        """The figures cover the requests that began from then on."""
+        self.open: dict[tuple[str, int], OpenRequest] = {}
+        """The plain requests that are under way, by client and number, oldest first."""
+        self.outages = Outages(self.patience, bool(self.shard_noun), self._regulars)
+        self.client_outages: dict[str, Outages] = {}
+        self.backlog = self._system.inspection.backlog(self._timeline)
+        self.ends: Counter[End] = Counter()
+        """Of the requests that count. `WAITING` ones were overdue when their clients stopped."""
+        self._slow = 0
+        self._longest_plain_wait = 0
+        self._longest_wait = 0
         self._latencies = Latencies()
         self._errors: Counter[str] = Counter()
         self._served_at: deque[int] = deque()
         """The ends of the served requests, for the last second."""
-        self._next_look = 0
 
     # ------------------------------------------------------------ observing
 
     def observe(self, seen: Observation) -> Sequence[Request]:
         """Returns the requests that have ended with this observation."""
+        if self._is_starting:
+            self._follow_start(seen)
         if type(seen) is not Turn:
             return self._disturb(seen)
         if seen.at >= self._next_look:
@@ -94,6 +107,17 @@ class ServiceMeter:
             elif type(effect) is Answer and (request := self._take_answer(seen, effect)):
                 ended.append(request)
         return ended
+
+    def _follow_start(self, seen: Observation) -> None:
+        if type(seen) is not Turn:
+            self._is_starting = type(seen) is not Injected
+        elif type(seen.event) is Asked:
+            self._is_starting = False
+        elif seen.at >= self._next_look and self._served_at and self._timeline.state().status.health is Health.OK:
+            self._is_starting = False
+            if self.outages.all(seen.at):
+                self._paused |= {key: request.command for key, request in self.open.items()}
+                self._measure_from(seen.at)
 
     def _look(self, now: int) -> None:
         troubled = [outages for outages in (self.outages, *self.client_outages.values()) if outages.wants_look(now)]

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from typing import TYPE_CHECKING
 
 from nodes.world import World
 from playground.session.plugin.registry import system_of
+from playground.session.settings_in_force import timeout_in_words
 from playground.status.patience import patience_on
 from playground.status.servers import Servers
 from playground.status.state import ServiceState
@@ -41,6 +43,7 @@ def timelines_of(world: World, spec: Spec) -> dict[str, Timeline]:
         kind = state_of(system_of(each.kind))
         timeline: type[Timeline] = getattr(kind, "timeline_class", Timeline)
         found[each.name] = timeline(kind, Servers(world, each.name, spec.clients), each, patience)
+        found[each.name].name_timeout = partial(timeout_in_words, each)
         found[each.name].take()
     return found
 

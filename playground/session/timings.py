@@ -10,8 +10,10 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
+from playground.io.wording import listed
 from playground.session.language import write_duration
 from playground.session.plugin.registry import system_of
+from playground.session.production import parts_of
 from playground.session.spec import ServiceSpec, Spec
 
 REAL_SETTLE = 300 * SECOND
@@ -53,9 +55,20 @@ def timings_in_words(spec: Spec) -> Iterator[str]:
 
 def short_timeouts(spec: Spec) -> str:
     """The warning that a script's times are not those of the real systems; empty if they are, and for other runs."""
-    if spec.script_rules and any(map(_is_quicker, spec.services)):
-        return "Timeouts are shortened. For the real systems' own: --set real_timings=true"
+    if spec.script_rules and not spec.production and any(map(_is_quicker, spec.services)):
+        return "Timeouts are shortened. For the real systems' defaults: use production"
     return ""
+
+
+def cluster_line(spec: Spec, name: str) -> str:
+    """The line of a report that says what the run assumed; empty if it did not start from a named cluster."""
+    if spec.production:
+        products = [part.product for _, part in parts_of(spec)]
+        return f"cluster: production, after {listed(products)}" if products else "cluster: production"
+    if not name:
+        return ""
+    what = "short timeouts" if short_timeouts(spec) else "a demo"
+    return f"cluster: {name} ({what}); for real defaults, add: use production"
 
 
 def _is_quicker(service: ServiceSpec) -> bool:

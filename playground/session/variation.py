@@ -15,6 +15,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief, visible
 from playground.io.ranges import NODES
 from playground.io.tables import Table
+from playground.session.default_cluster import named_cluster
 from playground.session.language import read_duration, write_duration
 from playground.session.plugin.catalogue import system_called
 from playground.session.plugin.faults import write_list
@@ -26,13 +27,19 @@ from playground.session.spec import ServiceSpec, Spec
 from playground.session.spec_tables import read_names
 
 LONGEST_REMEDY = 120
+USE = "use"
+"""The key of the setting that `--use` stands for."""
 
 
 def varied(spec: Spec, settings: Sequence[str], where: str = "--set") -> Spec:
     """As `changed`, but settings that only repeat a changed one follow it, unless they are given too.
 
-    So `nodes=3` also takes the vote from the nodes that are gone. Raises BadInput.
+    So `nodes=3` also takes the vote from the nodes that are gone. With `use=NAME`, the other settings apply to that
+    cluster instead. Raises BadInput.
     """
+    if (name := asked_by(settings).get(USE)) is not None:
+        spec = named_cluster(str(name), where)
+        settings = [setting for setting in settings if key_of(setting) != USE]
     settings = [_in_our_spelling(spec, setting) for setting in settings]
     if spec.production:
         settings = [each for setting in settings for each in _for_every_workload(spec, setting, settings)]
@@ -58,6 +65,21 @@ def _for_every_workload(spec: Spec, setting: str, settings: Sequence[str]) -> li
     if table != "workload" or not reached:
         return [setting]
     return [f"workload.{service}.{name}={setting.partition('=')[2]}" for service in reached]
+
+
+def remarks_on(spec: Spec, settings: Sequence[str]) -> Iterator[str]:
+    """A sentence without its full stop for each of these settings that does less in `spec` than it seems to."""
+    first = spec.services[0].name
+    for key in asked_by(settings):
+        table, *path, name = key.split(".") if "." in key else ("", key)
+        if table != "workload":
+            continue
+        if not path and len(spec.services) > 1 and not spec.production:
+            other = f"workload.{spec.services[1].name}.{name}"
+            yield f"{key} changes only the service {first}. The others have their own, as in {other}"
+        for service in (each for each in spec.services if each.name == (path[0] if path else first)):
+            if remark := system_of(service.kind).workloads.why_ineffective(spec.work(service.name), name):
+                yield f"{key}: {remark}"
 
 
 def key_of(setting: str) -> str:

@@ -78,6 +78,8 @@ class ElectionState(ServiceState):
     has_leaders = True
     timer: ClassVar[str] = "election"
     """The timer that starts an election."""
+    election_timeout: ClassVar[str] = "election_timeout_shortest"
+    """The setting that says how long a server waits for its leader."""
     vote_noun: ClassVar[str] = "vote"
     voters_noun: ClassVar[str] = "voters"
     quorum_noun: ClassVar[str] = "majority"
@@ -210,9 +212,13 @@ class ElectionState(ServiceState):
         if not self.eligible:
             return {WHOLE: self.shortage_with("; ")}
         old = self.timeline.seat.last
-        if old in self.voters and old not in self.eligible:
-            return {WHOLE: f"the leader {self.electorate.absence([old])}, and no other is elected yet"}
-        return {WHOLE: f"{old} no longer leads, and no other is elected yet" if old else "no leader is elected yet"}
+        if not old:
+            cause = "no leader is elected yet"
+        elif old in self.voters and old not in self.eligible:
+            cause = f"the leader {self.electorate.absence([old])}, and no other is elected yet"
+        else:
+            cause = f"{old} no longer leads, and no other is elected yet"
+        return {WHOLE: self.timeline.decided_by(cause, self.election_timeout)}
 
     def _led(self) -> Status:
         """The status while a leader works. Of several troubles, the first one below is told."""

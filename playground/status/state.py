@@ -32,6 +32,8 @@ class Past(Protocol):
 
     def progress_before(self, age: int) -> Mapping[Any, int]: ...
 
+    def decided_by(self, cause: str, setting: str, client: str = "") -> str: ...
+
 
 class Member(NamedTuple):
     """One server, by its own account."""
@@ -88,6 +90,8 @@ class ServiceState:
     """What a part of the data is called that can fail alone, such as "partition"; empty if there are no such parts."""
     refusals: ClassVar[tuple[str, ...]] = ()
     """How the reasons of `Failed` begin that are proper answers, such as that a key does not exist."""
+    client_timeout: ClassVar[str] = "client.try_timeout"
+    """The setting that says how long a client waits for a silent server before it asks another."""
 
     def __init__(self, timeline: Past) -> None:
         self.timeline, self.servers = timeline, timeline.servers

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any
 
 import msgspec
@@ -63,6 +63,8 @@ class Timeline:
         self._samples: deque[tuple[int, Mapping[Any, int]]] = deque(maxlen=SAMPLES)
         self.lost_leader = ("", 0)
         """Of the leaders that have gone down, the one that had committed most, and its progress then."""
+        self.name_timeout: Callable[[str, str], str] | None = None
+        """Gives a setting and its value in words, from the setting's path and the client that it belongs to."""
         self._committed = 0
         self._marks: dict[str, object] = {}
         self._disturbed_at: int | None = None
@@ -71,6 +73,11 @@ class Timeline:
 
     def state(self) -> ServiceState:
         return self.kind(self)
+
+    def decided_by(self, cause: str, setting: str, client: str = "") -> str:
+        """The cause, with the setting that decides how long it lasts. A client's begins with `client.`."""
+        words = self.name_timeout(setting, client) if setting and self.name_timeout else ""
+        return f"{cause} ({words})" if words else cause
 
     def attach(self) -> None:
         """Observe the world from now on. A copy of a world has no observers."""

@@ -27,7 +27,7 @@ from playground.search.sweeps.batch import SeedResult
 from playground.search.sweeps.progress import SweepProgress
 from playground.search.sweeps.sweep import Sweep
 from playground.session.language.steps import Expect, ExpectFor, WaitUntil
-from playground.session.timings import short_timeouts
+from playground.session.timings import cluster_line, short_timeouts
 from playground.session.variation import in_words
 
 USUAL_SEEDS = 5
@@ -85,7 +85,7 @@ class Comparison:
         decision = decide("unknown" if outcome == "undecided" else outcome for outcome in table.outcomes)
         summary = f"{_passing(table, has_goal)}, with {counted(len(seeds), 'seed')} each"
         headline = f"{MARKS[decision.outcome][0]} {self._name}: {summary}"
-        notes = ["One seed only; the differences may be chance."] * (len(seeds) == 1) + self._timeouts()
+        notes = ["One seed only; the differences may be chance."] * (len(seeds) == 1) + self._assumed()
         content = as_json(table, self._name, decision.outcome, self._designs)
         if prints_json:
             say_json(content.decode())
@@ -102,10 +102,10 @@ class Comparison:
             output.write(as_page(table, headline, decision.outcome, notes))
         return decision.exit_code
 
-    def _timeouts(self) -> list[str]:
-        """That timeouts are shortened, unless some design has the real ones."""
-        sentences = [short_timeouts(scenario.spec) for scenario in self.scenarios]
-        return sentences[:1] if all(sentences) else []
+    def _assumed(self) -> list[str]:
+        """The cluster that all designs have, if they do. Otherwise the table's headings say how they differ."""
+        lines = {cluster_line(each.spec, each.cluster) or short_timeouts(each.spec) for each in self.scenarios}
+        return list(filter(None, lines)) if len(lines) == 1 else []
 
 
 def _seeds(text: str | None, first: int | None, own: int) -> range:

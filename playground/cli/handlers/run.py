@@ -37,6 +37,7 @@ from playground.runs.scenarios.what_if import edited
 from playground.session.debugging import before_each_stop, debugging_on_a_terminal
 from playground.session.own_code import OPTIONS, node_of
 from playground.session.recording import save
+from playground.session.settings_in_force import set_lines
 from playground.session.spec import Spec
 from playground.session.variation import as_options, asked_by
 
@@ -127,6 +128,16 @@ def run_all(
             if codes[-1] == INTERRUPTED:
                 break
     return max(codes, key=BY_GRAVITY.index)
+
+
+def print_settings(names: Sequence[str], settings: Sequence[str]) -> int:
+    """Print the header of a script that has the scenario's cluster, with every setting. Returns the exit code."""
+    if len(names) != 1:
+        raise BadInput("--show-settings works with one scenario only")
+    scenario = edited(load(names[0], settings), settings)
+    use = [f"use {scenario.cluster}"] if scenario.cluster else []
+    say("\n".join(map(visible, (*use, *set_lines(scenario.spec)))))
+    return 0
 
 
 def _retry_saved_failure(names: list[str], options: Options) -> int | None:

@@ -19,6 +19,7 @@ from playground.debug.travel.differences import (
     Row,
     differences,
 )
+from playground.figures.record import ServiceFigures
 from playground.figures.wording import MEASURES, sentences_of
 from playground.io.escaping import visible
 from playground.io.wording import listed
@@ -120,7 +121,9 @@ class ComparisonTable:
         hidden = (row for row in self.all_rows if row.differs and row.figure in MEASURES and row not in self.rows)
         if labels := list(dict.fromkeys(row.label for row in hidden)):
             yield f"Left out of the table: {', '.join(labels)}."
-        yield from map(visible, dict.fromkeys((*self._causes(), *self._weaknesses(), *self._shortfalls())))
+        yield from map(
+            visible, dict.fromkeys((*self._causes(), *self._causes_of_lag(), *self._weaknesses(), *self._shortfalls()))
+        )
 
     def same_in_all(self) -> list[str]:
         """The sentence on equal figures, if there are any. It names their services unless all agree."""
@@ -137,19 +140,30 @@ class ComparisonTable:
         ]
         return [f"The same in all: {'; '.join(parts)}."] if parts else []
 
+    def _median_runs(self, row: Row) -> list[tuple[str, ServiceFigures]]:
+        """Each design's heading, and the service's figures in the run that is the median of this row."""
+        return [
+            (column.heading, column.runs[cell.median].services[row.service])
+            for column, cell in zip(self.columns, row.cells, strict=True)
+            if cell.median is not None
+        ]
+
     def _causes(self) -> Iterator[str]:
         """Why a service was down, in the median run of its worst design; with `verbose`, of every design."""
         for row in (row for row in self.all_rows if row.figure == OUTAGE):
-            runs = [
-                (column.heading, column.runs[cell.median].services[row.service])
-                for column, cell in zip(self.columns, row.cells, strict=True)
-                if cell.median is not None
-            ]
+            runs = self._median_runs(row)
             runs = [(heading, figures) for heading, figures in runs if figures.outage or figures.cut_off]
             if runs and not self.verbose:
                 runs = [max(runs, key=lambda run: run[1].longest_outage or 0)]
             headings = {next(sentences_of(row.service, figures)): heading for heading, figures in reversed(runs)}
             yield from (f"{heading}, {sentence}" for sentence, heading in reversed(headings.items()))
+
+    def _causes_of_lag(self) -> Iterator[str]:
+        """Why records lay unread, in the median run of the worst design, if the table has that row."""
+        for row in (row for row in self.rows if row.figure == "unread_for"):
+            heading, figures = max(self._median_runs(row), key=lambda run: run[1].unread_for or 0)
+            if (unread := figures.unread) and unread.cause and not figures.outage:
+                yield f"{heading}, {row.service}: records lie unread while {unread.cause}."
 
     def _weaknesses(self) -> Iterator[str]:
         """Why a check may fail under a design that passes."""

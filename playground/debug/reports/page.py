@@ -101,7 +101,7 @@ def chapter(
             *(why_lines(result) if overview else ()),
             *(line for found in result.by_design for line in found.lines()),
             *shortfall_lines(result, verbose=True),
-            *filter(None, [result.short_timeouts]),
+            *filter(None, [result.cluster_line or result.short_timeouts]),
         ],
         plot=LatencyPlot(overview).svg() if overview else "",
         story=running.scenario.story,

@@ -61,7 +61,8 @@ class CheckedSession:
         self._attach_checkers()
         spec = session.spec
         self.measurements = {
-            name: Measurement(ServiceMeter(timeline, spec.work(name))) for name, timeline in session.timelines.items()
+            name: Measurement(ServiceMeter(timeline, spec.work(name), skips_start=spec.script_rules))
+            for name, timeline in session.timelines.items()
         }
         for name, measurement in self.measurements.items():
             session.world.add_observer(Watch(measurement.observe, name, frozenset(spec.clients)))

@@ -91,6 +91,8 @@ class RunResult(Record, frozen=True):
     """What the steps of a chaos script have left undone."""
     short_timeouts: str = ""
     """The warning that the run's timeouts are shorter than those of the real systems, if a reader needs it."""
+    cluster_line: str = ""
+    """Which named cluster the run has assumed."""
 
     @property
     def excused(self) -> list[str]:

@@ -53,7 +53,7 @@ from playground.session.plugin.registry import system_of
 from playground.session.plugin.system import Section
 from playground.session.recording import Intervention, Recording
 from playground.session.spec import Spec
-from playground.session.timings import short_timeouts
+from playground.session.timings import cluster_line, short_timeouts
 
 Source = Scenario | Recording | Spec
 """What a run can be made of."""
@@ -277,8 +277,9 @@ class Run(CheckedSession):
             by_design=by_design,
             is_idle=all((operation.invoked_at or 0) >= self._healed_at for operation in self.operations),
             figures=figures if _is_simulated(self.scenario.spec) or overview else {},
-            shortfalls=self._shortfalls,
+            shortfalls=(*(Shortfall(0, 0, remark, remark) for remark in self.scenario.remarks), *self._shortfalls),
             short_timeouts=short_timeouts(self.scenario.spec),
+            cluster_line=cluster_line(self.scenario.spec, self.scenario.cluster),
         )
 
     def _by_design(self, checks: list[CheckResult], figures: dict[str, ServiceFigures]) -> tuple[DesignFinding, ...]:

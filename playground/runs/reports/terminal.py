@@ -51,8 +51,6 @@ FEWEST_LANES = 3
 ROOMY_COLUMN = 19
 MOST_WITH_EXTENT = 3
 """With more services, a short report leaves a fail-over to the table, and may leave an extent to its sentence."""
-SHORT_TIMEOUTS = "short timeouts"
-"""No longer than the labels of the table's rows."""
 HANG = 4
 """Columns by which the rest of a wrapped line is indented."""
 MARKS = {
@@ -135,14 +133,11 @@ def _print_overview(result: RunResult, console: Console, verbose: bool) -> bool:
     with_fail_overs = verbose or len(overview.figures) <= MOST_WITH_EXTENT
     why = [line for sentence in why_lines(result, with_fail_overs) for line in _wrapped(sentence, width)]
     remarks = _in_few_lines([*by_design, *shortfall_lines(result, verbose)], width)
-    room = HEIGHT - FIXED_LINES - len(names_of_strips(overview)) - len(why) - len(remarks)
+    assumed = _wrapped(result.cluster_line or result.short_timeouts, width)
+    room = HEIGHT - FIXED_LINES - len(names_of_strips(overview)) - len(why) - len(remarks) - len(assumed)
     fewest_lanes = len(Strips(overview, width, FEWEST_LANES).lanes)
     table = _figure_lines(result, overview, width, None if verbose else room - fewest_lanes)
-    # A crowded report has the warning in the corner of its table, so that no figure must make room for it.
-    warns_below = bool(result.short_timeouts) and (verbose or len(table) != room - fewest_lanes)
-    if result.short_timeouts and not warns_below:
-        table[0] = SHORT_TIMEOUTS + table[0][len(SHORT_TIMEOUTS) :]
-    spare = room - len(table) - warns_below
+    spare = room - len(table)
     strips = Strips(overview, width, max(FEWEST_LANES, spare))
     for text in strips.lines():
         _print_line(text, console)
@@ -154,8 +149,8 @@ def _print_overview(result: RunResult, console: Console, verbose: bool) -> bool:
         _print_line(line, console)
     for line in remarks:
         _print_line(Text(line, "yellow"), console)
-    if warns_below:
-        _print_line(Text(result.short_timeouts, "dim"), console)
+    for line in assumed:
+        _print_line(Text(line, "dim"), console)
     return strips.names_faults
 
 

@@ -47,7 +47,7 @@ from playground.session.language.values import Named
 from playground.session.production import longest_reaction
 from playground.session.spec import Spec
 from playground.session.timings import REAL_SETTLE, REAL_START
-from playground.session.variation import asked_by, in_words, varied
+from playground.session.variation import USE, asked_by, in_words, remarks_on, varied
 
 SCRIPT_SUFFIX = ".chaos"
 MOST_MISTAKES = 5
@@ -74,6 +74,9 @@ class ChaosScript(NamedTuple):
     """From `set expect.settle=TIME` (us)."""
     alternatives: tuple[Alternatives, ...] = ()
     """From `compare`. The spec has the first value of each."""
+    cluster: str = FOR_SCRIPTS
+    remarks: tuple[str, ...] = ()
+    """Where its settings do less than they seem to."""
 
 
 def is_script(source: str, path: str) -> bool:
@@ -121,7 +124,15 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
         lines = after_real_start(lines)
         if settle is None:
             settle = REAL_SETTLE
-    return ChaosScript(spec=spec, seed=header.seed, lines=lines, settle=settle, alternatives=alternatives)
+    return ChaosScript(
+        spec=spec,
+        seed=header.seed,
+        lines=lines,
+        settle=settle,
+        alternatives=alternatives,
+        cluster=asked_by(all_settings).get(USE, header.cluster),
+        remarks=tuple(remarks_on(spec, all_settings)),
+    )
 
 
 def _lines_of(numbers: Collection[int], where: str) -> str:
@@ -130,6 +141,7 @@ def _lines_of(numbers: Collection[int], where: str) -> str:
 
 
 class _Header(NamedTuple):
+    cluster: str
     spec: Spec
     seed: int
     settle: int | None
@@ -139,7 +151,9 @@ class _Header(NamedTuple):
 
 
 def _read_header(texts: list[NumberedText], first_step: int, where: str) -> _Header:
-    spec, seed = named_cluster(FOR_SCRIPTS, where), 1
+    cluster = FOR_SCRIPTS
+    spec = named_cluster(cluster, where)
+    seed = 1
     settings: dict[int, str] = {}
     compared: dict[int, str] = {}
     settle = None
@@ -151,7 +165,8 @@ def _read_header(texts: list[NumberedText], first_step: int, where: str) -> _Hea
             other = '; to write a key, use "put x 1"' if word == "set" else ""
             raise BadInput(f'{place}: "{word}" applies to the whole run, so move it above line {first_step}{other}')
         if word == "use":
-            spec = named_cluster(value.strip('"'), place)
+            cluster = value.strip('"')
+            spec = named_cluster(cluster, place)
         elif word == "set" and value.partition("=")[0].strip() == "expect.settle":
             time = value.partition("=")[2].strip().strip('"')
             settle = Table({"settle": time}, place, path=("expect",)).duration("settle")
@@ -164,7 +179,7 @@ def _read_header(texts: list[NumberedText], first_step: int, where: str) -> _Hea
         else:
             raise BadInput(f'{place}: a seed is a whole number of up to 64 bits, as in "seed 7"')
     alternatives = read_alternatives(compared.values(), _lines_of(compared, where)) if compared else ()
-    return _Header(spec, seed, settle, settings, alternatives)
+    return _Header(cluster, spec, seed, settle, settings, alternatives)
 
 
 def without_comments(texts: Iterable[str], first: int = 1) -> Iterator[NumberedText]:

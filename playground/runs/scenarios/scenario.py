@@ -53,7 +53,7 @@ from playground.session.saved_files import keep_new
 from playground.session.spec import Spec
 from playground.session.spec_tables import read_names, read_spec, with_workloads
 from playground.session.timings import REAL_SETTLE, time_to_settle
-from playground.session.variation import in_words, varied
+from playground.session.variation import USE, asked_by, in_words, varied
 
 __all__ = ["Expectations", "Scenario", "built_in", "load", "read_scenario"]
 
@@ -111,6 +111,10 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
     is_edited: bool = False
     """Whether it has other settings than those for which its labels and reasons were written."""
     source: ScriptSource | None = None
+    cluster: str = ""
+    """The named cluster that it starts from, if it does."""
+    remarks: tuple[str, ...] = ()
+    """Where its settings do less than they seem to."""
 
     @classmethod
     def of_spec(cls, spec: Spec, name: str = "", title: str = "", settle: int = SETTLE) -> Scenario:
@@ -248,7 +252,8 @@ def _read_file(source: str, path: str, settings: Sequence[str] = ()) -> Scenario
         return read_scenario(source, visible(Path(path).stem), visible(path))
     name, where = visible(Path(path).name), visible(path)
     try:
-        return script_scenario(source, name, where)
+        if USE not in asked_by(settings):  # Otherwise even the script's own settings apply to another cluster.
+            return script_scenario(source, name, where)
     except BadInput:
         if not settings:
             raise
@@ -263,7 +268,15 @@ def script_scenario(text: str, name: str, where: str, settings: Sequence[str] = 
     further = (*first_design(script.alternatives), *settings)
     bare = Scenario.of_spec(script.spec, name, f"{name} (with {in_words(further)})" if further else name, settle)
     source = ScriptSource(text, tuple(settings), script.alternatives) if script.alternatives else None
-    return replace(bare, where=where, seed=script.seed, lines=script.lines, source=source)
+    return replace(
+        bare,
+        where=where,
+        seed=script.seed,
+        lines=script.lines,
+        source=source,
+        cluster=script.cluster,
+        remarks=script.remarks,
+    )
 
 
 def read_scenario(source: str, name: str, where: str) -> Scenario:
@@ -297,6 +310,7 @@ def read_scenario(source: str, name: str, where: str) -> Scenario:
         chaos=chaos,
         expect=expect,
         compare=compare,
+        cluster=root.text("use", ""),
     )
 
 

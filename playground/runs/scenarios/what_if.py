@@ -21,7 +21,7 @@ from playground.session.language.validity import checks_of
 from playground.session.language.values import AnyOf, Partition
 from playground.session.spec import Spec
 from playground.session.timings import REAL_SETTLE, time_to_settle
-from playground.session.variation import as_options, in_words, key_of, varied
+from playground.session.variation import USE, as_options, asked_by, in_words, key_of, remarks_on, varied
 
 CHOICES = {
     "nodes": "nodes", "clients": "clients", "network": "network", "shuffle_ties": "network", "disk": "disk",
@@ -65,7 +65,11 @@ def _read_again(scenario: Scenario, source: ScriptSource, settings: Sequence[str
 
 
 def _varied(scenario: Scenario, settings: Sequence[str], where: str) -> Scenario:
-    spec, told = varied(scenario.spec, settings, where), in_words(settings)
+    if USE in asked_by(settings) and (scenario.lines or scenario.chaos):
+        reason = "only a chaos script or the dashboard can move to another cluster"
+        raise BadInput(f'{scenario.name} states its own cluster; {reason}. In TOML, write use = "production"')
+    spec = varied(scenario.spec, settings, where)
+    told = in_words(settings)
     _check(scenario, spec, where)
     lines, settle = scenario.lines, scenario.expect.settle
     if has_real_start(spec, settings):
@@ -77,6 +81,7 @@ def _varied(scenario: Scenario, settings: Sequence[str], where: str) -> Scenario
         spec=spec,
         lines=lines,
         expect=replace(scenario.expect, settle=settle),
+        remarks=(*scenario.remarks, *remarks_on(spec, settings)) if spec.script_rules else (),
         title=f"{scenario.title} (with {told})",
         story=scenario.story and f"This run has {told}. Without that:\n\n{scenario.story}",
     )

@@ -102,6 +102,10 @@ class Workloads:
         """Create what turns the workload's draws into requests, for one life of one client."""
         return KvOperations()
 
+    def why_ineffective(self, workload: Any, name: str) -> str:
+        """Why the field of this name does less in the workload than a user would expect; usually empty."""
+        return ""
+
     def validate(self, table: Table, workload: Any, settings: Any, nodes: tuple[str, ...]) -> None:
         """Raise `table.wrong(...)` if the clients cannot run this workload against servers with these settings."""
         if not any(getattr(workload, each) for each in workload.MIX):

@@ -143,6 +143,11 @@ class BrokerWorkloads(Workloads):
     default = BrokerWorkload()
     operations = staticmethod(BrokerOperations)
 
+    def why_ineffective(self, workload: BrokerWorkload, name: str) -> str:
+        if name in ("keys", "skew") and workload.round_robin:
+            return f"round_robin={workload.round_robin} fills the partitions in turn; with 0, a key decides its own"
+        return ""
+
     def validate(self, table: Table, workload: BrokerWorkload, settings: Record, nodes: tuple[str, ...]) -> None:
         super().validate(table, workload, settings, nodes)
         if not workload.topic:

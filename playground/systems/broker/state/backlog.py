@@ -168,10 +168,15 @@ class GroupBacklog:
             return "the group has no coordinator"
         known = state.groups[group]
         if known.absent:
-            return f"the group waits for {listed(known.absent, 3)}, which its coordinator does not hear"
+            cause = f"the group waits for {listed(known.absent, 3)}, which its coordinator does not hear"
+            if self._timeline.spec.client_settings(known.absent[0]).group_protocol == "consumer":
+                return self._timeline.decided_by(cause, "group_consumer_session_timeout")
+            return self._timeline.decided_by(cause, "client.session_timeout", known.absent[0])
         if known.cannot_rebalance:
             return "the group cannot rebalance, since its own log lacks in-sync replicas"
-        return "the group is rebalancing"
+        return self._timeline.decided_by(
+            "the group is rebalancing", _pace_of_rebalance(members[running[0]]), running[0]
+        )
 
     def _why_slow(self, state: BrokerState, name: str, client: BrokerClient, partition: TopicPartition) -> str:
         record = state.image.partitions.get(partition)
@@ -179,11 +184,24 @@ class GroupBacklog:
         if leader and not state.servers.talk(name, leader):
             return f"{state.servers.gap(name, leader)}, the leader"
         if leader and asked not in ("", leader):
-            return f"{name} still takes {asked} for the leader"
+            cause = f"{name} still takes {asked} for the leader"
+            is_silent = not state.servers.talk(name, asked)
+            return self._timeline.decided_by(cause, "client.request_timeout", name) if is_silent else cause
         if not client.consumer.is_busy:
             weak = state.servers.weak_links()
             return f"there are {weak}" if weak else f"{name} waits for its fetch"
         settings = client.session.settings
         if settings.process_time * settings.max_poll_records > settings.max_poll_interval:
             return "a full poll takes longer than max_poll_interval, which ends the membership"
-        return f"{name} is busy with earlier records"
+        return self._timeline.decided_by(f"{name} is busy with earlier records", "client.process_time", name)
+
+
+def _pace_of_rebalance(member: BrokerClient) -> str:
+    """The setting that makes a rebalance slow. Members learn of it, and of each further round, by a heartbeat."""
+    settings = member.session.settings
+    if settings.group_protocol == "consumer":
+        return "group_consumer_heartbeat_interval"
+    is_eager = settings.partition_assignment_strategy != "cooperative_sticky"
+    if is_eager and settings.revoke_time > settings.heartbeat_interval:
+        return "client.revoke_time"
+    return "client.heartbeat_interval"

@@ -53,6 +53,7 @@ class BrokerState(ServiceState):
     shard_noun = "partition"
     blocking, background = ("poll",), ("poll", "commit")
     refusals = (ABORTED,)
+    client_timeout = "client.request_timeout"
     servers: Brokers
 
     def __init__(self, timeline: Past) -> None:
@@ -408,7 +409,8 @@ class BrokerState(ServiceState):
             return self._why_no_fail_over
         awaited = self.awaited(record)
         if not {*awaited} <= {*self.gone} and record.leader not in self.gone:
-            return f"{self.servers.gap(record.leader, *awaited)}, and the in-sync replicas have not shrunk yet"
+            cause = f"{self.servers.gap(record.leader, *awaited)}, and the in-sync replicas have not shrunk yet"
+            return self.timeline.decided_by(cause, "replica_lag_time_max")
         return self._until_fenced(awaited)
 
     def _why_without_leader(self, record: PartitionRecord) -> str:
@@ -417,12 +419,14 @@ class BrokerState(ServiceState):
         if not record.leader:
             return "no in-sync replica is left to lead"
         if record.leader in self.restarting:
-            return f"{record.leader} has restarted, and no new leader is named yet"
+            cause = f"{record.leader} has restarted, and no new leader is named yet"
+            return self.timeline.decided_by(cause, "broker_session_timeout")
         return self._until_fenced([record.leader])
 
     def _until_fenced(self, names: Sequence[str]) -> str:
         names = self.unfenced or names
-        return f"{self.servers.absence(names)}, and not yet fenced by the controller"
+        cause = f"{self.servers.absence(names)}, and not yet fenced by the controller"
+        return self.timeline.decided_by(cause, "broker_session_timeout")
 
     # ------------------------------------------------------------ health
 

@@ -1,0 +1,89 @@
+"""The settings that a run assumes, for people: one of them in a sentence, and all of them as the lines of a script."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from typing import Any
+
+import msgspec
+
+from algorithms.machine import Microseconds, Record
+from playground.io.tables import types_of_fields
+from playground.session.language import write_duration
+from playground.session.plugin.production import Default
+from playground.session.plugin.registry import system_of
+from playground.session.recording import cluster_table
+from playground.session.spec import ServiceSpec, Spec
+from playground.status.words import lasting
+
+CLIENT = "client."
+"""How the path of a client's setting begins, within its service."""
+
+
+def real_default(kind: str, path: str) -> Default | None:
+    """What production gives the setting of this system; None if it leaves it as it is."""
+    if (part := system_of(kind).production) is None:
+        return None
+    defaults = part.client if path.startswith(CLIENT) else part.settings
+    return defaults.get(path.removeprefix(CLIENT))
+
+
+def timeout_in_words(service: ServiceSpec, path: str, client: str = "") -> str:
+    """A time under the real system's name, as in `session.timeout.ms: 45 s`; empty if the service has no such setting.
+
+    `client` is the one whose setting is meant, if that matters.
+    """
+    name = path.removeprefix(CLIENT)
+    record = service.client_settings(client) if path.startswith(CLIENT) else service.settings
+    if (value := getattr(record, name, None)) is None:
+        return ""
+    default = real_default(service.kind, path)
+    # A real name such as `phi_convict_threshold=8` has a value of its own, which only the default stands for.
+    if default and default.real_name and (value == default.value or "=" not in default.real_name):
+        name = default.real_name
+    return f"{name}: {lasting(value)}"
+
+
+def written_value(record: Record, name: str) -> str:
+    """A setting's value as it stands in a `set` line."""
+    value = getattr(record, name)
+    if types_of_fields(type(record))[name] == Microseconds:
+        return write_duration(value)
+    return _written(msgspec.to_builtins(value))
+
+
+def set_lines(spec: Spec) -> Iterator[str]:
+    """A `set` line for every setting of the cluster. A comment gives the real system's name."""
+    tables = {"preset", *(service.name for service in spec.services)}
+    for key, value in cluster_table(spec).items():
+        if key in tables:
+            continue
+        settings = {f"{key}.{name}": each for name, each in value.items()} if isinstance(value, dict) else {key: value}
+        yield from (f"set {name}={_written(each)}" for name, each in settings.items())
+    for service in spec.services:
+        yield ""
+        yield from _lines_of_service(service)
+        if work := spec.work(service.name):
+            names = (name for name in work.__struct_fields__ if name != "service")
+            yield from (f"set workload.{service.name}.{name}={written_value(work, name)}" for name in names)
+
+
+def _lines_of_service(service: ServiceSpec) -> Iterator[str]:
+    if service.members:
+        yield f"set {service.name}.members={_written(service.members)}"
+    for table, record in (("", service.settings), (CLIENT, service.client)):
+        for name in record.__struct_fields__:
+            if getattr(record, name) is None:  # No line can say that.
+                continue
+            line = f"set {service.name}.{table}{name}={written_value(record, name)}"
+            default = real_default(service.kind, table + name)
+            yield f"{line}  # {default.real_name}" if default and default.real_name else line
+    for special in service.special:
+        for name in special.settings.__struct_fields__:
+            if getattr(special.settings, name) != getattr(service.client, name):
+                yield f"set {service.name}.client.{special.client}.{name}={written_value(special.settings, name)}"
+
+
+def _written(value: Any) -> str:
+    return json.dumps(value, ensure_ascii=False)
