@@ -113,11 +113,17 @@ class ServiceMeter:
             self._is_starting = type(seen) is not Injected
         elif type(seen.event) is Asked:
             self._is_starting = False
-        elif seen.at >= self._next_look and self._served_at and self._timeline.state().status.health is Health.OK:
+        elif seen.at >= self._next_look and self._is_ready(seen.at):
             self._is_starting = False
             if self.outages.all(seen.at):
                 self._paused |= {key: request.command for key, request in self.open.items()}
                 self._measure_from(seen.at)
+
+    def _is_ready(self, now: int) -> bool:
+        """Whether requests are served, consumers have caught up, and the servers lack nothing."""
+        if not self._served_at or (self.backlog and any(wait.is_open for wait in self.backlog.waits(now))):
+            return False
+        return self._timeline.state().status.health is Health.OK
 
     def _look(self, now: int) -> None:
         troubled = [outages for outages in (self.outages, *self.client_outages.values()) if outages.wants_look(now)]

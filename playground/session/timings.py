@@ -64,7 +64,7 @@ def cluster_line(spec: Spec, name: str) -> str:
     """The line of a report that says what the run assumed; empty if it did not start from a named cluster."""
     if spec.production:
         products = [part.product for _, part in parts_of(spec)]
-        return f"cluster: production, after {listed(products)}" if products else "cluster: production"
+        return f"cluster: production (defaults of {listed(products)})" if products else "cluster: production"
     if not name:
         return ""
     what = "short timeouts" if short_timeouts(spec) else "a demo"

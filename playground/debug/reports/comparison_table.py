@@ -121,9 +121,8 @@ class ComparisonTable:
         hidden = (row for row in self.all_rows if row.differs and row.figure in MEASURES and row not in self.rows)
         if labels := list(dict.fromkeys(row.label for row in hidden)):
             yield f"Left out of the table: {', '.join(labels)}."
-        yield from map(
-            visible, dict.fromkeys((*self._causes(), *self._causes_of_lag(), *self._weaknesses(), *self._shortfalls()))
-        )
+        reasons = (*self._causes(), *self._causes_of_lag(), *self._weaknesses(), *self._shortfalls())
+        yield from map(visible, dict.fromkeys(reasons))
 
     def same_in_all(self) -> list[str]:
         """The sentence on equal figures, if there are any. It names their services unless all agree."""

@@ -246,6 +246,7 @@ class Run(CheckedSession):
         excused = (name for finding in by_design if finding.is_accepted for name in finding.checks)
         allowed = (*_stated_allowances(self.scenario), *excused)
         checks = tuple(expected(check, expect.fails, allowed) for check in found)
+        remarks = (Shortfall(line=0, at=0, kind="setting", text=remark) for remark in self.scenario.remarks)
         return RunResult(
             scenario=self.scenario.name,
             title=self.scenario.title,
@@ -277,7 +278,7 @@ class Run(CheckedSession):
             by_design=by_design,
             is_idle=all((operation.invoked_at or 0) >= self._healed_at for operation in self.operations),
             figures=figures if _is_simulated(self.scenario.spec) or overview else {},
-            shortfalls=(*(Shortfall(0, 0, remark, remark) for remark in self.scenario.remarks), *self._shortfalls),
+            shortfalls=(*remarks, *self._shortfalls),
             short_timeouts=short_timeouts(self.scenario.spec),
             cluster_line=cluster_line(self.scenario.spec, self.scenario.cluster),
         )

@@ -48,9 +48,9 @@ def run_rows(
     return rows
 
 
-def recovery_sentence(overview: Overview) -> str:
-    """The last rows of the table in less room."""
-    works = ((name, ", ".join(_work(figures))) for name, figures in overview.figures.items())
+def recovery_sentence(overview: Overview, most_kinds: int | None = None) -> str:
+    """The last rows of the table in less room, with at most so many kinds of work for each service."""
+    works = ((name, ", ".join(_work(figures)[:most_kinds])) for name, figures in overview.figures.items())
     return f"recovery: {'; '.join(f'{name} {work}' for name, work in works if work) or 'no work'}"
 
 

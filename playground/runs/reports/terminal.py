@@ -171,6 +171,8 @@ def _forms(result: RunResult, overview: Overview, width: int) -> Iterator[list[s
         if (len(overview.figures) + 1) * ROOMY_COLUMN <= width:
             yield table(with_quiet_rows=with_quiet_rows)
         yield table(with_recovery=False, with_quiet_rows=with_quiet_rows) + recovery
+    first_kinds = _wrapped(f"{recovery_sentence(overview, most_kinds=1)}; -v has more", width)
+    yield table(with_recovery=False, with_quiet_rows=False) + first_kinds
     yield table(with_recovery=False, with_quiet_rows=False)
     yield table(with_recovery=False, with_quiet_rows=False, detailed=(OUTAGE,))
     if len(overview.figures) > MOST_WITH_EXTENT:

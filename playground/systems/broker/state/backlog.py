@@ -174,9 +174,8 @@ class GroupBacklog:
             return self._timeline.decided_by(cause, "client.session_timeout", known.absent[0])
         if known.cannot_rebalance:
             return "the group cannot rebalance, since its own log lacks in-sync replicas"
-        return self._timeline.decided_by(
-            "the group is rebalancing", _pace_of_rebalance(members[running[0]]), running[0]
-        )
+        member = running[0]
+        return self._timeline.decided_by("the group is rebalancing", _pace_of_rebalance(members[member]), member)
 
     def _why_slow(self, state: BrokerState, name: str, client: BrokerClient, partition: TopicPartition) -> str:
         record = state.image.partitions.get(partition)
