@@ -1,24 +1,123 @@
-"""The brokers in the cluster `production`: the defaults of Kafka and of its Java clients."""
+"""The brokers in the cluster `production`: the defaults of Kafka 4.3 and of its Java clients.
+
+A setting is listed even if our own default is the same, when it decides an outcome: reports name it as Kafka does.
+"""
 
 from __future__ import annotations
 
-from algorithms.units import SECOND
+from collections.abc import Mapping
+
+from algorithms.broker.client_settings import BrokerClientSettings
+from algorithms.broker.settings import BrokerSettings
+from algorithms.machine import Record
+from algorithms.units import MS, SECOND
 from playground.session.plugin.production import Default, Production
 from playground.systems.broker.settings import REAL_TIMINGS
 from playground.systems.broker.workload import BrokerWorkload
 
 TOPIC, GROUP = "orders", "billing"
+CONSUMERS, SPARE_CONSUMERS = 3, 4
+
+
+def _named(usual: Record, timings: Mapping[str, int], **real_names: str) -> dict[str, Default]:
+    """Settings that have Kafka's value already, with real timings or by default."""
+    return {name: Default(timings.get(name, getattr(usual, name)), real) for name, real in real_names.items()}
+
+
+SERVERS = {
+    "initial_topics": Default((TOPIC,)),
+    "num_partitions": Default(6, "num.partitions", "Kafka's default is 1."),
+    "default_replication_factor": Default(3, "default.replication.factor", "Kafka's default is 1."),
+    "min_insync_replicas": Default(2, "min.insync.replicas", "Kafka's default is 1."),
+    "controllers": Default(3, "controller.quorum.voters", "The first three brokers are also controllers."),
+    "offsets_topic_num_partitions": Default(5, "offsets.topic.num.partitions", "Kafka has 50. A group uses one."),
+    "transaction_topic_num_partitions": Default(
+        5, "transaction.state.log.num.partitions", "Kafka has 50. A producer uses one."
+    ),
+    "auto_create_topics_enable": Default(True, "auto.create.topics.enable"),
+    "eligible_leader_replicas_enable": Default(True, "eligible.leader.replicas.version"),
+    "replica_fetch_timeout": Default(30 * SECOND, "replica.socket.timeout.ms"),
+    "controller_heartbeat_interval": Default(500 * MS, remark="As long as an idle fetch of the metadata log waits."),
+    **_named(
+        BrokerSettings(),
+        REAL_TIMINGS.settings,
+        unclean_leader_election_enable="unclean.leader.election.enable",
+        broker_heartbeat_interval="broker.heartbeat.interval.ms",
+        broker_session_timeout="broker.session.timeout.ms",
+        controller_election_timeout_shortest="controller.quorum.fetch.timeout.ms",
+        controller_election_timeout_longest="",
+        auto_leader_rebalance_enable="auto.leader.rebalance.enable",
+        leader_imbalance_check_interval="leader.imbalance.check.interval.seconds",
+        replica_lag_time_max="replica.lag.time.max.ms",
+        replica_fetch_wait_max="replica.fetch.wait.max.ms",
+        replica_high_watermark_checkpoint_interval="replica.high.watermark.checkpoint.interval.ms",
+        flush_messages="log.flush.interval.messages",
+        offsets_topic_replication_factor="offsets.topic.replication.factor",
+        offsets_commit_timeout="offsets.commit.timeout.ms",
+        group_initial_rebalance_delay="group.initial.rebalance.delay.ms",
+        group_min_session_timeout="group.min.session.timeout.ms",
+        group_max_session_timeout="group.max.session.timeout.ms",
+        group_consumer_session_timeout="group.consumer.session.timeout.ms",
+        group_consumer_heartbeat_interval="group.consumer.heartbeat.interval.ms",
+        transaction_max_timeout="transaction.max.timeout.ms",
+        transaction_check_interval="transaction.abort.timed.out.transaction.cleanup.interval.ms",
+        producer_id_expiration="producer.id.expiration.ms",
+        retention_time="log.retention.ms",
+        segment_bytes="log.segment.bytes",
+        segment_time="log.roll.ms",
+        delete_retention_time="log.cleaner.delete.retention.ms",
+        log_retention_check_interval="log.cleaner.backoff.ms",
+        retention_rolls_segment="",
+    ),
+    # Rules that Kafka has no setting for.
+    "strict_min_isr": Default(True),
+    "full_commit_validation": Default(True),
+    "exact_cleaning": Default(True),
+    "static_rejoin_ignores_topics": Default(True),
+}
+
+CLIENTS = {
+    "request_timeout": Default(30 * SECOND, "request.timeout.ms"),
+    "linger": Default(5 * MS, "linger.ms"),
+    "fetch_max_bytes": Default(50 << 20, "fetch.max.bytes"),
+    "rejoin_backoff": Default(100 * MS, remark="Kafka's consumer waits for `retry.backoff.ms`."),
+    "auto_offset_reset": Default("earliest", "auto.offset.reset", "Kafka's default, `latest`, skips records."),
+    "process_time": Default(0, remark="The application takes no time for a record."),
+    "revoke_time": Default(0, remark="The application takes no time to give up its partitions."),
+    **_named(
+        BrokerClientSettings(),
+        REAL_TIMINGS.client,
+        acks="acks",
+        enable_idempotence="enable.idempotence",
+        retries="retries",
+        retry_backoff="retry.backoff.ms",
+        delivery_timeout="delivery.timeout.ms",
+        batch_size="batch.size",
+        max_in_flight="max.in.flight.requests.per.connection",
+        metadata_max_age="metadata.max.age.ms",
+        default_api_timeout="default.api.timeout.ms",
+        transaction_timeout="transaction.timeout.ms",
+        group_protocol="group.protocol",
+        partition_assignment_strategy="partition.assignment.strategy",
+        session_timeout="session.timeout.ms",
+        heartbeat_interval="heartbeat.interval.ms",
+        max_poll_interval="max.poll.interval.ms",
+        max_poll_records="max.poll.records",
+        fetch_max_wait="fetch.max.wait.ms",
+        enable_auto_commit="enable.auto.commit",
+        auto_commit_interval="auto.commit.interval.ms",
+        isolation_level="isolation.level",
+    ),
+}
 
 PRODUCTION = Production(
     product="Kafka 4.3",
     longest_reaction=60 * SECOND,
     workload=BrokerWorkload(keys=240, topic=TOPIC),
-    settings={
-        **{name: Default(value) for name, value in REAL_TIMINGS.settings.items()},
-        "initial_topics": Default((TOPIC,)),
-        "num_partitions": Default(6, "num.partitions"),
-        "min_insync_replicas": Default(2, "min.insync.replicas"),
+    settings=SERVERS,
+    client=CLIENTS,
+    own_clients={
+        f"c{number}": {"group_id": GROUP, "subscribe": (TOPIC,) if number <= CONSUMERS else ()}
+        for number in range(1, CONSUMERS + SPARE_CONSUMERS + 1)
     },
-    client={name: Default(value) for name, value in REAL_TIMINGS.client.items()},
-    own_clients={f"c{n}": {"group_id": GROUP, "subscribe": (TOPIC,) if n <= 3 else ()} for n in range(1, 8)},
 )
