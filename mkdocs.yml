@@ -114,6 +114,7 @@ nav:
       - reference/conditions.md
       - reference/figures.md
       - reference/settings.md
+      - reference/clusters.md
       - reference/checks.md
       - reference/protocols.md
       - reference/compared.md

@@ -20,6 +20,7 @@ import msgspec
 from algorithms.machine import Microseconds, Record
 from playground import PROVISIONAL, STABLE
 from playground.checks.invariants import GUARANTEE, INVARIANTS
+from playground.cli.handlers.docs import clusters
 from playground.cli.handlers.docs.api import described
 from playground.cli.handlers.docs.command_line import command_line
 from playground.cli.handlers.docs.limits import limits
@@ -28,10 +29,12 @@ from playground.io.ranges import COUNT, TIME, Ranges, range_of
 from playground.io.terminal import say
 from playground.runs.chaos.fault_kinds import KINDS, LISTED
 from playground.runs.chaos.profiles import PROFILES
+from playground.session.default_cluster import PRODUCTION, named_cluster
 from playground.session.language import COMMANDS, QUESTIONS, SELECTORS, STEPS, Form, Question, write_duration
 from playground.session.language.keywords import RESERVED
 from playground.session.plugin.catalogue import BUILT_IN, PROGRAM
 from playground.session.plugin.registry import system_of
+from playground.session.production import parts_of
 from playground.session.spec import service_of
 from playground.teaching.lessons.glossary import general_terms
 
@@ -114,6 +117,15 @@ def settings() -> str:
                 homes = {row: first_table.setdefault(row, where) for row in _rows(record, ranges)}
                 parts += _table_of_settings(where, homes)
     return "\n".join(parts)
+
+
+def named_clusters() -> str:
+    """A section for each service of production, with its settings in all named clusters."""
+    parts = parts_of(named_cluster(PRODUCTION, "the reference"))
+    return "\n".join(
+        f"### {service.name}, after {part.product}\n\n{table(clusters.COLUMNS, clusters.rows(service.name))}"
+        for service, part in parts
+    )
 
 
 def _table_of_settings(where: str, homes: Mapping[tuple[str, str, str], str]) -> Iterable[str]:
@@ -229,6 +241,7 @@ TABLES: Mapping[str, Callable[[], str]] = {
     "questions": lambda: language("question", QUESTIONS),
     "reserved words": reserved_words,
     "settings": settings,
+    "clusters": named_clusters,
     "terms": terms,
     "checks": checks,
     "kinds of faults": fault_kinds,

@@ -1,0 +1,49 @@
+"""The named clusters side by side, as the rows of the reference's tables."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from functools import cache
+
+from algorithms.machine import Record
+from playground.session.default_cluster import CLUSTERS, named_cluster
+from playground.session.plugin.registry import system_of
+from playground.session.settings_in_force import CLIENT, real_default, written_value
+from playground.session.spec import Spec
+
+COLUMNS = ("setting", *(f"`{name}`" for name in CLUSTERS), "the real system")
+LONGEST_VALUE = 24
+
+
+@cache
+def _clusters() -> list[Spec]:
+    return [named_cluster(name, "the reference") for name in CLUSTERS]
+
+
+def rows(service: str) -> Iterator[Sequence[str]]:
+    """The settings that some cluster changes, and those for which the real system has a name."""
+    services = [next(each for each in spec.services if each.name == service) for spec in _clusters()]
+    system = system_of(service)
+    for prefix, records, usual in (
+        ("", [each.settings for each in services], system.machines.settings()),
+        (CLIENT, [each.client for each in services], system.machines.client_settings()),
+    ):
+        for name in usual.__struct_fields__:
+            default = real_default(service, prefix + name)
+            if default or _is_changed(name, records, usual):
+                real = (default.real_name and f"`{default.real_name}`", default.remark) if default else ()
+                yield f"`{service}.{prefix}{name}`", *_values(name, records), ": ".join(filter(None, real))
+    workloads = [work for spec in _clusters() if (work := spec.work(service))]
+    for name in system.workloads.default.__struct_fields__:
+        if name == "rate" or (name != "service" and _is_changed(name, workloads, system.workloads.default)):
+            yield f"`workload.{service}.{name}`", *_values(name, workloads), ""
+
+
+def _is_changed(name: str, records: Sequence[Record], usual: Record) -> bool:
+    return any(getattr(record, name) != getattr(usual, name) for record in records)
+
+
+def _values(name: str, records: Sequence[Record]) -> Iterator[str]:
+    for record in records:
+        value = written_value(record, name)
+        yield f"`{value}`" if len(value) <= LONGEST_VALUE else "a list"
