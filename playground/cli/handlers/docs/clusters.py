@@ -13,6 +13,8 @@ from playground.session.spec import Spec
 
 COLUMNS = ("setting", *(f"`{name}`" for name in CLUSTERS), "the real system")
 LONGEST_VALUE = 24
+UNLISTED = ("service", "clients", "numbered")
+"""The fields of a workload that say nothing about its load."""
 
 
 @cache
@@ -35,7 +37,7 @@ def rows(service: str) -> Iterator[Sequence[str]]:
                 yield f"`{service}.{prefix}{name}`", *_values(name, records), ": ".join(filter(None, real))
     workloads = [work for spec in _clusters() if (work := spec.work(service))]
     for name in system.workloads.default.__struct_fields__:
-        if name == "rate" or (name != "service" and _is_changed(name, workloads, system.workloads.default)):
+        if name == "rate" or (name not in UNLISTED and _is_changed(name, workloads, system.workloads.default)):
             yield f"`workload.{service}.{name}`", *_values(name, workloads), ""
 
 
