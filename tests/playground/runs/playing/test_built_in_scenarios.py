@@ -52,8 +52,8 @@ QUICK = (
 
 STORIES = cases(
     quick=[(name, None) for name in QUICK],
-    slow=[(name, None) for name in built_in() if name not in QUICK],
-    long=((name, seed) for name in built_in() if name not in HEAVY for seed in OTHER_SEEDS),
+    slow=[(name, None) for name in built_in() if name not in (*QUICK, *HEAVY)],
+    long=((name, seed) for name in built_in() for seed in ([None] if name in HEAVY else OTHER_SEEDS)),
 )
 """A seed of None is the scenario's own."""
 
