@@ -41,7 +41,8 @@ class HashRing:
 
     A member has round(virtual_nodes * weight) tokens, at least one. With `zones`, the nodes of a preference list are in
     different zones while there are enough. With a `load_bound` c, `assign` gives no node more than ceil(c * its fair
-    share) of the keys; `owner` and `preference_list` ignore loads.
+    share) of the keys; `owner` and `preference_list` ignore loads. With a `replication_factor`, zones
+    count as racks do in Cassandra.
     """
 
     members: tuple[Member, ...]
@@ -50,6 +51,7 @@ class HashRing:
     load_bound: float | None = None
     zones: bool = True
     initial_tokens: InitialTokens = ()
+    replication_factor: int = 0
     nodes: tuple[str, ...] = field(init=False, compare=False)
     """All nodes, by name."""
     position: Callable[[str], int] = field(init=False, compare=False)
@@ -94,7 +96,11 @@ class HashRing:
 
     def __reduce__(self) -> tuple[Callable[..., HashRing], tuple[object, ...]]:
         """Pickle only what the ring was made from. Loading it returns the ring that the process has already."""
-        return ring_of, (self.members, self.virtual_nodes, self.hash, self.load_bound, self.zones, self.initial_tokens)
+        return ring_of, (self.members, *self._options)
+
+    @property
+    def _options(self) -> tuple[int, str, float | None, bool, InitialTokens, int]:
+        return self.virtual_nodes, self.hash, self.load_bound, self.zones, self.initial_tokens, self.replication_factor
 
     # ---------------------------------------------------------------- keys
 
@@ -150,7 +156,11 @@ class HashRing:
     def walk(self, number: int) -> Iterator[str]:
         """All nodes clockwise from this range, its owner first. With zones, each round has one node of each zone."""
         nodes = self.clockwise(number)
-        return nodes if self._zones is None else self._zones.spread(nodes)
+        if self._zones is None:
+            return nodes
+        if self.replication_factor:
+            return self._zones.spread_as_racks(nodes, self.replication_factor)
+        return self._zones.spread(nodes)
 
     def clockwise(self, number: int) -> Iterator[str]:
         """All nodes in the order of their next tokens from this range, whatever their zones."""
@@ -181,7 +191,7 @@ class HashRing:
         return self._of(tuple(new))
 
     def _of(self, members: tuple[Member, ...]) -> HashRing:
-        return HashRing(members, self.virtual_nodes, self.hash, self.load_bound, self.zones, self.initial_tokens)
+        return HashRing(members, *self._options)
 
 
 def ring_of(
@@ -191,12 +201,13 @@ def ring_of(
     load_bound: float | None = None,
     zones: bool = True,
     initial_tokens: InitialTokens = (),
+    replication_factor: int = 0,
 ) -> HashRing:
     """The ring of these members. All callers share one value, because hundreds of machines may need it.
 
     The lookup compares every member, so keep the ring where it is needed for each key.
     """
-    return _made(members, virtual_nodes, hash, load_bound, zones, initial_tokens)
+    return _made(members, virtual_nodes, hash, load_bound, zones, initial_tokens, replication_factor)
 
 
 _made = lru_cache(MAX_RINGS)(HashRing)
@@ -258,6 +269,28 @@ class Zones:
                     waiting[came[zone]].append(node)
                     came[zone] += 1
                 yield waiting[number].popleft()
+
+    def spread_as_racks(self, nodes: Iterator[str], replicas: int) -> Iterator[str]:
+        """The replicas by Cassandra's NetworkTopologyStrategy, and then the other nodes in their order.
+
+        The first node of each zone is a replica. Further nodes are only while there are more replicas than zones.
+        """
+        repeats = replicas - self.rounds[0]
+        seen: set[str] = set()
+        skipped: list[str] = []
+        for node in nodes:
+            if self.zone_of[node] in seen:
+                if repeats <= 0:
+                    skipped.append(node)
+                    continue
+                repeats -= 1
+            seen.add(self.zone_of[node])
+            yield node
+            replicas -= 1
+            if not replicas:
+                break
+        yield from skipped
+        yield from nodes
 
 
 def zones_of(members: tuple[Member, ...]) -> Zones | None:

@@ -287,5 +287,6 @@ def check_quorum(state: State) -> None:
 
 
 def _set_quorum_timer(state: State) -> None:
-    timeout = state.settings.election_timeout_longest
+    settings = state.settings
+    timeout = settings.election_timeout_shortest if settings.election_ticks else settings.election_timeout_longest
     state.effects.append(SetTimer("check_quorum", timeout, timeout))

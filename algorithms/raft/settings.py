@@ -70,3 +70,13 @@ class RaftSettings(Record, frozen=True):
     commit_before_change: bool = True
     """A leader changes the voters only after it has committed an entry of its own term. If off, two single-server
     changes of different leaders can lose committed entries (Ongaro on raft-dev, July 2015)."""
+    forward_requests: bool = False
+    """As in etcd, a follower passes requests on to its leader, and a server that knows no leader holds them."""
+    election_ticks: bool = False
+    """Count timeouts in heartbeats, as etcd does. Election timeouts are then one heartbeat shorter, and `check_quorum`
+    goes by the shortest instead of the longest."""
+    initial_tick_advance: bool = False
+    """A server that has just started and reaches two others skips most of the shortest election timeout (etcd's
+    --initial-election-tick-advance)."""
+    kill_resets_connections: bool = False
+    """Clients learn at once that a server's process has ended, unless its machine has lost power."""

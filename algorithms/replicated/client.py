@@ -10,7 +10,7 @@ from __future__ import annotations
 from typing import cast, get_args
 
 from algorithms import kv
-from algorithms.client import Client
+from algorithms.client import Client, ConnectionReset
 from algorithms.lives import Life, next_life
 from algorithms.machine import (
     Answer,
@@ -29,7 +29,7 @@ from algorithms.replicated import rules
 from algorithms.replicated.client_request import ClientSession, Identity, Request
 from algorithms.replicated.client_settings import LogClientSettings
 from algorithms.replicated.client_view import Asking, LogClientView
-from algorithms.replicated.messages import ClientResponse
+from algorithms.replicated.messages import ClientResponse, Connected
 
 __all__ = ["LogClient", "LogClientSettings", "LogClientView"]
 
@@ -108,10 +108,13 @@ class LogClient(Client):
             self._open_session()
             self._identify(request)
         home = "" if redirected else request.home
-        request.try_at(home or self._leader or self._next_server(), self._now)
+        request.try_at(home or self._server_for(request), self._now)
         self._effects.append(Send(request.server, request.message()))
         timeout = self._try_timeout(request)
         self._effects.append(SetTimer(request.next_timer, timeout, timeout))
+
+    def _server_for(self, request: Request) -> str:
+        return self._leader or self._next_server()
 
     def _try_timeout(self, request: Request) -> int:
         """How long to wait for an answer to the last try.
@@ -153,6 +156,8 @@ class LogClient(Client):
     # ------------------------------------------------------------ answers
 
     def _on_response(self, source: str, message: Record) -> None:
+        if type(message) is ConnectionReset or type(message) is Connected:
+            return  # This client goes by its timeouts and by hints alone.
         assert isinstance(message, ClientResponse), f"{source} sent a client {message}"
         identity = (message.client_id, message.sequence)
         request = self._by_identity.get(identity)

@@ -29,3 +29,6 @@ class LogClientSettings(Record, frozen=True):
     links never duplicate packets; fewer writes end with an unknown outcome then."""
     stick_to: str | None = None
     """Ask only this server, even if it names another leader. For lessons."""
+    round_robin: bool = False
+    """Ask the servers in turn, wait for each until `request_timeout`, and never repeat a write, as etcd's client does.
+    Only for Raft with `forward_requests`."""

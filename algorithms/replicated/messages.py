@@ -101,6 +101,17 @@ class ClientResponse(Record, frozen=True):
     """Whether the reason will pass, so that the same request may succeed a little later."""
 
 
+class Connect(Record, frozen=True):
+    """A client, or a server that has just started, opens a connection."""
+
+
+class Connected(Record, frozen=True):
+    """The answer to `Connect`, and news of a change of members: the `voters` as of the committed log entry `index`."""
+
+    voters: tuple[str, ...]
+    index: int = 0
+
+
 class KeepAlive(Record, frozen=True):
     """With `heartbeat_channel`: a sign of life between a leader and a follower that does not queue behind entries.
 

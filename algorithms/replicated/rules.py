@@ -60,6 +60,14 @@ LEASE_READ = Rule(
 )
 """Under a lease it need not ask, as no other leader can have been elected."""
 
+# ---------------------------------------------------------------- requests that reach a follower
+
+FORWARD_REQUEST = Rule(
+    "replicated.6.2.forward", "dissertation 6.2", "@ forward[s] a request for {key} to the leader {leader}."
+)
+"""A server that does not lead passes a request on to the leader, and the answer back."""
+HOLD_REQUEST = FORWARD_REQUEST.worded("@ hold[s] a request for {key} until a leader is known.")
+
 # ---------------------------------------------------------------- clients
 
 FIND_LEADER = Rule(

@@ -9,7 +9,7 @@ exactly that, its own earlier writes included. Values that it has not seen stay 
 
 from __future__ import annotations
 
-from algorithms.client import Client
+from algorithms.client import Client, ConnectionReset
 from algorithms.lives import Life, next_life
 from algorithms.machine import (
     Answer,
@@ -97,6 +97,11 @@ class Request:
         """Whether it is a read, which changes nothing."""
         return isinstance(self.message, ReadRequest)
 
+    @property
+    def is_change(self) -> bool:
+        """Whether it is a change of members."""
+        return isinstance(self.message, ChangeRequest)
+
     def view(self) -> Asking:
         return Asking(self.request_id, self.command, self.asked_at, self.tries, self.server)
 
@@ -150,11 +155,13 @@ class RingClient(Client, WallClock):
         self._sequence += 1
         request = Request(request_id, command, self._message(self._sequence, command), self._now, self.home)
         self._requests[request.sequence] = request
-        is_change = isinstance(request.message, ChangeRequest)
-        timeout = self._settings.change_timeout if is_change else self._settings.request_timeout
-        self._effects.append(SetTimer(f"deadline {request.sequence}", timeout, timeout))
+        self._set_deadline(request)
         self._try(request)
         return request.sequence
+
+    def _set_deadline(self, request: Request) -> None:
+        timeout = self._settings.change_timeout if request.is_change else self._settings.request_timeout
+        self._effects.append(SetTimer(f"deadline {request.sequence}", timeout, timeout))
 
     def _message(self, sequence: int, command: RingCommand) -> Message:
         match command:
@@ -184,11 +191,14 @@ class RingClient(Client, WallClock):
     # ------------------------------------------------------------ tries
 
     def _try(self, request: Request) -> None:
+        server = request.home or self._settings.coordinator or self._next_server_up()
+        self._send(request, server, self._settings.try_timeout)
+
+    def _send(self, request: Request, server: str, timeout: int) -> None:
         request.tries += 1
-        request.server = request.home or self._settings.coordinator or self._next_server_up()
-        request.heard = self._down.heard_from(request.server)
-        self._effects.append(Send(request.server, request.message))
-        timeout = self._settings.try_timeout
+        request.server = server
+        request.heard = self._down.heard_from(server)
+        self._effects.append(Send(server, request.message))
         self._effects.append(SetTimer(f"try {request.sequence}", timeout, timeout))
 
     def _on_timer(self, timer: str) -> None:
@@ -227,7 +237,11 @@ class RingClient(Client, WallClock):
         server = request.server
         request.silent.append(server)
         is_silent = self._down.heard_from(server) == request.heard
-        if is_silent and self._avoids_down_nodes(request) and server not in self._down:
+        if is_silent and self._avoids_down_nodes(request):
+            self._mark_down(server)
+
+    def _mark_down(self, server: str) -> None:
+        if server not in self._down:
             self._effects += self._down.mark(server)
             self._explain(rules.MARKED_DOWN, server=server)
 
@@ -240,6 +254,8 @@ class RingClient(Client, WallClock):
     # ------------------------------------------------------------ responses
 
     def _on_response(self, source: str, message: Record) -> None:
+        if type(message) is ConnectionReset:
+            return  # This client goes by its timeouts alone.
         if source in self._down:
             self._explain(rules.MARKED_UP, server=source)
         self._effects += self._down.hear(source)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Literal
+
 from algorithms.machine import Microseconds, Record
 
 
@@ -21,3 +23,7 @@ class RingClientSettings(Record, frozen=True):
     avoid_down_nodes: bool = False
     """Behave like Cassandra's drivers: send no requests to a node that has stopped answering, and ping it until it is
     back. After a request's first `UnavailableException`, ask the next node at once. The dashboard turns this on."""
+    retry_policy: Literal["until_timeout", "driver"] = "until_timeout"
+    """`until_timeout` tries one node after the other. `driver` has the default policies of Cassandra's Java driver: it
+    retries only after the first `UnavailableException`, and prefers the less busy of two nodes. It uses `try_timeout`
+    only for changes of members."""

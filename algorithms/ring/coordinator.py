@@ -28,7 +28,8 @@ def read_request(state: State, source: str, message: ReadRequest) -> None:
     if problem:
         state.respond(source, message, "refused", NOTHING, problem)
     else:
-        _begin(state, Operation(source, message, n, r, state.now + state.settings.operation_timeout))
+        timeout = state.settings.read_timeout or state.settings.operation_timeout
+        _begin(state, Operation(source, message, n, r, state.now + timeout))
 
 
 def write_request(state: State, source: str, message: WriteRequest) -> None:
@@ -49,6 +50,7 @@ def write_request(state: State, source: str, message: WriteRequest) -> None:
 
 def client_ping(state: State, source: str, message: ClientPing) -> None:
     """Tell a client that this node is up."""
+    state.clients[source] = None
     state.send_at_once(source, ClientAck())
 
 
@@ -77,6 +79,7 @@ def _is_duplicate(state: State, source: str, message: ReadRequest | WriteRequest
 def _begin(state: State, operation: Operation) -> None:
     """Ask the replicas, or refuse at once if too few seem to be alive. Nothing has been sent yet, so that is exact."""
     state.coordinated += 1
+    state.clients[operation.client] = None
     _find_owners(state, operation)
     alive = _possible_answers(state, operation)
     if alive >= operation.wanted:
@@ -95,8 +98,15 @@ def _attempt(state: State, operation: Operation) -> None:
     state.operation_count += 1
     operation.start(state.operation_count)
     state.operations[operation.number] = operation
-    state.set_timer(f"op {operation.number}", state.settings.replica_timeout)
+    state.set_timer(f"op {operation.number}", _first_wait(state, operation))
     (writes if operation.is_write else reads).ask(state, operation)
+
+
+def _first_wait(state: State, operation: Operation) -> int:
+    """How long the nodes that are asked first have for their answers (us)."""
+    if state.settings.speculative_retry and not operation.is_write:
+        return state.settings.speculative_retry
+    return state.settings.replica_timeout or max(1, operation.until - state.now)
 
 
 def _possible_answers(state: State, operation: Operation) -> int:

@@ -60,8 +60,15 @@ def deliver(state: State) -> None:
         _drop_expired(state, target)
         if target not in state.everyone:
             _turn_into_strays(state, target)
-        elif state.is_alive(target) and state.hints.of(target):
-            _send_if_due(state, target)
+        elif state.is_alive(target):
+            state.hints.close_file(target, state.now)
+            if _sendable(state, target):
+                _send_if_due(state, target)
+
+
+def _sendable(state: State, target: str) -> list[Hint]:
+    """Cassandra's HintsDispatchTrigger sends only files that an earlier round has closed."""
+    return state.hints.sendable(target) if state.settings.hint_files else state.hints.of(target)
 
 
 def _send_if_due(state: State, target: str) -> None:
@@ -79,7 +86,7 @@ def _send_next(state: State, target: str) -> None:
     A hint grows when another write for the same key arrives, so an answer to an earlier parcel does not confirm it.
     """
     state.operation_count += 1
-    sent = {hint.key: hint.versions for hint in state.hints.of(target)[:BATCH]}
+    sent = {hint.key: hint.versions for hint in _sendable(state, target)[:BATCH]}
     parcel = Parcel(state.operation_count, sent, 2 * state.settings.hint_interval, state.now)
     state.hints.parcels[target] = parcel
     _send(state, target, parcel)
@@ -101,9 +108,9 @@ def delivered(state: State, source: str, message: Stored) -> None:
         state.hints.unpack(source, message.key)
     if source in state.hints.parcels:
         return
-    if state.hints.of(source):
+    if _sendable(state, source):
         _send_next(state, source)
-    else:
+    elif not state.hints.of(source):
         state.explain(rules.HINTS_DELIVERED, peer=source)
 
 

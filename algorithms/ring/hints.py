@@ -41,12 +41,16 @@ class Passing:
 class Hints:
     """All hints of one node, by target and key."""
 
-    __slots__ = ("_held", "_since", "parcels", "passing")
+    __slots__ = ("_closed_at", "_held", "_sendable_until", "_since", "parcels", "passing")
 
     def __init__(self) -> None:
         self._held: dict[str, dict[str, Hint]] = {}
         self._since: dict[tuple[str, str], int] = {}
         """By target and key: when the first write came, or 0 if that was in an earlier life (us since the boot)."""
+        self._closed_at: dict[str, int] = {}
+        """By target: when `close_file` was last called."""
+        self._sendable_until: dict[str, int] = {}
+        """By target: when it was called before that."""
         self.parcels: dict[str, Parcel] = {}
         """By target: the hints that were sent and not confirmed. A parcel is never empty."""
         self.passing: Passing | None = None
@@ -89,6 +93,16 @@ class Hints:
 
     def of(self, target: str) -> list[Hint]:
         return list(self._held.get(target, {}).values())
+
+    def close_file(self, target: str, now: int) -> None:
+        """Start a new file for the target. The one that was closed the last time becomes `sendable`."""
+        self._sendable_until[target] = self._closed_at.get(target, 0)
+        self._closed_at[target] = now
+
+    def sendable(self, target: str) -> list[Hint]:
+        """The hints for the target that were in a closed file when the present round began."""
+        until = self._sendable_until.get(target, 0)
+        return [hint for hint in self.of(target) if self._since[target, hint.key] <= until]
 
     def counted(self) -> list[Hint]:
         """The hints that may have counted towards W, of the first target that has any."""

@@ -380,4 +380,4 @@ Message = (
     | WhoIsDead
     | DeadNodes
 )
-"""What a server can receive. Clients receive only `RingResponse` and `ClientAck`."""
+"""What a server can receive. Clients receive only `RingResponse`, `ClientAck` and `ConnectionReset`."""

@@ -23,13 +23,19 @@ from algorithms.ring.versions import NOTHING, Versions, join
 
 
 def ask(state: State, operation: Operation) -> None:
-    """Ask all owners that seem to be alive. With a sloppy quorum, stand-ins are asked for the others at once."""
-    for owner in operation.owners:
+    """Ask the owners that seem to be alive. With a sloppy quorum, stand-ins are asked for the others at once."""
+    for owner in _nearest_quorum(state, operation) if state.settings.speculative_retry else operation.owners:
         if state.is_alive(owner):
             _send(state, operation, owner)
         elif state.settings.sloppy_quorum:
             _ask_stand_in(state, operation, owner)
     _ask_next_owners(state, operation)
+
+
+def _nearest_quorum(state: State, operation: Operation) -> list[str]:
+    """R of the owners: this node if it is one, and then those that seem to be alive."""
+    owners = sorted(operation.owners, key=lambda owner: (owner != state.name, not state.is_alive(owner)))
+    return owners[: operation.wanted]
 
 
 def _ask_next_owners(state: State, operation: Operation) -> None:
@@ -48,7 +54,7 @@ def _ask_next_owners(state: State, operation: Operation) -> None:
 
 
 def ask_others(state: State, operation: Operation) -> None:
-    """Too few nodes have answered: ask stand-ins, or with a strict quorum, the owners that seemed to be dead."""
+    """Too few nodes have answered: ask stand-ins, or with a strict quorum, the owners that were left out."""
     if state.settings.sloppy_quorum:
         operation.next_owners = ()
         missing = operation.wanted - operation.count_in(operation.owners)

@@ -50,7 +50,8 @@ class RingSettings(Record, frozen=True):
     """How long a deletion is remembered at least (Cassandra's gc_grace_seconds, ten days). If a replica is away for
     longer and nobody keeps hints for it, its deleted keys come back."""
     replica_timeout: Microseconds = 100_000
-    """How long a replica may take to answer before another node stands in for it."""
+    """How long a replica may take to answer before another node stands in for it, or a hint is kept. With 0, until
+    the coordinator gives up."""
     operation_timeout: Microseconds = 500_000
     """How long a coordinator waits for its quorum before it reports that there is none."""
     transfer_rate: int = 10_000_000
@@ -83,3 +84,25 @@ class RingSettings(Record, frozen=True):
     remove_dead_after: Microseconds = 0
     """How long a node may count as dead before it is removed from the ring automatically (Ceph's
     mon_osd_down_out_interval). It joins again when it is back. With 0, only `remove node` removes a node."""
+    read_timeout: Microseconds = 0
+    """`operation_timeout` for reads, if it is not 0."""
+    speculative_retry: Microseconds = 0
+    """A read asks only R replicas at first, and the others if it has waited this long (Cassandra's speculative_retry).
+    With 0, it asks all at once."""
+    suspects_are_alive: bool = False
+    """Treat a node as alive until `suspicion_time` is over, as Cassandra does until its failure detector convicts it.
+    A request without a quorum then times out, and is refused at once only later."""
+    hint_files: bool = False
+    """Deliver hints one `hint_interval` later, as Cassandra does: one round closes the file of a node that is alive,
+    and the next sends it."""
+    rack_repeats: bool = False
+    """Place replicas as Cassandra's NetworkTopologyStrategy does. If N exceeds the number of zones, each zone gets one
+    replica, and the others go to the next nodes clockwise, whatever their zones. If off, zones get equal shares."""
+    kill_resets_connections: bool = False
+    """Clients learn at once that a node's process has ended, unless its machine has lost power."""
+    blind_writes: bool = False
+    """Clients overwrite keys without reading them, as in CQL. With `last_write_wins`, the checks then count a write as
+    lost only if one that had ended before it began wins over it."""
+    manual_repair: bool = False
+    """Without `anti_entropy`, replicas may differ until an operator repairs them, as in Cassandra. A run then does not
+    wait for them to become equal, and the checks that they do may fail by design."""

@@ -33,10 +33,10 @@ class State(Explaining):
     """One server."""
 
     __slots__ = (
-        "_partners", "acceptor", "bytes_taken", "clock", "coming_hash_ring", "coordinated", "effects", "everyone",
-        "exchange_count", "exchanges", "exchanges_done", "handover", "hash_ring", "hints", "load", "membership",
-        "moving", "name", "now", "operation_count", "operations", "ownership", "proposal", "read_repairs", "repaired",
-        "ring", "rotation", "settings", "storage", "tombstones", "transition", "unheard", "uptime",
+        "_partners", "acceptor", "bytes_taken", "clients", "clock", "coming_hash_ring", "coordinated", "effects",
+        "everyone", "exchange_count", "exchanges", "exchanges_done", "handover", "hash_ring", "hints", "load",
+        "membership", "moving", "name", "now", "operation_count", "operations", "ownership", "proposal", "read_repairs",
+        "repaired", "ring", "rotation", "settings", "storage", "tombstones", "transition", "unheard", "uptime",
     )  # fmt: skip
 
     def __init__(self, name: str, ring: Ring, settings: RingSettings) -> None:
@@ -57,6 +57,8 @@ class State(Explaining):
         # Lost at each boot.
         self.membership = Membership()
         self.load = Load()
+        self.clients: dict[str, None] = {}
+        """The clients that have connected to this node in this life."""
         self.operations: dict[int, Operation] = {}
         self.operation_count = 0
         self.exchanges: dict[int, Exchange[State]] = {}
@@ -114,7 +116,9 @@ class State(Explaining):
         return self.hash_ring.walk(self.hash_ring.range_of(self.hash_ring.position(key)))
 
     def is_alive(self, node: str) -> bool:
-        """Whether the node seems to be alive: it is neither suspected nor dead. This node itself always is."""
+        """Whether the node seems to be alive: it is not dead, and as a rule not suspected. This node always is."""
+        if self.settings.suspects_are_alive:
+            return node not in self.membership.dead
         return node == self.name or self.membership.is_alive(node)
 
     # ------------------------------------------------------------ keys

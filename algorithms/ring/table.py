@@ -97,7 +97,11 @@ def placement(members: tuple[Member, ...], settings: RingSettings) -> HashRing:
     if settings.placement == "modulo":
         return buckets_of(members, settings.buckets, settings.hash)
     return ring_of(
-        members, settings.virtual_nodes, settings.hash, initial_tokens=initial_tokens(settings.initial_tokens)
+        members,
+        settings.virtual_nodes,
+        settings.hash,
+        initial_tokens=initial_tokens(settings.initial_tokens),
+        replication_factor=settings.n if settings.rack_repeats else 0,
     )
 
 

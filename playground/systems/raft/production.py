@@ -18,9 +18,13 @@ PRODUCTION = Production(
         "heartbeat_interval": Default(100 * MS, "--heartbeat-interval"),
         "election_timeout_shortest": Default(SECOND, "--election-timeout"),
         "election_timeout_longest": Default(2 * SECOND, remark="twice --election-timeout"),
+        "election_ticks": Default(True),
+        "initial_tick_advance": Default(True, "--initial-election-tick-advance"),
         "pre_vote": Default(True, "--pre-vote"),
         "check_quorum": Default(True),
         "reads": Default("read_index", remark="reads are linearizable unless a client asks for less"),
+        "forward_requests": Default(True),
+        "kill_resets_connections": Default(True),
         "sync_delays_heartbeats": Default(True),
         "single_server_changes": Default(True),
         "max_batch_bytes": Default(2**20, "maxSizePerMsg"),
@@ -28,7 +32,10 @@ PRODUCTION = Production(
         "snapshot_after": Default(10_000, "--snapshot-count"),
         "keep_entries": Default(5_000, "--snapshot-catchup-entries"),
     },
-    client={"request_timeout": Default(7 * SECOND, "ReqTimeout", "5 s and two election timeouts")},
+    client={
+        "round_robin": Default(True),
+        "request_timeout": Default(7 * SECOND, "ReqTimeout", "the server's limit; the client has none of its own"),
+    },
 )
 
 _TIMES = ("heartbeat_interval", "election_timeout_shortest", "election_timeout_longest")

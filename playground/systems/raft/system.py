@@ -6,7 +6,9 @@ from collections.abc import Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any, get_args
 
+from algorithms.client import ConnectionReset
 from algorithms.machine import Append, Record, Save, Saved, Trim
+from algorithms.raft.etcd import EtcdMachine, imitates_etcd
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import (
     AppendEntries,
@@ -17,6 +19,9 @@ from algorithms.raft.messages import (
     Snapshot,
 )
 from algorithms.raft.settings import RaftSettings
+from algorithms.replicated.client import LogClient
+from algorithms.replicated.messages import Connect, Connected
+from algorithms.replicated.round_robin import RoundRobinClient
 from nodes.node import Factory
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
@@ -53,7 +58,7 @@ from playground.systems.replicated.system import (
 
 if TYPE_CHECKING:
     from playground.io.tables import Table
-    from playground.session.spec import PresetSpec, ServiceSpec
+    from playground.session.spec import PresetSpec, ServiceSpec, Spec
 
 
 def _last_change(saved: Saved, first: Configuration) -> tuple[tuple[int, int], int]:
@@ -90,7 +95,16 @@ class RaftMachines(LogMachines):
 
     def server(self, name: str, nodes: tuple[str, ...], settings: RaftSettings) -> Factory:
         """A node that is not in `nodes` is outside the configuration until it is added."""
-        return partial(RaftMachine, name, Configuration(tuple(sorted(nodes))), settings)
+        machine = EtcdMachine if imitates_etcd(settings) else RaftMachine
+        return partial(machine, name, Configuration(tuple(sorted(nodes))), settings)
+
+    def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
+        """A client can ask the servers in turn only if they forward its requests."""
+        if isinstance(factory, partial) and factory.func is LogClient:
+            *_, settings = factory.args
+            if settings.round_robin and getattr(service.settings, "forward_requests", False):
+                return partial(RoundRobinClient, *factory.args)
+        return factory
 
     def validate(self, table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
         super().validate(table, settings, nodes)
@@ -111,7 +125,7 @@ class RaftMachines(LogMachines):
 
 
 class RaftMessaging(Messaging):
-    types = get_args(Message)
+    types = (*get_args(Message), Connect, Connected, ConnectionReset)
     log = RaftLog
 
     def term_of(self, message: Record) -> int | None:

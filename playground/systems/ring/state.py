@@ -28,6 +28,7 @@ from playground.status.values import SENTENCE, Health, Offer, Status
 from playground.status.words import lasting, listed, they
 from playground.systems.ring.blocked_move import blocked_move, unfinished_gainers
 from playground.systems.ring.checks.reads import PROBE_KEY
+from playground.systems.ring.checks.replicas import JUST_NOW, is_same, waits_for_an_operator
 from playground.systems.ring.eviction import Countdown, HeldBack, eviction_of
 from playground.systems.ring.lookup import Store, alive, live_keys, newest, servers, store_of, table
 from playground.systems.ring.movement import Change, copies_of, movement
@@ -382,12 +383,12 @@ def _replica_sets(ring: HashRing, n: int) -> frozenset[frozenset[str]]:
 # ---------------------------------------------------------------- calm
 
 
-def unrest(world: World, service: str) -> str:
-    """The first sign that the ring is not calm yet; empty if it is."""
-    return next(_unrest(world, service), "")
+def unrest(world: World, service: str, may_differ: bool = False) -> str:
+    """The first sign that the ring is not calm yet; empty if it is. With `may_differ`, unequal replicas are none."""
+    return next(_unrest(world, service, may_differ), "")
 
 
-def _unrest(world: World, service: str) -> Iterator[str]:
+def _unrest(world: World, service: str, may_differ: bool) -> Iterator[str]:
     states, ring = servers(world, service), table(world, service)
     if ring is None:
         yield f"no server of {service} is up"
@@ -404,7 +405,8 @@ def _unrest(world: World, service: str) -> Iterator[str]:
         if not states[name].is_alive(other):
             yield f"{name} believes that {other} is {states[name].membership.status(other)}"
     yield from _leftovers(states)
-    yield from differences(states)
+    if not may_differ:
+        yield from differences(states)
 
 
 def _leftovers(states: dict[str, State]) -> Iterator[str]:
@@ -429,7 +431,7 @@ def differences(states: dict[str, State]) -> Iterator[str]:
             if name in reference.homes(key):
                 copies[key] = copies.get(key, 0) + 1
                 held = state.storage.get(key)
-                if first.setdefault(key, held) != held:
+                if not is_same(first.setdefault(key, held), held, state.settings):
                     yield f"replicas of {key} differ"
     for key, count in copies.items():
         homes = (states[name] for name in reference.homes(key) if name in states)
@@ -482,7 +484,13 @@ class RingSettling:
         if now < self._looked_at + LOOK:
             return None
         self._looked_at = now
-        self._unrest = self._session.state(self._service).unsettled
+        state = self._session.state(self._service)
+        self._unrest = state.unsettled
+        # By then, each write that missed a replica during the faults has left its hint.
+        is_hinted = now > self._written_at + max(JUST_NOW, state.settings.operation_timeout)
+        if self._unrest and is_hinted and waits_for_an_operator(state.settings):
+            self._unrest = unrest(self._session.world, self._service, may_differ=True)
+            return None if self._unrest else "a fresh write could be read, no hint was left and nothing moved"
         return None if self._unrest else "a fresh write could be read, and all replicas were equal and nothing moved"
 
     def _request(self) -> None:

@@ -9,10 +9,12 @@ from typing import TYPE_CHECKING, Any, get_args
 
 from msgspec.structs import replace
 
+from algorithms.client import ConnectionReset
 from algorithms.machine import Save
 from algorithms.ring.client import RingClient
 from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.commands import FILES
+from algorithms.ring.driver import Driver
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.messages import ClientAck, Message, RingResponse
 from algorithms.ring.preload import preloaded
@@ -70,6 +72,8 @@ def preload(members: tuple[str, ...], settings: RingSettings) -> Iterator[tuple[
 def situate(factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
     """Clients know the preloaded values, so that a first write replaces one and does not become its sibling."""
     assert isinstance(service.settings, RingSettings), f"A ring is set by RingSettings, not by {service.settings}."
+    if isinstance(factory, partial) and factory.func is Driver:
+        return partial(factory, store=service.settings)
     if service.settings.preloaded_keys and isinstance(factory, partial) and factory.func is RingClient:
         return partial(factory, preloaded_keys=service.settings.preloaded_keys)
     return factory
@@ -106,7 +110,7 @@ class RingMachines(Machines):
         return partial(RingMachine, name, nodes, settings)
 
     def client(self, name: str, nodes: tuple[str, ...], settings: RingClientSettings) -> Factory:
-        return partial(RingClient, name, nodes, settings)
+        return partial(Driver if settings.retry_policy == "driver" else RingClient, name, nodes, settings)
 
     def own_zones(self, settings: RingSettings, nodes: tuple[str, ...]) -> tuple[str, ...]:
         return tuple(zone_of(node, settings) for node in nodes) if settings.zones else ()
@@ -134,7 +138,7 @@ class RingRequests(Requests):
 
 
 class RingMessaging(Messaging):
-    types = (*get_args(Message), RingResponse, ClientAck)
+    types = (*get_args(Message), RingResponse, ClientAck, ConnectionReset)
     log = RingLog
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from algorithms.client import ConnectionReset
 from algorithms.machine import Record
 from algorithms.raft.messages import (
     AppendEntries,
@@ -12,6 +13,7 @@ from algorithms.raft.messages import (
     RequestVoteResponse,
     TimeoutNow,
 )
+from algorithms.replicated.messages import Connect, Connected
 from tui.drawing.glyphs import Kind
 from tui.systems import replicated
 from tui.systems.display import Label
@@ -65,6 +67,7 @@ BETWEEN_SERVERS = (AppendEntries, AppendEntriesResponse, RequestVote, RequestVot
 MESSAGES: dict[type[Record], Label] = {
     **replicated.MESSAGES,
     **dict.fromkeys(BETWEEN_SERVERS, Label(raft_kind, raft_words)),
+    **dict.fromkeys((Connect, Connected, ConnectionReset), Label(Kind.OTHER)),
 }
 
 

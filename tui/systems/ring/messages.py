@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from algorithms.client import ConnectionReset
 from algorithms.machine import Record, counted
 from algorithms.ring.messages import (
     Accept,
@@ -47,6 +48,7 @@ KINDS: dict[type[Record], Kind] = {
     WhoIsDead: Kind.TABLE, DeadNodes: Kind.TABLE,
     Prepare: Kind.PROPOSAL, Accept: Kind.PROPOSAL, Promise: Kind.AGREEMENT, Accepted: Kind.AGREEMENT,
     Ping: Kind.PING, PingRequest: Kind.PING, Ack: Kind.PING, ClientPing: Kind.PING, ClientAck: Kind.PING,
+    ConnectionReset: Kind.REFUSAL,
 }  # fmt: skip
 
 
@@ -75,6 +77,8 @@ def ring_words(message: Record) -> str:
             return status
         case ClientAck():
             return "is up"
+        case ConnectionReset():
+            return "connection reset"
         case Store(key=key, hint_for=hint_for):
             return f"store {key} for {hint_for}" if hint_for else f"store {key}"
         case Stored(key=key):

@@ -83,7 +83,8 @@ class ReadInvariants(ProtocolInvariants[S]):
         if must_prove or self._reads[node] or node in self._changing:
             for each in turn.effects:
                 if type(each) is Send and type(each.message) is ClientResponse:
-                    self._answers(node, state, each.message)
+                    is_passed_back = each.message is getattr(turn.event, "message", None)
+                    self._answers(node, state, each.message, is_passed_back)
         if must_prove:
             self.tenures[node].electorates = self.electorates(state)
         if node in self._heard_at and (self.world.nodes[node].clock.wrong or turn.event == TIMED_OUT):
@@ -95,13 +96,14 @@ class ReadInvariants(ProtocolInvariants[S]):
                 self.tenures[node] = Tenure(state)
                 self.tenures[node].follow(state)
 
-    def _answers(self, node: str, state: S, response: ClientResponse) -> None:
+    def _answers(self, node: str, state: S, response: ClientResponse, is_passed_back: bool) -> None:
+        """An answer that a follower passes back is not from its own store. It was checked on the leader."""
         identity, is_ok = (response.client_id, response.sequence), response.status == "ok"
         if copies := self._reads[node].get(identity):
             least = copies.pop(0 if is_ok else -1)
             if not copies:
                 del self._reads[node][identity]
-            if is_ok and state.commit_index < least:
+            if is_ok and not is_passed_back and state.commit_index < least:
                 what = f"answers a read at index {state.commit_index}, though {least} was committed when it arrived"
                 self.broken(node, what, "Ongaro's dissertation 6.4")
         if identity == self._changing.get(node) and response.status != "in_progress":

@@ -95,7 +95,7 @@ class RingChecker:
         """Nodes whose disks are affected by the current fault, and how."""
         for name, node in world.nodes.items():
             self.evidence.holdings.reread(name, node.disk)
-        if world.now == 0:  # Later, writes that were not observed may have replaced the preloaded values.
+        if world.now <= 0:  # Later, writes that were not observed may have replaced the preloaded values.
             for key, versions in preloaded(settings.preloaded_keys).items():
                 owner = next(iter(self.evidence.holdings.copies.get(key, ())), "")
                 self.evidence.ledger.preloaded(key, versions.siblings[0], owner)

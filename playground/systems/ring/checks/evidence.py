@@ -12,7 +12,7 @@ from algorithms.ring.versions import Version, Versions
 from nodes.world import World
 from playground.checks.amnesia import Amnesia
 from playground.checks.harm import Harm
-from playground.systems.ring.checks.dots import knows, together
+from playground.systems.ring.checks.dots import together
 from playground.systems.ring.checks.holdings import Holdings
 from playground.systems.ring.checks.ledger import Ledger, Written
 from playground.systems.ring.checks.tables import Tables
@@ -72,10 +72,10 @@ class Evidence:
         known = self.ledger.writes[written.key]
         for version in siblings:
             there = known.get(version.dot)
-            if there is written or (there is not None and knows(there.clock, written.dot)):
+            if there is written or (there is not None and self.ledger.replaces(there, written)):
                 return True
         return any(
-            (each is written or knows(each.clock, written.dot)) and self.forgettable(written.key, (each.version,))
+            self.ledger.replaces(each, written) and self.forgettable(written.key, (each.version,))
             for each in known.values()
             if each.version.deleted
         )

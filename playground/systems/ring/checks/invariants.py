@@ -113,7 +113,7 @@ class RingInvariants(ProtocolInvariants[State]):
     def observe(self, seen: Observation) -> None:
         if type(seen) is not Turn:
             self._amnesia.observe(seen)
-        elif seen.node not in self.states and type(client_of(self.world, seen.node, self.service)) is RingClient:
+        elif seen.node not in self.states and isinstance(client_of(self.world, seen.node, self.service), RingClient):
             self._clients.turn(seen)
         else:
             ProtocolInvariants.observe(self, seen)

@@ -59,6 +59,10 @@ class Written:
         self.stale = False
         """Whether a read that began after the acknowledgement missed it."""
 
+    def ended_before(self, other: Written) -> bool:
+        """Whether this write was acknowledged before the other began."""
+        return self.acked_at is not None and self.acked_at <= other.asked_at
+
     def as_strong_as(self, other: Written) -> bool:
         """Whether every read that must see `other` must see this write too."""
         return self.w >= other.w and self.n <= other.n
@@ -89,6 +93,7 @@ class Ledger:
 
     def __init__(self, settings: RingSettings) -> None:
         self.settings = settings
+        self._is_blind = settings.blind_writes and settings.conflicts == "last_write_wins"
         self.writes: dict[str, dict[Dot, Written]] = {}
         """By key and dot, in the order in which they were sent."""
         self.frontier: dict[str, Frontier] = {}
@@ -164,15 +169,27 @@ class Ledger:
         self._advance(written)
         return written
 
+    def replaces(self, one: Written, other: Written) -> bool:
+        """Whether `one` may take the place of `other`: its client had seen that write.
+
+        A blind write also replaces those that had ended when it began. Of two that overlap, either may count as the
+        later one, so their timestamps decide.
+        """
+        if knows(one.clock, other.dot):
+            return True
+        if not self._is_blind or knows(other.clock, one.dot) or one.ended_before(other):
+            return False
+        return other.ended_before(one) or (one.version.written_at, one.dot) > (other.version.written_at, other.dot)
+
     def _advance(self, new: Written) -> None:
         """Add an acknowledged write to the frontier, and remove those that it replaced."""
         kept, covered = [], False
         for each in self.frontier.get(new.key, ()):
-            if knows(new.clock, each.dot) and each is not new:
+            if self.replaces(new, each) and each is not new:
                 each.replaced = True
                 if new.as_strong_as(each):
                     continue
-            elif knows(each.clock, new.dot):
+            elif self.replaces(each, new):
                 new.replaced = True
                 covered = covered or each.as_strong_as(new)
             kept.append(each)

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from algorithms.machine import counted
+from algorithms.ring.settings import RingSettings
 from algorithms.ring.versions import VectorClock, Version, Versions
 from algorithms.units import SECOND
 from playground.checks.verdict import MOST, CheckResult, Finding
@@ -30,10 +31,22 @@ def time_to_converge(evidence: Evidence) -> int:
     """How long replicas may differ without faults (us).
 
     A node compares with one peer in each interval, so two replicas may not meet until it has been through all others.
+    With `hint_files`, a hint may just miss a round, after its write has timed out or its node was seen alive again.
     """
     ring, settings = evidence.tables.newest, evidence.settings
     cycle = len(ring.members) * settings.anti_entropy_interval if ring and settings.anti_entropy else 0
-    return max(CONVERGE_WITHIN, cycle)
+    hints = CONVERGE_WITHIN + 2 * settings.hint_interval if settings.hint_files else 0
+    return max(CONVERGE_WITHIN, cycle, hints)
+
+
+def waits_for_an_operator(settings: RingSettings) -> bool:
+    """Whether replicas that differ when all hints are delivered may stay so."""
+    return settings.manual_repair and not settings.anti_entropy
+
+
+def is_same(one: Versions, other: Versions, settings: RingSettings) -> bool:
+    """Whether two copies are equal. Blind writes have no use for the clock of the writes that a copy has seen."""
+    return one == other or (settings.blind_writes and one.siblings == other.siblings)
 
 
 class Differing:
@@ -80,7 +93,7 @@ class Convergence:
         now = self.evidence.world.now
         for key, differing in list(self._differing.items()):
             copies = self._copies(key)
-            if _equal(copies) or self.evidence.forgettable(key, _siblings(copies)):
+            if _equal(copies, self.evidence.settings) or self.evidence.forgettable(key, _siblings(copies)):
                 self._longest = max(self._longest, now - differing.since)
                 self._equal += 1
                 del self._differing[key]
@@ -95,6 +108,9 @@ class Convergence:
     def _copies(self, key: str) -> tuple[Versions, ...]:
         held = self.evidence.holdings.copies[key]
         return tuple(held.get(node, NOTHING) for node in self.evidence.tables.homes(key))
+
+    def _has_hints(self, key: str) -> bool:
+        return bool(self.evidence.holdings.hints.get(key))
 
     def _tell(self, key: str, differing: Differing) -> str:
         held = self.evidence.holdings.copies[key]
@@ -115,6 +131,10 @@ class Convergence:
         late = {key: each for key, each in self._differing.items() if self.evidence.world.now - each.since >= JUST_NOW}
         if late:
             key, differing = next(iter(late.items()))
+            if waits_for_an_operator(self.evidence.settings) and not self._has_hints(key):
+                detail = f"{self._tell(key, differing)}, and no node keeps a hint for it{more(len(late))}"
+                finding = Finding(detail, self.evidence.world.now, self.evidence.tables.homes(key))
+                return CheckResult(REPLICAS_CONVERGE, "fail", detail, (finding,))
             detail = f"{self._tell(key, differing)}{more(len(late))}; the run ended before {limit} were over"
             return CheckResult(REPLICAS_CONVERGE, "unknown", detail)
         longest = self._longest / SECOND
@@ -128,8 +148,8 @@ class Convergence:
 NOTHING = Versions()
 
 
-def _equal(copies: tuple[Versions, ...]) -> bool:
-    return all(each is copies[0] or each == copies[0] for each in copies[1:])
+def _equal(copies: tuple[Versions, ...], settings: RingSettings) -> bool:
+    return all(each is copies[0] or is_same(each, copies[0], settings) for each in copies[1:])
 
 
 def _all_have(copies: tuple[Versions, ...], clocks: tuple[VectorClock, ...]) -> bool:

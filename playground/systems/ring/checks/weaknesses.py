@@ -7,11 +7,13 @@ from typing import Any
 
 from algorithms.ring.settings import RingSettings
 from playground.session.language.values import Ask, Command
-from playground.session.plugin.checking import Weakness, erases_disks
+from playground.session.plugin.checking import Weakness, erases_disks, injects
 from playground.session.spec import ServiceSpec
+from playground.systems.ring.checks.replicas import waits_for_an_operator
 from playground.systems.ring.language.verbs import RemoveNode
 
 LOSS = ("acknowledged-writes", "fresh-reads", "no-resurrection")
+CLOCK_FAULTS = ("skew", "drift")
 
 
 def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command]) -> Iterator[Weakness]:
@@ -23,8 +25,13 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
         yield Weakness(checks, "a forced removal does not copy the node's keys first")
     if settings.sloppy_quorum:
         yield Weakness(("fresh-reads",), "a sloppy quorum's read can miss an acknowledged write", "sloppy_quorum=false")
-    if settings.conflicts == "last_write_wins":
+    if settings.conflicts == "last_write_wins" and not settings.blind_writes:
         yield Weakness(LOSS, "last-write-wins drops one of two concurrent writes", "conflicts=vector_clocks")
+    elif settings.conflicts == "last_write_wins" and any(injects(commands, fault) for fault in CLOCK_FAULTS):
+        yield Weakness(LOSS, "a wrong clock lets an earlier write win over a later one", "conflicts=vector_clocks")
+    if waits_for_an_operator(settings):
+        explanation = "a replica that misses a write and its hint stays behind until a read or an operator repairs it"
+        yield Weakness(("replicas-converge", "replicas-placed"), explanation, "anti_entropy=true")
     if erases_disks(commands):
         yield Weakness((*LOSS, "durable-copies"), "a quorum's copies are gone if disks lose synced data")
     if settings.membership == "gossip":

@@ -1,0 +1,145 @@
+"""A ring client that chooses coordinators and handles errors as Cassandra's Java driver does by default.
+
+It asks one of the key's replicas if it can. Of the members it learns only their names, so after a change of weights it
+may take a detour. The driver has no request for a change of members, so those follow the rules of `RingClient`.
+"""
+
+from __future__ import annotations
+
+from algorithms.client import ConnectionReset
+from algorithms.machine import Failed, Record, Saved, Send, SetTimer, Unknown
+from algorithms.ring import rules
+from algorithms.ring.client import Request, RingClient, words
+from algorithms.ring.client_settings import RingClientSettings
+from algorithms.ring.messages import UNAVAILABLE, ChangeRequest, ClientPing
+from algorithms.ring.settings import RingSettings
+from algorithms.ring.table import Owners, first_ring, placement
+from algorithms.units import MS, SECOND
+
+TIMER_TICK = 100 * MS
+"""The driver's timeouts fire at the next tick of its timer (advanced.netty.timer.tick-duration). So a coordinator's
+`WriteTimeoutException` after 2 s mostly arrives before the driver's own timeout of 2 s."""
+LONGEST_SILENCE = 35 * SECOND
+"""The driver closes a connection after so long without an answer: advanced.heartbeat's interval and timeout."""
+
+
+class Driver(RingClient):
+    """A request has one coordinator, and a second one only if the first says that too few replicas are alive."""
+
+    def __init__(
+        self, name: str, servers: tuple[str, ...], settings: RingClientSettings, store: RingSettings | None = None
+    ) -> None:
+        self._store = store or RingSettings()
+        super().__init__(name, servers, settings, self._store.preloaded_keys)
+        self._closed: dict[str, None] = {}
+        """The nodes without a connection. They are also in `_down`, which pings them."""
+        self._silent_since: dict[str, int] = {}
+        """By node: when the oldest request was sent that has timed out without any sign of the node."""
+
+    # ------------------------------------------------------------ connections
+
+    def _start(self, saved: Saved) -> None:
+        super()._start(saved)
+        self._effects += [Send(server, ClientPing()) for server in self._servers]
+
+    def _on_response(self, source: str, message: Record) -> None:
+        if type(message) is ConnectionReset:
+            self._close(source, "ClosedConnectionException")
+            return
+        self._closed.pop(source, None)
+        self._silent_since.pop(source, None)
+        super()._on_response(source, message)
+
+    def _ping(self, server: str) -> None:
+        super()._ping(server)
+        if server in self._silent_since and self._now - self._silent_since[server] >= LONGEST_SILENCE:
+            self._close(server, "HeartbeatException")
+
+    def _close(self, server: str, error: str) -> None:
+        """Requests on the connection are not repeated, because the driver takes no statement for idempotent."""
+        self._closed[server] = None
+        self._silent_since.pop(server, None)
+        self._mark_down(server)
+        for request in [each for each in self._requests.values() if each.server == server and not each.is_change]:
+            self._fail(request, f"{error}: the connection to {server} was closed")
+
+    # ------------------------------------------------------------ tries
+
+    def _set_deadline(self, request: Request) -> None:
+        if request.is_change:
+            super()._set_deadline(request)
+            return
+        timeout = self._settings.request_timeout
+        self._effects.append(SetTimer(f"deadline {request.sequence}", timeout, timeout + TIMER_TICK))
+
+    def _try(self, request: Request) -> None:
+        if request.is_change:
+            super()._try(request)
+        elif plan := self._query_plan(request):
+            # The deadline comes before the end of the try.
+            self._send(request, plan[0], self._settings.request_timeout + 2 * TIMER_TICK)
+        elif request.tries:
+            self._fail(request, f"AllNodesFailedException: {request.refusal}")
+        else:
+            self._end(request, Failed("NoNodeAvailableException: no node has an open connection"))
+
+    def _query_plan(self, request: Request) -> list[str]:
+        """The nodes that the request has not tried, the best first (DefaultLoadBalancingPolicy).
+
+        The replicas lead. Of the first two, the one with fewer unanswered requests wins, which keeps nearly all away
+        from a paused node. The driver compares them only if there are at least three.
+        """
+        if only := request.home or self._settings.coordinator:
+            return [] if request.tries or only in self._closed else [only]
+        nodes = [server for server in self._servers if server not in self._closed and server != request.server]
+        self._turn += 1
+        replicas = self._in_turn([node for node in self._replicas(request) if node in nodes])
+        if len(replicas) > 2 and self._in_flight(replicas[0]) > self._in_flight(replicas[1]):
+            replicas[0], replicas[1] = replicas[1], replicas[0]
+        return replicas + self._in_turn([node for node in nodes if node not in replicas])
+
+    def _replicas(self, request: Request) -> Owners:
+        assert not isinstance(request.message, ChangeRequest), "a change of members has no key"
+        ring = placement(first_ring(self._servers, self._store).members, self._store)
+        return ring.homes(request.message.key, self._store.n)
+
+    def _in_turn(self, nodes: list[str]) -> list[str]:
+        """The driver shuffles the replicas. Machines have no random numbers, so here they take turns."""
+        first = self._turn % len(nodes) if nodes else 0
+        return nodes[first:] + nodes[:first]
+
+    def _in_flight(self, server: str) -> int:
+        """A request that has timed out still counts, until the node answers."""
+        waiting = sum(request.server == server for request in self._requests.values())
+        return waiting + (server in self._silent_since)
+
+    # ------------------------------------------------------------ errors
+
+    def _try_later(self, request: Request, source: str, reason: str, perhaps_done: bool) -> None:
+        """DefaultRetryPolicy: the first `UnavailableException` goes to the next node, and all else to the caller."""
+        if request.is_change:
+            super()._try_later(request, source, reason, perhaps_done)
+        elif source != request.server:
+            return  # A duplicate of the first coordinator's answer.
+        elif request.tries == 1 and reason.startswith(UNAVAILABLE):
+            request.refusal = reason
+            self._try(request)
+            if request.server != source:
+                asked = words(request.command)
+                self._explain(rules.RETRY_AT_ONCE, request=asked, server=source, target=request.server, answer=reason)
+        else:
+            self._fail(request, reason)
+
+    def _give_up(self, request: Request) -> None:
+        if request.is_change:
+            super()._give_up(request)
+            return
+        server = request.server
+        if self._down.heard_from(server) == request.heard:
+            self._silent_since.setdefault(server, request.asked_at)
+            self._mark_down(server)
+        self._fail(request, f"DriverTimeoutException: no answer from {server} in time")
+
+    def _fail(self, request: Request, reason: str) -> None:
+        """Even a write that was refused may still be stored, if the network has duplicated it."""
+        self._end(request, Failed(reason) if request.is_read else Unknown(reason))
