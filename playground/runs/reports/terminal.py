@@ -51,6 +51,8 @@ FEWEST_LANES = 3
 ROOMY_COLUMN = 19
 MOST_WITH_EXTENT = 3
 """With more services, a short report leaves a fail-over to the table, and may leave an extent to its sentence."""
+SHORT_TIMEOUTS = "short timeouts"
+"""No longer than the labels of the table's rows."""
 HANG = 4
 """Columns by which the rest of a wrapped line is indented."""
 MARKS = {
@@ -137,6 +139,13 @@ def _print_overview(result: RunResult, console: Console, verbose: bool) -> bool:
     room = HEIGHT - FIXED_LINES - len(names_of_strips(overview)) - len(why) - len(remarks) - len(assumed)
     fewest_lanes = len(Strips(overview, width, FEWEST_LANES).lanes)
     table = _figure_lines(result, overview, width, None if verbose else room - fewest_lanes)
+    if result.short_timeouts and not verbose and len(table) > room - fewest_lanes:
+        # If only the cluster's line makes the report too long, the corner of the table says what matters most of it.
+        shorter = _figure_lines(result, overview, width, room + len(assumed) - fewest_lanes)
+        if len(shorter) < len(table):
+            room += len(assumed)
+            assumed = []
+            table = [SHORT_TIMEOUTS + shorter[0][len(SHORT_TIMEOUTS) :], *shorter[1:]]
     spare = room - len(table)
     strips = Strips(overview, width, max(FEWEST_LANES, spare))
     for text in strips.lines():

@@ -70,7 +70,7 @@ CIRCUMSTANCES = [
     (Lose("n1", "n2", 0.5), Symptom("there are lossy links", is_hindered=True)),
     (SlowNode("n2", 5 * MS), Symptom("n2 is slow", is_hindered=True)),
     (SlowDisk("n1", 50 * MS), Symptom("n1 has a slow disk", is_hindered=True)),
-    (Kill("n3"), Symptom("n3 is down, and clients have yet to turn to another server")),
+    (Kill("n3"), Symptom("n3 is down, and clients have yet to turn to another server", is_clients_turn=True)),
 ]
 
 
