@@ -157,7 +157,7 @@ class Cassandra(Cluster):
         for each in timeline.faults:
             if each.verb == "restart":
                 up = _times_of(f"/{address_of(each.node)}:7000 is now UP", survivors)
-                delivered = max(_times_of("Finished hinted handoff", survivors))
+                delivered = max(_times_of(f"Finished hinted handoff .* /{address_of(each.node)}:", survivors))
                 found["start_took"] = figures.first_after(each.at, up)
                 found["caught_up_after_restart"] = delivered - each.at
                 found["caught_up_after_alive"] = delivered - each.at - found["start_took"]
