@@ -90,8 +90,6 @@ class ServiceState:
     """What a part of the data is called that can fail alone, such as "partition"; empty if there are no such parts."""
     refusals: ClassVar[tuple[str, ...]] = ()
     """How the reasons of `Failed` begin that are proper answers, such as that a key does not exist."""
-    client_timeout: ClassVar[str] = "client.try_timeout"
-    """The setting that says how long a client waits for a silent server before it asks another."""
 
     def __init__(self, timeline: Past) -> None:
         self.timeline, self.servers = timeline, timeline.servers
@@ -213,6 +211,11 @@ class ServiceState:
         A reason is a clause that stays the same for as long as it holds.
         """
         return {} if any(map(self.servers.runs, self.servers.names)) else {WHOLE: "no server is running"}
+
+    @property
+    def client_timeout(self) -> str:
+        """The setting that says how long a client waits for a silent server."""
+        return "client.try_timeout"
 
     # ------------------------------------------------------------ progress and health
 

@@ -32,6 +32,11 @@ class RaftState(ElectionState):
     def heading_with(cls, settings: Any) -> Heading | None:
         return Heading("Raft", "etcd") if cls.title_with(settings) == cls.title else None
 
+    @property
+    def client_timeout(self) -> str:
+        asks_once = getattr(self.timeline.spec.client, "round_robin", False)  # A user's Raft has other clients.
+        return "client.request_timeout" if asks_once else super().client_timeout
+
     @classmethod
     def member(cls, machine: Any) -> Member | None:
         if not isinstance(machine, RaftMachine):

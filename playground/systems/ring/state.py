@@ -152,6 +152,11 @@ class RingState(ServiceState):
             return {WHOLE: "no node is running"}
         return down_ranges(self.servers, self.ring, self.sides, self.settings, is_read)
 
+    @property
+    def client_timeout(self) -> str:
+        is_driver = self.timeline.spec.client.retry_policy == "driver"
+        return "client.request_timeout" if is_driver else super().client_timeout
+
     @cached_property
     def shortage(self) -> Status | None:
         """Why writes fail, if they must. Reads may still succeed, so the clients' answers need not show it."""

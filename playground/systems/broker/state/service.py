@@ -53,7 +53,6 @@ class BrokerState(ServiceState):
     shard_noun = "partition"
     blocking, background = ("poll",), ("poll", "commit")
     refusals = (ABORTED,)
-    client_timeout = "client.request_timeout"
     servers: Brokers
 
     def __init__(self, timeline: Past) -> None:
@@ -389,6 +388,10 @@ class BrokerState(ServiceState):
             found |= {each.partition: self._why_blocked(each) for each in led if self.awaited(each)}
         found |= {each.partition: self._why_without_leader(each) for each in self.leaderless()}
         return {write_partition(partition): found[partition] for partition in sorted(found)}
+
+    @property
+    def client_timeout(self) -> str:
+        return "client.request_timeout"
 
     @cached_property
     def can_fail_over(self) -> bool:
