@@ -57,12 +57,19 @@ class Stretch:
         """By client and request: when it began."""
         self.bad: dict[str, int] = {}
         """By client: how many of its requests have failed, or were given up after a very long wait."""
-        self.symptoms = Symptoms()
+        self._symptoms: Symptoms | None = None
         self.is_down_now = False
         self.had_witness = False
         """Whether it has counted as an outage at some look, although it may no longer."""
         self.others_served: list[int] = []
         """The first and the last instant at which a newer request of the other kind was served."""
+
+    @property
+    def symptoms(self) -> Symptoms:
+        """Made when they are needed, since nearly all stretches end before anybody looks."""
+        if self._symptoms is None:
+            self._symptoms = Symptoms()
+        return self._symptoms
 
     def until(self, now: int) -> int:
         return now if self.open else self.last_end
@@ -83,6 +90,7 @@ class Outages:
         self._is_sharded = is_sharded
         self.full = FullOutages(patience, regulars)
         self._full_symptoms = Symptoms()
+        self._has_full_symptoms = False
         self._stretches: dict[Part, Stretch] = {}
         """Oldest first."""
         self._ended: list[Found] = []
@@ -102,10 +110,12 @@ class Outages:
     def begin(self, request: OpenRequest) -> None:
         at = request.began
         asked = self.full.asked  # Of the time without a success that may end here; `begin` starts the count anew.
-        ended = self.full.begin(request.client, at)
-        self._keep(self._full_outage(ended, asked))
-        if self.full.asked == 1:  # The first request since a success, so earlier symptoms do not concern it.
+        if ended := self.full.begin(request.client, at):
+            self._keep(self._full_outage(ended, asked))
+        # The first request since a success, so earlier symptoms do not concern it.
+        if self.full.asked == 1 and self._has_full_symptoms:
             self._full_symptoms = Symptoms()
+            self._has_full_symptoms = False
         for part in _parts_of(request):
             if part in self._stretches and self._is_forgotten(self._stretches[part], at):
                 self._close(part, at)
@@ -117,8 +127,8 @@ class Outages:
         """Returns the length of the full outage that ends with this request, which is usually 0."""
         is_served = end is End.OK or end is End.REFUSED
         asked = self.full.asked
-        full = self.full.end(request.client, request.began, at, is_served)
-        self._keep(self._full_outage(full, asked))
+        if full := self.full.end(request.client, request.began, at, is_served):
+            self._keep(self._full_outage(full, asked))
         for part in _parts_of(request):
             if is_served:
                 self._serve(part, request, at)
@@ -144,8 +154,9 @@ class Outages:
 
     def wants_look(self, now: int) -> bool:
         """Whether requests have been unserved for long enough to look for the reason, before it is gone."""
-        oldest = next(iter(self._stretches.values()), None)
-        return oldest is not None and now - oldest.since >= self._patience // 4
+        for oldest in self._stretches.values():
+            return now - oldest.since >= self._patience // 4
+        return False
 
     def look(self, diagnosis: Diagnosis, now: int) -> None:
         """Note what the state of the servers shows."""
@@ -157,6 +168,7 @@ class Outages:
         if self.full.unserved_for(now):
             symptom = diagnosis.of_service(self.full.unserved)
             self._full_symptoms.add(symptom, diagnosis)
+            self._has_full_symptoms = True
             if symptom.is_down:
                 self.full.confirm()
         for part, stretch in list(self._stretches.items()):

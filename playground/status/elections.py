@@ -190,6 +190,8 @@ class ElectionState(ServiceState):
     @cached_property
     def lack_of_room(self) -> str:
         """`n1 has a full disk`, if every quorum in reach needs a server that can save neither an entry nor a vote."""
+        if not any(node.disk.full for node in self.world.nodes.values()):  # Finding the voters costs far more.
+            return ""
         full = self.servers.full(self.voters)
         possible_leaders = [self.leader] if self.leader else self.eligible
         if not full or not possible_leaders:

@@ -57,7 +57,8 @@ class Servers:
 
     def talk(self, one: str, other: str) -> bool:
         """Whether both run, and messages pass in both directions."""
-        return self.hears(one, other) and self.hears(other, one)
+        carries = self.world.network.carries
+        return self.runs(one) and self.runs(other) and carries(other, one) and carries(one, other)
 
     def reached(self, name: str, others: Iterable[str]) -> list[str]:
         """The nodes of `others` that `name` can `talk` to, which includes itself."""
@@ -146,7 +147,8 @@ class Servers:
 
     def weak_links(self) -> str:
         """`lossy links` or `slow links`, if an open link of a server is; a fault for one kind of message is neither."""
-        weak = [link for link in self.world.network.links() if link.is_disturbed and not link.blocked]
+        links = (link for own in self.world.network.links_from.values() for link in own.values())
+        weak = [link for link in links if link.is_disturbed and not link.blocked]
         weak = [link for link in weak if link.source in self or link.target in self]
         if any(link.loss for link in weak):
             return "lossy links"

@@ -29,6 +29,8 @@ from playground.session.session import Session
 from playground.session.spec import Spec
 from playground.status.patience import SILENCE
 
+FIRST_COMMANDS = 32
+"""So many commands are looked at first, for a request that was made under a fault."""
 LOOK = 100_000
 """Virtual time between two inspections of the world by the checkers, microseconds."""
 
@@ -177,8 +179,7 @@ class CheckedSession:
 
     def experiences(self, *services: str) -> dict[str, Experience]:
         """What the clients of these services, or of all, have got. This asks no checker, so it costs little."""
-        spans = self._spans_of_commands()
-        return {name: self._experience(name, spans) for name in services or self.measurements}
+        return {name: self._experience(name) for name in services or self.measurements}
 
     def fault_spans(self) -> tuple[FaultSpan, ...]:
         """When each fault was in force up to the final healing, and when a service had removed a node by itself."""
@@ -189,15 +190,24 @@ class CheckedSession:
     def _spans_of_commands(self) -> tuple[FaultSpan, ...]:
         return fault_spans(self._before_settling(), self._healed_at, self.session.world.names)
 
-    def _experience(self, name: str, spans: Sequence[FaultSpan]) -> Experience:
+    def _first_and_all_spans(self) -> Iterator[Sequence[FaultSpan]]:
+        """Random faults are hundreds of commands, and each must be parsed. The first few usually answer a question."""
+        commands = self._before_settling()
+        if len(commands) > FIRST_COMMANDS:
+            yield fault_spans(commands[:FIRST_COMMANDS], commands[FIRST_COMMANDS].at, self.session.world.names)
+        yield self._spans_of_commands()
+
+    def _experience(self, name: str) -> Experience:
         """A service that nobody has asked under the faults has no figure for outages."""
         experience = self.measurements[name].experience(self._now)
         # A short fault may fall between two requests of a workload, so that does not make the service idle.
         shortest = SILENCE if self.session.spec.work(name) else 0
-        lasting = [span for span in spans if span.until - span.since > shortest]
         requests = experience.requests
-        was_asked = any(one.began < span.until and one.ended > span.since for span in lasting for one in requests)
-        if was_asked or not lasting:
+        for spans in self._first_and_all_spans():
+            lasting = [span for span in spans if span.until - span.since > shortest]
+            if any(one.began < span.until and one.ended > span.since for span in lasting for one in requests):
+                return experience
+        if not lasting:
             return experience
         untested = replace(
             experience.figures, longest_outage=None, longest_full_outage=None, outage=None, wider_outage=None
