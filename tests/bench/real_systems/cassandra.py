@@ -141,18 +141,11 @@ class Cassandra(Cluster):
             for victim in victims
             for log in survivors
         ]
-        first = min((after for after in verdicts if after is not None), default=None)
-        last = None if None in verdicts else max(verdicts)
-        before = [one for one in requests if first is None or one.ended < fault + first]
-        after = [one for one in requests if last is not None and one.began > fault + last]
         found: Figures = {
             "outage": figures.worst_outage(requests, ("read", "write"), timeline.ended),
             "longest_wait": figures.longest_wait(requests, timeline.ended),
-            "dead_for_one_after": first,
-            "dead_for_all_after": last,
             "errors": figures.error_names(requests),
-            **_errors_of([one for one in before if one.ended > fault], "before_dead"),
-            **_errors_of(after, "after_dead"),
+            **around_death(requests, fault, verdicts),
         }
         for each in timeline.faults:
             if each.verb == "restart":
@@ -162,6 +155,20 @@ class Cassandra(Cluster):
                 found["caught_up_after_restart"] = delivered - each.at
                 found["caught_up_after_alive"] = delivered - each.at - found["start_took"]
         return found
+
+
+def around_death(requests: list[Request], fault: float, verdicts: list[float | None]) -> Figures:
+    """The errors before and after the victims count as dead. `verdicts` say when each survivor took each for dead."""
+    first = min((after for after in verdicts if after is not None), default=None)
+    last = None if None in verdicts else max(verdicts)
+    before = [one for one in requests if fault < one.ended and (first is None or one.ended < fault + first)]
+    after = [one for one in requests if last is not None and one.began > fault + last]
+    return {
+        "dead_for_one_after": first,
+        "dead_for_all_after": last,
+        **_errors_of(before, "before_dead"),
+        **_errors_of(after, "after_dead"),
+    }
 
 
 def _times_of(pattern: str, logs: list[Path]) -> list[float]:

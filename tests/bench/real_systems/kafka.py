@@ -25,6 +25,7 @@ class Kafka(Cluster):
     SETTINGS: ClassVar = {
         "workload.broker.clients",
         "workload.broker.rate",
+        "broker.controllers",  # All brokers are, so a script with more than three must say so.
         "broker.client.acks",
         "broker.client.c3.subscribe",
         STRATEGY,
@@ -157,27 +158,26 @@ class Kafka(Cluster):
         }
         if STRATEGY in experiment.settings:
             return found | _of_consumers(requests, timeline, logs)
-        return found | self._of_partitions(requests, timeline) | _of_restarts(timeline, logs)
+        found["controller_was_hit"] = any(fault.node == self._before["controller"] for fault in timeline.faults)
+        return found | of_partitions(requests, timeline, self._before["replicas"]) | _of_restarts(timeline, logs)
 
-    def _of_partitions(self, requests: list[Request], timeline: Timeline) -> Figures:
-        victims = {fault.node for fault in timeline.faults}
-        replicas = self._before["replicas"]
-        led = {partition for partition in replicas if replicas[partition][0] in victims}
-        found: Figures = {
-            "outage_of_its_partitions": figures.worst_outage(requests, led, timeline.ended),
-            "outage_of_the_others": figures.worst_outage(requests, replicas.keys() - led, timeline.ended),
-            "controller_was_hit": self._before["controller"] in victims,
-        }
-        dead = {fault.node for fault in timeline.faults if fault.verb == "kill"}
-        if below := {partition for partition in replicas if len({*replicas[partition]} - dead) < MIN_ISR}:
-            failed = figures.failures(requests)
-            found["partitions_below_min_isr"] = len(below)
-            found["exactly_those_fail"] = {request.shard for request in failed} == below
-            found["outage_of_those_with_min_isr"] = figures.worst_outage(
-                requests, replicas.keys() - below, timeline.ended
-            )
-            found["first_error_after"] = figures.first_after(timeline.faults[0].at, (one.ended for one in failed))
-        return found
+
+def of_partitions(requests: list[Request], timeline: Timeline, replicas: dict[str, list[str]]) -> Figures:
+    """The outages of the partitions that the victims led, and of the others. `replicas` begin with the leader."""
+    victims = {fault.node for fault in timeline.faults}
+    led = {partition for partition in replicas if replicas[partition][0] in victims}
+    found: Figures = {
+        "outage_of_its_partitions": figures.worst_outage(requests, led, timeline.ended),
+        "outage_of_the_others": figures.worst_outage(requests, replicas.keys() - led, timeline.ended),
+    }
+    dead = {fault.node for fault in timeline.faults if fault.verb == "kill"}
+    if below := {partition for partition in replicas if len({*replicas[partition]} - dead) < MIN_ISR}:
+        failed = figures.failures(requests)
+        found["partitions_below_min_isr"] = len(below)
+        found["exactly_those_fail"] = {request.shard for request in failed} == below
+        found["outage_of_those_with_min_isr"] = figures.worst_outage(requests, replicas.keys() - below, timeline.ended)
+        found["first_error_after"] = figures.first_after(timeline.faults[0].at, (one.ended for one in failed))
+    return found
 
 
 def _partitions_owned(file: Path) -> int:

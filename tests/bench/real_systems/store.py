@@ -7,7 +7,6 @@ import os
 import re
 from datetime import UTC, datetime
 from pathlib import Path
-from statistics import median
 from typing import Any
 
 from real_systems.figures import Figures
@@ -39,11 +38,3 @@ def add_run(name: str, versions: dict[str, str], figures: Figures, file: Path) -
     unfinished = file.with_name(f"{name}.unfinished")
     unfinished.write_text(f"{text}\n", encoding="utf-8")
     unfinished.replace(file)
-
-
-def summary(values: list[Any]) -> str:
-    """The median and the range of numbers. Other values are listed with how often they occurred."""
-    if all(type(value) in (int, float) for value in values):
-        return f"{median(values):g} ({min(values):g} to {max(values):g})"
-    texts = [json.dumps(value) for value in values]
-    return ", ".join(f"{text} in {texts.count(text)}" for text in dict.fromkeys(texts))
