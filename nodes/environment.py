@@ -21,6 +21,8 @@ from algorithms.machine import (
     Failed,
     HasConnections,
     Invoke,
+    Listens,
+    Machine,
     Note,
     Ok,
     Record,
@@ -308,7 +310,7 @@ class Environment:
         """
         inbox = node.inbox
         asked = list(node.asked)
-        machines = node.machines
+        machines, refusals = node.machines, node.refusals
         node.clear()
         node.down_reason = reason
         for file in node.disk.files.values():
@@ -320,10 +322,16 @@ class Environment:
             self._answer(request_id, Unknown(f"{node.name} went down"))
         if reason == LOST_POWER:
             return
+        node.refusals = refusals
         for service, machine in machines.items():
-            if isinstance(machine, HasConnections):
-                for reset in machine.reset_connections_at_exit():
-                    self._send(node, service, reset)
+            self._close_connections(node, service, machine)
+
+    def _close_connections(self, node: Node, service: str, machine: Machine) -> None:
+        if isinstance(machine, Listens) and (refusal := machine.refusal_after_exit()):
+            node.refusals[service] = refusal
+        if isinstance(machine, HasConnections):
+            for reset in machine.reset_connections_at_exit():
+                self._send(node, service, reset)
 
     def _crash(self, node: Node, reason: str) -> None:
         """The node ends its own life."""
@@ -334,7 +342,7 @@ class Environment:
 
     def _stop(self, node: Node, service: str) -> None:
         """End the machine of one service. Its timers, its part of the inbox and its waiting effects are lost."""
-        del node.machines[service]
+        machine = node.machines.pop(service)
         node.timers = {key: timer for key, timer in node.timers.items() if key[0] != service}
         node.waiting[service].clear()
         node.disk.file(service).blocked.clear()
@@ -352,6 +360,8 @@ class Environment:
         for request_id in [number for number, asked in node.asked.items() if asked == service]:
             del node.asked[request_id]
             self._answer(request_id, Unknown(f"{service} was stopped on {node.name}"))
+        if isinstance(machine, Listens):
+            self._close_connections(node, service, machine)
 
     def _lose_inbox(self, inbox: deque[Item]) -> None:
         for item in inbox:

@@ -11,7 +11,7 @@ from typing import final
 
 import msgspec
 
-from algorithms.machine import Answer, Machine, Record, Send
+from algorithms.machine import Answer, Machine, Record, Refusal, Send
 from algorithms.units import LONG_AGO
 from nodes.agenda import Item, TimerDue
 from nodes.clock import Clock
@@ -86,6 +86,8 @@ class Node:
         self.up = False
         self.paused = False
         self.machines: dict[str, Machine] = {}
+        self.refusals: dict[str, Refusal] = {}
+        """By service whose process has ended: how the operating system answers its packets (`Listens`)."""
         self.timers: dict[tuple[str, str], Timer] = {}
         """By service and name: the timers that are set."""
         self.cancelled: dict[tuple[str, str], Timer] = {}

@@ -20,6 +20,7 @@ from algorithms.machine import (
     Note,
     Received,
     Record,
+    Send,
     Started,
     Terminate,
     TimerFired,
@@ -242,6 +243,9 @@ class World(Traffic):
     def _arrive(self, node: Node, item: Arrival) -> None:
         if item.service not in node.machines:
             self._lose(item, "the node has no such service" if node.up else "the node is down")
+            refusal = node.refusals.get(item.service)
+            if refusal is not None and (answer := refusal(item.message)) is not None:
+                self._send(node, item.service, Send(item.source, answer))
         elif node.held or node.busy_until > self.now:
             self._queue(node, item)
         else:
@@ -438,6 +442,7 @@ class World(Traffic):
             case PowerLoss():
                 if node.up:
                     self.end(node, LOST_POWER)
+                node.refusals.clear()
                 overrule = partial(self.draws.spared, node.name) if self.draws else None
                 node.disk.lose_power(partial(RandomStream, self.seed, "power loss", node.name, node.life), overrule)
             case Restart():

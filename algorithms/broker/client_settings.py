@@ -95,3 +95,16 @@ class BrokerClientSettings(Record, frozen=True):
     # Real clients.
     kafka_version: Literal["4.0", "2.3"] = "4.0"
     """The release of Kafka whose requests and versions `playground serve` offers to real clients."""
+    # Rules of Kafka's Java clients that are off by default, so that stored runs repeat.
+    keep_connections: bool = False
+    """Requests travel over connections. Lost packets are repeated, a reset or a timeout ends all requests to that
+    broker, and requests for metadata back off. On in production."""
+    reconnect_backoff: Microseconds = 5_000
+    """With `keep_connections`, how long the client waits before it connects to a broker again."""
+    reconnect_backoff_max: Microseconds = 100_000
+    """That wait doubles with each failure, up to this."""
+    retry_backoff_max: Microseconds = 0
+    """`retry_backoff` doubles with each attempt to send a batch, up to this (KIP-580); with 0 it stays the same."""
+    exact_auto_commit: bool = False
+    """As in Kafka, a cooperative member commits before it joins, and not when it gives partitions up, and the
+    `auto_commit_interval` begins anew with each assignment. On in production."""

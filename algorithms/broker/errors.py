@@ -88,6 +88,7 @@ class Error(Enum):
     STALE_MEMBER_EPOCH = "the member epoch is out of date; try again after the next heartbeat"
     UNRELEASED_INSTANCE_ID = "another member still uses this group.instance.id; it must leave or time out first"
     UNSUPPORTED_ASSIGNOR = "the coordinator has no such assignor"
+    DUPLICATE_BROKER_REGISTRATION = "the session of the broker's last life is still valid"
 
     @property
     def is_retriable(self) -> bool:

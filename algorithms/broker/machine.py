@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any, assert_never, get_args
 
-from algorithms.broker import storage
+from algorithms.broker import connections, storage
 from algorithms.broker.controller import active
 from algorithms.broker.discovery import describe_cluster, describe_log_dirs, find_coordinator, metadata
 from algorithms.broker.errors import Error
@@ -24,6 +24,7 @@ from algorithms.broker.messages import (
     AllocateProducerIdsResponse,
     AlterPartitionRequest,
     AlterPartitionResponse,
+    ApiVersionsRequest,
     BrokerHeartbeatResponse,
     BrokerRegistrationResponse,
     ControllerRequest,
@@ -43,6 +44,7 @@ from algorithms.broker.messages import (
     MetadataRequest,
     OffsetForLeaderEpochRequest,
     OffsetForLeaderEpochResponse,
+    Overdue,
     ProduceRequest,
     Request,
     ShutDownRequest,
@@ -66,6 +68,8 @@ from algorithms.machine import (
     Failed,
     Received,
     Record,
+    Refusal,
+    Send,
     Started,
     Terminate,
     TimerFired,
@@ -110,6 +114,14 @@ class BrokerMachine(WallClock):
         """A picture of the broker for onlookers."""
         return view_of(self.state)
 
+    def reset_connections_at_exit(self) -> list[Send]:
+        """See `HasConnections`."""
+        return connections.close_all(self.state) if self.state.settings.kill_resets_connections else []
+
+    def refusal_after_exit(self) -> Refusal | None:
+        """See `Listens`."""
+        return connections.refuse if self.state.settings.kill_resets_connections else None
+
 
 def settle(state: State) -> None:
     """At the end of each turn: act on new metadata, answer fetches that waited, replace fetches that are out of
@@ -135,6 +147,8 @@ def receive(state: State, source: str, message: Record) -> None:
     kind = type(message)
     if state.is_shut_down and isinstance(message, Request) and kind not in SERVED_AFTER_SHUTDOWN:
         return
+    if source in state.connections and isinstance(message, Request) and connections.is_repeated(state, source, message):
+        return
     handler = HANDLERS.get(kind)
     assert handler is not None, f"{source} sent a broker {message}"
     handler(state, source, message)
@@ -158,6 +172,9 @@ def controller_answered(state: State, source: str, response: ControllerResponse)
         return
     if response.error is Error.NOT_CONTROLLER:
         state.timer(f"controller {number}", CONTROLLER_RETRY)
+        return
+    if response.error is Error.DUPLICATE_BROKER_REGISTRATION:
+        state.timer(f"controller {number}", state.settings.broker_heartbeat_interval)
         return
     if isinstance(response, AlterPartitionResponse):
         request = state.asked[number]
@@ -201,6 +218,8 @@ HANDLERS: dict[type[Record], Handler] = {
     DescribeGroupsRequest: groups.describe_group,
     ListGroupsRequest: groups.list_groups,
     ShutDownRequest: shut_down,
+    ApiVersionsRequest: connections.accept,
+    Overdue: connections.overdue,
     **dict.fromkeys(get_args(GroupRequest), groups.group_request),
     **dict.fromkeys(get_args(TransactionRequest), transactions.transaction_request),
     **dict.fromkeys(get_args(ControllerRequest), active.controller_request),
@@ -208,7 +227,7 @@ HANDLERS: dict[type[Record], Handler] = {
 }
 """By type of message. A test compares it with the messages' types and with what the handlers declare to take."""
 
-SERVED_AFTER_SHUTDOWN = (ShutDownRequest, *get_args(ControllerRequest))
+SERVED_AFTER_SHUTDOWN = (ShutDownRequest, ApiVersionsRequest, Overdue, *get_args(ControllerRequest))
 
 
 def complete(state: State, then: Completion, error: Error) -> None:

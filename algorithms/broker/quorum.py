@@ -52,6 +52,11 @@ def hand_over(quorum: Inner, broker: str, now: int) -> list[Effect]:
     return effects
 
 
+def announce_commit(quorum: Inner, now: int) -> list[Effect]:
+    """Tell the other nodes what is committed without waiting for the next heartbeat. KRaft answers their fetches."""
+    return quorum.on_timer(f"{quorum.prefix}heartbeat", now)
+
+
 def metadata_quorum(name: str, nodes: tuple[str, ...], settings: BrokerSettings, image: Image) -> Inner:
     machine = RaftMachine(name, first_configuration(nodes, settings), raft_settings(settings), MetadataMachine(image))
     return Inner("metadata", machine, MetadataQuorum)

@@ -115,6 +115,11 @@ REGISTER = Rule(
     "KIP-631",
     "Controller[|s] @ register[s] broker {broker} (boot number {incarnation} of that broker).",
 )
+REFUSE_REGISTRATION = Rule(
+    "broker.kip-631.duplicate",
+    "KIP-631",
+    "@ refuse[s] to register {broker}, because the session of its last life has not expired yet.",
+)
 FENCE = Rule(
     "broker.kip-631.fence",
     "KIP-631",

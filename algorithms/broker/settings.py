@@ -148,3 +148,14 @@ class BrokerSettings(Record, frozen=True):
     static_rejoin_ignores_topics: bool = False
     """As in Kafka, a static classic member that returns with other topics starts no rebalance, and so does not get
     them. On for real clients."""
+    stripe_replicas: bool = True
+    """The replicas of a partition are spread evenly over the racks, also if there are more replicas than racks, or a
+    rack's brokers are fenced, as in Kafka. Off in runs that were stored before 0.8.0."""
+    replica_fetch_backoff: Microseconds = 100_000
+    """How long a follower waits before it fetches a partition again that its leader has refused."""
+    kill_resets_connections: bool = False
+    """The operating system resets and refuses the connections of a broker whose process has ended, so clients with
+    `keep_connections` wait for no timeout. If off, a kill is as silent as a power loss. On in production."""
+    exact_lifecycle: bool = False
+    """Brokers come and go as in Kafka: one cannot register while the session of its last life is valid, and a
+    controlled shutdown waits until all active brokers know the new leaders. On in production."""

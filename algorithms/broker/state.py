@@ -13,7 +13,7 @@ import msgspec
 from algorithms.broker.errors import Error
 from algorithms.broker.groups.group import Groups
 from algorithms.broker.image import Image
-from algorithms.broker.messages import ControllerRequest, FetchRequest, Response
+from algorithms.broker.messages import ControllerRequest, FetchRequest, PacketLost, Response
 from algorithms.broker.quorum import metadata_quorum
 from algorithms.broker.replica import Attempt, Completion, Fetcher, Replica, WaitingMarkers, WaitingProduce
 from algorithms.broker.settings import BrokerSettings
@@ -35,11 +35,23 @@ class Parked(Record, frozen=True):
     request: FetchRequest
 
 
+class Connection:
+    """The connection of one life of a client."""
+
+    __slots__ = ("answers", "client_id")
+
+    def __init__(self, client_id: str) -> None:
+        self.client_id = client_id
+        self.answers: dict[int, Response | None] = {}
+        """By correlation id: the latest requests that have arrived, each with its answer once there is one."""
+
+
 class Controller:
     """What only the active controller has; it ends with the Raft term."""
 
     __slots__ = (
-        "answers", "carried_out", "contact", "deciding", "epoch", "queue", "rebalance_at", "ticked_at", "was_stalled",
+        "answers", "carried_out", "contact", "deciding", "epoch", "handed_over", "queue", "rebalance_at", "reported",
+        "ticked_at", "was_stalled",
     )  # fmt: skip
 
     def __init__(self) -> None:
@@ -47,6 +59,10 @@ class Controller:
         """The Raft term in which this broker is the active controller; 0: it is not."""
         self.contact: dict[str, int] = {}
         """When each broker's last heartbeat came (local us)."""
+        self.reported: dict[str, int] = {}
+        """The metadata offset in each broker's last heartbeat."""
+        self.handed_over: dict[str, int] = {}
+        """For brokers that shut down: the metadata offset at which their partitions got other leaders."""
         self.queue: list[tuple[str, ControllerRequest]] = []
         self.deciding = 0
         """The metadata offset of the draft that is not committed yet; 0: none."""
@@ -87,12 +103,19 @@ class State(Explaining):
         """-1: not registered in this life yet."""
         self.is_fenced = True
         """As the controller last said."""
+        self.was_unfenced = False
         self.is_shutting_down = False
+        self.has_asked_to_stop = False
+        """Whether the controller has answered a heartbeat with that wish."""
         self.is_shut_down = False
         self.shutdown_callers: list[tuple[str, str, int]] = []
         """Node, client id and correlation id of each request to shut down, answered once this broker has stopped."""
         self.terminating: list[int] = []
         """The requests to end this machine, answered once it has stopped and is not the controller."""
+        self.connections: dict[str, Connection] = {}
+        """By client node."""
+        self.repeated: Record | None = None
+        """The last request that arrived a second time. That turn decides nothing, so checks leave it out."""
         # Partitions.
         self.replicas: dict[TopicPartition, Replica] = {}
         self.next_numbers: dict[str, int] = {}
@@ -179,6 +202,10 @@ class State(Explaining):
     def send(self, target: str, message: Record) -> None:
         """Send as soon as everything synced so far is durable."""
         self.effects.append(Send(target, message))
+        if target in self.connections and isinstance(message, Response) and type(message) is not PacketLost:
+            connection = self.connections[target]
+            if message.client_id == connection.client_id and message.correlation_id in connection.answers:
+                connection.answers[message.correlation_id] = message
 
     def timer(self, name: str, wait: int) -> None:
         """Set the timer `name` to run out after `wait` us."""

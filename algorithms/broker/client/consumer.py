@@ -268,6 +268,8 @@ class Consumer:
             if revoke_time := self._session.settings.revoke_time:
                 self._membership.back_off(revoke_time)
                 return
+        elif self._session.settings.exact_auto_commit and self._commits.before_rebalance():
+            return
         self._membership.join(tuple(self._fetcher.positions))
 
     def _assigned(self, partitions: tuple[TopicPartition, ...]) -> None:
@@ -277,8 +279,11 @@ class Consumer:
         membership.state = "stable"
         membership.remember(partitions)
         revoked = [each for each in before if each not in partitions]
-        if revoked:
+        if self._session.settings.exact_auto_commit:
+            self._commits.begin()
+        elif revoked:
             self._commits.give_up(tuple(revoked))
+        if revoked:
             self._session.explain(rules.REVOKE, partitions=tuple(revoked))
             membership.must_join = membership.is_cooperative
         self._fetcher.positions = {}

@@ -9,6 +9,7 @@ from typing import assert_never
 
 from algorithms.broker.client.accumulator import Ask
 from algorithms.broker.client.administration import Administration
+from algorithms.broker.client.connected import ConnectedSession
 from algorithms.broker.client.consumer import Consumer
 from algorithms.broker.client.outcomes import Outcomes
 from algorithms.broker.client.producer import Producer
@@ -42,7 +43,15 @@ from algorithms.broker.commands import (
     Transact,
 )
 from algorithms.broker.errors import Error
-from algorithms.broker.messages import FindCoordinatorRequest, FindCoordinatorResponse, MetadataResponse, Response
+from algorithms.broker.messages import (
+    ApiVersionsResponse,
+    ConnectionReset,
+    FindCoordinatorRequest,
+    FindCoordinatorResponse,
+    MetadataResponse,
+    PacketLost,
+    Response,
+)
 from algorithms.broker.view import BrokerClientView
 from algorithms.lives import Life, next_life
 from algorithms.machine import Asked, Effect, Event, Ok, Received, Record, Save, Saved, TimerFired, WallClock
@@ -54,7 +63,7 @@ class BrokerClient(WallClock):
     """The machine of a broker service on a client node. Any number of requests may be outstanding at once."""
 
     def __init__(self, name: str, servers: tuple[str, ...], settings: BrokerClientSettings) -> None:
-        self.session = Session(name, servers, settings)
+        self.session = (ConnectedSession if settings.keep_connections else Session)(name, servers, settings)
         self.outcomes = Outcomes(self.session)
         self.producer = Producer(self.session, self.outcomes)
         self.consumer = Consumer(self.session, self.outcomes)
@@ -170,6 +179,9 @@ class BrokerClient(WallClock):
 
     def _receive(self, source: str, message: Record) -> None:
         assert isinstance(message, Response), f"{source} sent a broker client {message}"
+        if isinstance(message, (ApiVersionsResponse, ConnectionReset, PacketLost)):
+            self._take_of_connection(source, message)
+            return
         pending = self.session.answered(message)
         if pending is None:
             return  # The request has ended, perhaps in an earlier life.
@@ -184,6 +196,18 @@ class BrokerClient(WallClock):
                 self.administration.take(pending, message)
             case _:
                 self._take_shared(pending, message)
+
+    def _take_of_connection(self, source: str, message: Response) -> None:
+        session = self.session
+        assert isinstance(session, ConnectedSession), f"{session.name} has opened no connection to {source}"
+        if message.client_id != session.client_id:
+            return
+        if isinstance(message, ConnectionReset):
+            self._unanswered(session.reset(source))
+        elif isinstance(message, PacketLost):
+            session.retransmit(message)
+        elif session.answered(message) is not None:
+            session.connected(source)
 
     def _take_shared(self, pending: Pending, message: Response) -> None:
         """Answers that all parts share: metadata and coordinators."""
@@ -205,7 +229,7 @@ class BrokerClient(WallClock):
         what, _, rest = timer.partition(" ")
         match what:
             case "request":
-                self._unanswered(int(rest))
+                self._unanswered(self.session.expired(int(rest)))
             case "session":
                 self.session.on_timer(timer)
             case "producer":
@@ -221,10 +245,11 @@ class BrokerClient(WallClock):
             case _:
                 raise AssertionError(f"a broker client has no timer {timer}")
 
-    def _unanswered(self, number: int) -> None:
-        pending = self.session.timed_out(number)
-        if pending is None:
-            return
+    def _unanswered(self, requests: list[Pending]) -> None:
+        for pending in requests:
+            self._give_back(pending)
+
+    def _give_back(self, pending: Pending) -> None:
         match pending.owner:
             case "producer":
                 self.producer.unanswered(pending)

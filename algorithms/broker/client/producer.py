@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from algorithms.broker import rules
 from algorithms.broker.client.accumulator import Accumulator, Ask, Batch
+from algorithms.broker.client.backoff import backoff
 from algorithms.broker.client.outcomes import Outcomes
 from algorithms.broker.client.partitioner import Sticky, partition_of_key
 from algorithms.broker.client.sender import Identity, Sender
@@ -253,6 +254,7 @@ class Producer:
         elif error.is_retriable:
             batch.perhaps_written |= error in PERHAPS_WRITTEN or answer.base_offset >= 0
             batch.was_turned_away |= error is not Error.NOT_ENOUGH_REPLICAS and not batch.is_transactional
+            self._session.take_hint(answer)
             self._session.refresh()
             self._again(batch, error)
         else:
@@ -279,7 +281,8 @@ class Producer:
         if batch.tries > settings.retries:
             self._give_up(batch, error)
         else:
-            self.accumulator.again(batch, self._session.now + settings.retry_backoff)
+            wait = backoff(settings.retry_backoff, settings.retry_backoff_max, batch.tries - 1)
+            self.accumulator.again(batch, self._session.now + wait)
 
     # ------------------------------------------------------------ sequences
 

@@ -119,6 +119,8 @@ class Sender:
             leader = self._session.leader(partition)
             if not leader:
                 self._session.refresh_soon()
+            elif not self._session.is_ready(leader):
+                continue
             elif self._has_room(leader, ready.get((leader, queue[0].acks), []), queue[0]):
                 ready.setdefault((leader, queue[0].acks), []).append(queue[0])
         return ready
@@ -131,7 +133,7 @@ class Sender:
 
     def _is_ready(self, batch: Batch) -> bool:
         now = self._session.now
-        if batch.retry_at > now or not self._is_in_order(batch):
+        if (batch.retry_at > now and not self._has_new_leader(batch)) or not self._is_in_order(batch):
             return False
         if not batch.tries and now < batch.began + self._session.settings.linger and not self._is_full(batch):
             return False
@@ -141,6 +143,11 @@ class Sender:
             self._ask_identity()
             return False
         return True
+
+    def _has_new_leader(self, batch: Batch) -> bool:
+        """Kafka does not back off before it tries another leader (RecordAccumulator.shouldBackoff)."""
+        session = self._session
+        return session.settings.keep_connections and session.leader(batch.partition) not in ("", batch.target)
 
     def _is_full(self, batch: Batch) -> bool:
         """Whether the batch is full, or another one was started after it."""
@@ -167,6 +174,7 @@ class Sender:
             batch.went_behind = bool(self._accumulator.in_flight.get(batch.partition))
             self._accumulator.begin(batch)
             batch.tries += 1
+            batch.target = leader
             if self.needs_sequence(batch):
                 self._assign_sequence(batch)
             self._sticky.batch_left(batch.partition)

@@ -21,7 +21,7 @@ from algorithms.broker.messages import (
     Request,
     Response,
 )
-from algorithms.broker.messages.data import PartitionMetadata
+from algorithms.broker.messages.data import PartitionMetadata, PartitionProduceResponse
 from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
 from algorithms.lives import Uptime
 from algorithms.machine import CancelTimer, Effect, Explaining, Record, Send, SetTimer
@@ -90,15 +90,25 @@ class Session(Explaining):
         if isinstance(request, CARRIERS):
             patience = patience or self._patience.get(target, 0)
         patience = patience or self.settings.request_timeout
-        self.effects += [Send(target, request), SetTimer(f"request {number}", patience, patience)]
+        self._transmit(target, request, patience)
         return number
+
+    def _transmit(self, target: str, request: Request, patience: int) -> None:
+        self.effects += [Send(target, request), SetTimer(f"request {request.correlation_id}", patience, patience)]
+
+    def _end(self, number: int) -> Pending | None:
+        return self._pending.pop(number, None)
+
+    def is_ready(self, broker: str) -> bool:
+        """Whether a request to the broker would leave at once. If not, the session connects to it when it may."""
+        return True
 
     def answered(self, response: Response) -> Pending | None:
         """The request that `response` answers; None if that has ended, perhaps in an earlier life."""
         if response.client_id != self.client_id:
             return None
         number = response.correlation_id
-        pending = self._pending.pop(number, None)
+        pending = self._end(number)
         if pending is not None:
             self.effects.append(CancelTimer(f"request {number}"))
         else:
@@ -122,16 +132,21 @@ class Session(Explaining):
     def timed_out(self, number: int) -> Pending | None:
         """The request with this number, which has timed out. If it carries records a late answer still counts: on a
         slow link every answer may be late."""
-        pending = self._pending.pop(number, None)
+        pending = self._end(number)
         if pending is not None and isinstance(pending.request, CARRIERS):
             self._late[number] = pending
         return pending
+
+    def expired(self, number: int) -> list[Pending]:
+        """Timer `request N`. Returns the requests that end without an answer."""
+        pending = self.timed_out(number)
+        return [pending] if pending is not None else []
 
     def withdraw(self, owner: str, purposes: tuple[str, ...]) -> None:
         """Drop the owner's requests with these purposes, and ignore their answers."""
         for number, each in tuple(self._pending.items()):
             if each.owner == owner and each.purpose in purposes:
-                del self._pending[number]
+                self._end(number)
                 self.effects.append(CancelTimer(f"request {number}"))
 
     def is_asking(self, owner: str, purpose: str) -> bool:
@@ -195,6 +210,9 @@ class Session(Explaining):
             else:
                 self.topics.pop(topic.topic, None)
                 self.unknown_topics[topic.topic] = None
+
+    def take_hint(self, answer: PartitionProduceResponse) -> None:
+        """A refusal may name the new leader (KIP-951). This session waits for the metadata."""
 
     def partitions(self, topic: str) -> tuple[TopicPartition, ...]:
         """All partitions of the topic; none without metadata."""

@@ -38,7 +38,7 @@ from algorithms.broker.messages import (
     Response,
 )
 from algorithms.broker.metadata import MetadataRecords
-from algorithms.broker.quorum import admit, hand_over
+from algorithms.broker.quorum import admit, announce_commit, hand_over
 from algorithms.broker.state import Controller, State
 from algorithms.machine import Answer, Ok
 from algorithms.replicated.messages import Carried
@@ -52,22 +52,41 @@ def controller_request(state: State, source: str, request: ControllerRequest) ->
     active = state.active
     if not _is_active(state):
         state.send(source, refusal(request, Error.NOT_CONTROLLER, state.controller))
-    elif isinstance(request, BrokerHeartbeatRequest) and not brokers.changes_something(state.image, request):
+    elif isinstance(request, BrokerRegistrationRequest) and _has_other_session(state, request):
+        state.explain(rules.REFUSE_REGISTRATION, broker=request.broker)
+        state.send(source, refusal(request, Error.DUPLICATE_BROKER_REGISTRATION, ""))
+    elif isinstance(request, BrokerHeartbeatRequest) and not _needs_decision(state, request):
         _record_contact(state, request)
         state.send(source, brokers.status(state.image, request))
     else:
         if isinstance(request, BrokerRegistrationRequest):
             _admit(state, request.broker)
-            active.contact[request.broker] = state.now
+            if not state.settings.exact_lifecycle:  # In Kafka, a session begins with the first heartbeat.
+                active.contact[request.broker] = state.now
         elif isinstance(request, BrokerHeartbeatRequest):
             _record_contact(state, request)
         active.queue.append((source, request))
         decide(state)
 
 
+def _has_other_session(state: State, request: BrokerRegistrationRequest) -> bool:
+    """Whether an earlier life's session is still valid, as it is even after a controlled shutdown
+    (ClusterControlManager.registerBroker)."""
+    known, contact = state.image.brokers.get(request.broker), state.active.contact.get(request.broker)
+    if not state.settings.exact_lifecycle or known is None or contact is None:
+        return False
+    return known.incarnation != request.incarnation and state.now - contact <= state.settings.broker_session_timeout
+
+
+def _needs_decision(state: State, request: BrokerHeartbeatRequest) -> bool:
+    is_leaving = state.settings.exact_lifecycle and request.want_shut_down
+    return is_leaving or brokers.changes_something(state.image, request)
+
+
 def _record_contact(state: State, request: BrokerHeartbeatRequest) -> None:
     if brokers.why_stale(state.image, request.broker, request.broker_epoch) is Error.NONE:
         state.active.contact[request.broker] = state.now
+        state.active.reported[request.broker] = request.current_metadata_offset
 
 
 def _admit(state: State, broker: str) -> None:
@@ -103,10 +122,17 @@ def look_at_leadership(state: State) -> None:
 def _activate(state: State) -> None:
     active = state.active
     active.epoch, active.ticked_at = state.raft.current_term, state.now
-    active.contact = dict.fromkeys(state.image.brokers, state.now)
+    is_exact = state.settings.exact_lifecycle
+    active.contact = {name: state.now for name, it in state.image.brokers.items() if not (is_exact and it.is_fenced)}
     active.rebalance_at = state.now + state.settings.leader_imbalance_check_interval
     state.explain(rules.ACTIVATE, epoch=active.epoch)
-    state.timer("controller", state.settings.broker_heartbeat_interval // 2)
+    state.timer("controller", _tick_interval(state))
+
+
+def _tick_interval(state: State) -> int:
+    """Kafka looks for silent brokers eight times in a session (QuorumController.maybeFenceStaleBrokerPeriodNs)."""
+    settings = state.settings
+    return settings.broker_session_timeout // 8 if settings.exact_lifecycle else settings.broker_heartbeat_interval // 2
 
 
 def _resign(state: State) -> None:
@@ -124,6 +150,8 @@ def _committed(state: State) -> None:
     answers, active.answers, active.deciding = active.answers, [], 0
     for target, response in answers:
         state.send(target, response)
+    if state.settings.exact_lifecycle:
+        state.effects += announce_commit(state.quorum, state.now)
     decide(state)
 
 
@@ -131,7 +159,7 @@ def tick(state: State) -> None:
     """Timer `controller`: look for silent brokers, and for leaders to give back."""
     if _is_active(state):
         state.active.was_stalled, state.active.ticked_at = _is_tick_overdue(state), state.now
-        state.timer("controller", state.settings.broker_heartbeat_interval // 2)
+        state.timer("controller", _tick_interval(state))
         decide(state)
         if state.is_shut_down:
             _hand_over(state)
@@ -223,7 +251,7 @@ def is_catching_up(state: State) -> bool:
 
 
 def _is_tick_overdue(state: State) -> bool:
-    return state.now - state.active.ticked_at > state.settings.broker_heartbeat_interval
+    return state.now - state.active.ticked_at > max(state.settings.broker_heartbeat_interval, 2 * _tick_interval(state))
 
 
 def _lacks_topics(state: State) -> bool:
@@ -243,6 +271,8 @@ def _is_time_to_rebalance(state: State) -> bool:
 def _carry_out_once(active: Controller, draft: Draft, request: ControllerRequest) -> Response:
     """A copy of an administrator's request gets the first one's answer. Carried out again, it would be refused for what
     it has done itself, or undo a later request."""
+    if isinstance(request, BrokerHeartbeatRequest) and request.want_shut_down and draft.settings.exact_lifecycle:
+        return brokers.leave(draft, request, active)
     if not isinstance(request, AdminRequest):
         return carry_out(draft, request)
     if request in active.carried_out:

@@ -6,6 +6,8 @@ sync. Every life registers anew, and requests from earlier ones are refused.
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from algorithms.broker import rules
 from algorithms.broker.controller.draft import Draft
 from algorithms.broker.controller.elections import broker_is_down, broker_is_up
@@ -27,6 +29,7 @@ from algorithms.broker.metadata import (
     ProducerIdsRecord,
     RegisterBrokerRecord,
 )
+from algorithms.broker.state import Controller
 
 BLOCK = 1_000
 """Producer ids in the block that a broker receives (KIP-730)."""
@@ -78,6 +81,26 @@ def heartbeat(draft: Draft, request: BrokerHeartbeatRequest) -> BrokerHeartbeatR
             draft.explain(rules.UNFENCE, broker=known.name)
             broker_is_up(draft)
     return status(draft.image, request)
+
+
+def leave(draft: Draft, request: BrokerHeartbeatRequest, active: Controller) -> BrokerHeartbeatResponse:
+    """Kafka's controlled shutdown (BrokerHeartbeatManager.calculateNextBrokerState).
+
+    The broker is fenced, and may stop, once every active broker has reported the metadata in which it leads nothing.
+    """
+    image, name = draft.image, request.broker
+    if why_stale(image, name, request.broker_epoch) is not Error.NONE:
+        return status(image, request)
+    if not image.brokers[name].is_shutting_down:
+        leads = any(each.leader == name for each in image.partitions.values())
+        active.handed_over[name] = draft.offset if leads else -1
+        heartbeat(draft, request)
+    known, awaited = image.brokers[name], active.handed_over.get(name, -1)
+    if not known.is_fenced:
+        if any(active.reported.get(each, -1) < awaited for each in image.active_brokers()):
+            return replace(status(image, request), should_shut_down=False)
+        draft.put(BrokerRegistrationChangeRecord(name, known.broker_epoch, True, True))
+    return status(image, request)
 
 
 def status(image: Image, request: BrokerHeartbeatRequest) -> BrokerHeartbeatResponse:

@@ -1,7 +1,6 @@
-"""Topics: creation, deletion, settings, and the placement of replicas (KIP-36 for racks).
+"""Topics: creation, deletion and settings.
 
-Leaders are spread evenly over the brokers, and the replicas of a partition over as many racks as possible.
-A broker that is registered but down gets a replica only if too few are up. It neither leads nor starts in sync.
+A replica on a broker that is registered but down neither leads nor starts in sync.
 """
 
 from __future__ import annotations
@@ -13,6 +12,7 @@ import msgspec
 from algorithms.broker import rules
 from algorithms.broker.controller.draft import Draft
 from algorithms.broker.controller.elections import forget_eligible
+from algorithms.broker.controller.placement import place
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
     AdministrationResponse,
@@ -121,33 +121,6 @@ def _can_hold(draft: Draft, assignments: tuple[tuple[str, ...], ...], factor: in
     image = draft.image
     are_registered = all(len(each) == sum(name in each for name in image.brokers) == factor for each in assignments)
     return are_registered and all(any(map(image.is_active, each)) for each in assignments)
-
-
-def place(draft: Draft, turn: int, factor: int) -> tuple[str, ...]:
-    """Choose the brokers of a partition. Racks alternate, and followers shift after each round of leaders (KIP-36)."""
-    image = draft.image
-    brokers = _alternating(draft, image.active_brokers())
-    count = len(brokers)
-    leader = brokers[turn % count]
-    shift = (turn // count) % max(1, count - 1)
-    others = [brokers[(turn + 1 + (step + shift) % (count - 1)) % count] for step in range(count - 1)]
-    down = _alternating(draft, tuple(sorted(name for name in image.brokers if name not in brokers)))
-    chosen, racks = [leader], [image.brokers[leader].rack]
-    while len(chosen) < min(factor, count):
-        fresh = [each for each in others if each not in chosen and image.brokers[each].rack not in racks]
-        following = fresh[0] if fresh else next(each for each in others if each not in chosen)
-        chosen.append(following)
-        racks.append(image.brokers[following].rack)
-    return (*chosen, *(down[(turn + step) % len(down)] for step in range(factor - len(chosen))))
-
-
-def _alternating(draft: Draft, brokers: tuple[str, ...]) -> list[str]:
-    """One broker of each rack in turn."""
-    by_rack: dict[str, list[str]] = {}
-    for name in brokers:
-        by_rack.setdefault(draft.image.brokers[name].rack, []).append(name)
-    longest = max((len(names) for names in by_rack.values()), default=0)
-    return [by_rack[rack][place] for place in range(longest) for rack in sorted(by_rack) if place < len(by_rack[rack])]
 
 
 def delete(draft: Draft, request: DeleteTopicsRequest) -> AdministrationResponse:

@@ -25,6 +25,13 @@ from algorithms.broker.messages.administration import (
     MetadataQuorum,
     ShutDownRequest,
 )
+from algorithms.broker.messages.connection import (
+    ApiVersionsRequest,
+    ApiVersionsResponse,
+    ConnectionReset,
+    Overdue,
+    PacketLost,
+)
 from algorithms.broker.messages.consumer_group import (
     ConsumerGroupDescription,
     ConsumerGroupHeartbeatRequest,

@@ -29,9 +29,6 @@ from algorithms.broker.state import State
 from algorithms.broker.storage import begin_at, checkpoint, truncate, write
 from algorithms.broker.topics import TopicPartition
 
-BACKOFF = 100_000
-"""How long a partition waits for newer metadata after an error (us): Kafka's replica.fetch.backoff.ms / 10."""
-
 
 def follow(state: State, replica: Replica, leader: str) -> None:
     """Fetch the partition from `leader`, and no longer from an earlier leader."""
@@ -165,7 +162,7 @@ def _take(state: State, fetcher: Fetcher, replica: Replica, found: FetchedPartit
     elif found.error is Error.OFFSET_OUT_OF_RANGE:
         _restart(state, replica, found)
     elif found.error is not Error.NONE:
-        fetcher.waiting_until[replica.partition] = state.now + BACKOFF
+        fetcher.waiting_until[replica.partition] = state.now + state.settings.replica_fetch_backoff
     else:
         _append(state, fetcher, replica, found)
 
@@ -245,7 +242,7 @@ def epoch_ends(state: State, source: str, response: OffsetForLeaderEpochResponse
         if replica is None or each.partition not in fetcher.asking:
             continue
         if each.error is not Error.NONE:
-            fetcher.waiting_until[each.partition] = state.now + BACKOFF
+            fetcher.waiting_until[each.partition] = state.now + state.settings.replica_fetch_backoff
         else:
             del fetcher.asking[each.partition]
             why = rules.TRUNCATE_TO_ANSWER.words(epoch=each.leader_epoch, offset=each.end_offset)

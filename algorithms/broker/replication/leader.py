@@ -132,7 +132,9 @@ def follower_fetched(state: State, request: FetchRequest, asked: FetchPartition)
     leading = replica.leading
     following = leading.followers.get(request.replica)
     known = state.image.brokers.get(request.replica)
-    if following is None or known is None or known.broker_epoch > request.broker_epoch:
+    is_returning = state.settings.exact_lifecycle and request.broker_epoch < 0  # It is not registered yet.
+    is_trusted = is_returning and request.replica in leading.in_sync_replicas
+    if following is None or known is None or (known.broker_epoch > request.broker_epoch and not is_trusted):
         return  # It holds no replica, or sent this in an earlier life, whose log may have been longer (KIP-903).
     diverging = replica.log.diverging(asked.last_fetched_epoch, asked.fetch_offset)
     if asked.fetch_offset > replica.log.end_offset or diverging is not None:

@@ -21,7 +21,11 @@ from algorithms.broker.transactions import coordinator as transactions
 
 def follow_metadata(state: State) -> None:
     """Act on every partition that has changed in the image."""
-    if not state.image.changed or not state.is_registered:
+    if not state.image.changed:
+        return
+    if not state.is_registered:
+        if state.settings.exact_lifecycle:
+            _follow_as_before(state)
         return
     for partition in state.image.take_changed():
         record = state.image.partitions.get(partition)
@@ -31,6 +35,16 @@ def follow_metadata(state: State) -> None:
             _assign(state, record)
     if state.image.take_deleted():
         groups.topics_deleted(state)
+
+
+def _follow_as_before(state: State) -> None:
+    """A Kafka broker fetches for its replicas while it waits to be registered, so their leaders can commit again."""
+    for partition, replica in state.replicas.items():
+        record = state.image.partitions.get(partition)
+        if record is None or state.name not in record.replicas or record.leader == state.name:
+            continue
+        if replica.topic_id == state.image.topic_id(partition.topic):
+            _assign(state, record)
 
 
 def _assign(state: State, record: PartitionRecord) -> None:

@@ -36,7 +36,8 @@ SERVERS = {
     ),
     "auto_create_topics_enable": Default(True, "auto.create.topics.enable"),
     "eligible_leader_replicas_enable": Default(True, "eligible.leader.replicas.version"),
-    "replica_fetch_timeout": Default(30 * SECOND, "replica.socket.timeout.ms"),
+    "replica_fetch_timeout": Default(1500 * MS, remark="It stands for TCP, which repeats a lost fetch."),
+    "replica_fetch_backoff": Default(SECOND, "replica.fetch.backoff.ms"),
     "controller_heartbeat_interval": Default(500 * MS, remark="As long as an idle fetch of the metadata log waits."),
     **_named(
         BrokerSettings(),
@@ -70,6 +71,8 @@ SERVERS = {
         retention_rolls_segment="",
     ),
     # Rules that Kafka has no setting for.
+    "kill_resets_connections": Default(True),
+    "exact_lifecycle": Default(True),
     "strict_min_isr": Default(True),
     "full_commit_validation": Default(True),
     "exact_cleaning": Default(True),
@@ -78,10 +81,15 @@ SERVERS = {
 
 CLIENTS = {
     "request_timeout": Default(30 * SECOND, "request.timeout.ms"),
+    "reconnect_backoff": Default(50 * MS, "reconnect.backoff.ms"),
+    "reconnect_backoff_max": Default(SECOND, "reconnect.backoff.max.ms"),
+    "retry_backoff_max": Default(SECOND, "retry.backoff.max.ms"),
+    "keep_connections": Default(True),
+    "exact_auto_commit": Default(True),
     "linger": Default(5 * MS, "linger.ms"),
     "fetch_max_bytes": Default(50 << 20, "fetch.max.bytes"),
     "rejoin_backoff": Default(100 * MS, remark="Kafka's consumer waits for `retry.backoff.ms`."),
-    "auto_offset_reset": Default("earliest", "auto.offset.reset", "Kafka's default, `latest`, skips records."),
+    "auto_offset_reset": Default("latest", "auto.offset.reset"),
     "process_time": Default(0, remark="The application takes no time for a record."),
     "revoke_time": Default(0, remark="The application takes no time to give up its partitions."),
     **_named(

@@ -44,7 +44,7 @@ CLIENT_RANGES: Ranges = {
     **dict.fromkeys(("max_poll_records", "max_in_flight", "max_request_size"), SOME),
     **dict.fromkeys(("fetch_min_bytes", "fetch_max_bytes"), SOME),
     "batch_size": Range(64, COUNT.most),
-    **dict.fromkeys(("linger", "process_time", "rejoin_backoff", "revoke_time"), TIME_OR_NONE),
+    **dict.fromkeys(("linger", "process_time", "rejoin_backoff", "revoke_time", "retry_backoff_max"), TIME_OR_NONE),
 }
 
 

@@ -286,7 +286,7 @@ SYSTEM = System(
     adapter="playground.systems.broker.kafka.adapter",
     real_timings=REAL_TIMINGS,
     production=PRODUCTION,
-    settings_before={"0.5.0": {"flush_on_roll": False}},
+    settings_before={"0.5.0": {"flush_on_roll": False}, "0.8.0": {"stripe_replicas": False}},
     client_libraries=("aiokafka", "kafka"),
     earlier_gateway={"kafka_version": "2.3"},
 )

@@ -21,6 +21,7 @@ from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
     AddOffsetsToTxnRequest,
     AddPartitionsToTxnRequest,
+    ConnectionReset,
     ConsumerGroupHeartbeatRequest,
     EndTxnRequest,
     JoinGroupRequest,
@@ -36,7 +37,7 @@ from algorithms.broker.messages import (
 )
 from algorithms.broker.records import RecordBatch
 from algorithms.broker.topics import TopicPartition
-from algorithms.machine import Answer, CancelTimer, Effect, Event, Failed, Received, Send, SetTimer, Started, TimerFired
+from algorithms.machine import Answer, CancelTimer, Effect, Failed, Received, Send, SetTimer, Started, TimerFired
 from nodes.observation import Turn
 from nodes.world import World
 from playground.systems.broker import lookup
@@ -81,11 +82,12 @@ class Attempts:
                 wrong = f"gives a new sequence number to a batch for {each.partition} that may have been written"
         return wrong
 
-    def take_end(self, event: Event) -> None:
-        """Note the request that this event ends, by its first answer or by its timeout."""
-        if type(event) is TimerFired and event.name.startswith("request "):
-            self._unanswered.update(self.requests.pop(int(event.name.removeprefix("request ")), ()))
-        elif type(event) is Received and type(response := event.message) is ProduceResponse:
+    def take_end(self, turn: Turn) -> None:
+        """Note the requests that end in this turn, by their first answer or without one."""
+        event = turn.event
+        for number in _left_unanswered(turn):
+            self._unanswered.update(self.requests.pop(number, ()))
+        if type(event) is Received and type(response := event.message) is ProduceResponse:
             is_own = response.client_id == self._machine.session.client_id
             batches = self.requests.pop(response.correlation_id, ()) if is_own else ()
             for batch, answer in zip(batches, response.partitions, strict=False):
@@ -145,7 +147,7 @@ class ClientInvariants:
         for wrong in _follow(turn, client):
             self._broken(turn.node, *wrong)
         for effect in turn.effects:
-            setback = self._setbacks.of(effect) if type(effect) is Send else None
+            setback = self._setbacks.of(effect, client.machine) if type(effect) is Send else None
             is_busy = type(effect) is SetTimer and effect.name == "consumer busy"
             if is_busy and "consumer commit" in self._timers(turn.node) and _has_something_to_commit(client):
                 setback = self._setbacks.while_busy()
@@ -214,7 +216,7 @@ def _follow(turn: Turn, client: _Client) -> list[tuple[str, str]]:
         if ending is not None and ending.request_id in client.in_doubt and not ending.is_silent:
             found.append(("takes a commit for refused, which the coordinator may have written", "KIP-98"))
     if client.attempts.requests:
-        client.attempts.take_end(turn.event)
+        client.attempts.take_end(turn)
     if client.unfinished and type(turn.event) is TimerFired and turn.event.name == "consumer busy":
         client.unfinished = {}
     if transactions._program is not client.program:
@@ -290,17 +292,33 @@ def _waits_in_vain(machine: BrokerClient, timers: set[str]) -> str:
     return ""
 
 
-def _take_ends(client: _Client, turn: Turn) -> None:
-    """Note the request that has ended in this turn, by its first answer or by its timeout."""
-    event, error = turn.event, Error.REQUEST_TIMED_OUT
+def _left_unanswered(turn: Turn) -> list[int]:
+    """The correlation ids of the requests that end in this turn by a timeout, or with their connection."""
+    event = turn.event
     if type(event) is TimerFired and event.name.startswith("request "):
-        number = int(event.name.removeprefix("request "))
-    elif type(event) is Received and isinstance(event.message, Response):
-        number, error = event.message.correlation_id, event.message.error
-        if number not in client.asked or CancelTimer(f"request {number}") not in turn.effects:
-            return
+        if any(type(each) is SetTimer and each.name == event.name for each in turn.effects):
+            return []  # It is only overdue.
+        timers = [event.name]
+    elif type(event) is Received and type(event.message) is ConnectionReset:
+        timers = []
     else:
-        return
+        return []
+    timers += [each.name for each in turn.effects if type(each) is CancelTimer and each.name.startswith("request ")]
+    return [int(each.removeprefix("request ")) for each in timers]
+
+
+def _take_ends(client: _Client, turn: Turn) -> None:
+    """Note the requests that have ended in this turn, by their first answer or without one."""
+    event = turn.event
+    for number in _left_unanswered(turn):
+        _take_end(client, number, Error.REQUEST_TIMED_OUT)
+    if type(event) is Received and isinstance(event.message, Response):
+        number = event.message.correlation_id
+        if number in client.asked and CancelTimer(f"request {number}") in turn.effects:
+            _take_end(client, number, event.message.error)
+
+
+def _take_end(client: _Client, number: int, error: Error) -> None:
     request, operation = client.asked.pop(number, (None, None))
     if error in IN_DOUBT and operation is not None:
         client.in_doubt.add(operation)

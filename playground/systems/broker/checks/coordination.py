@@ -47,6 +47,8 @@ class ServiceInvariants:
         self._of_brokers.observe(seen)
         if type(seen) is Turn:
             if (state := self._of_brokers.states.get(seen.node)) is not None:
+                if state.repeated is not None and state.repeated is received(seen):
+                    return
                 self._coordinators.turn(seen, state)
                 is_in_transaction = type(request := received(seen)) is ProduceRequest and request.transactional_id
                 if is_in_transaction and (chosen := self._coordinators.late_copies.marker(state)):

@@ -41,7 +41,7 @@ RECENT = 7
 """How many of the latest requests of each type are kept, besides the first."""
 EARLY_TRIALS, EARLY_MARKERS, LATER_PAUSE = 18, 8, 16
 """After this many trials, only one opportunity in `LATER_PAUSE` is used."""
-SHARED = ("image", "quorum", "raft", "active", "fetchers", "parked", "effects", "replicas", "_complete")
+SHARED = ("connections", "image", "quorum", "raft", "active", "fetchers", "parked", "effects", "replicas", "_complete")
 """The parts of a broker that are not copied: these requests do not change them, or the spare gets others."""
 
 
@@ -116,6 +116,7 @@ def spare_of(state: State, partitions: list[TopicPartition]) -> State:
     spare = copy(state)
     vars(spare).update({name: _cloned(value) for name, value in vars(state).items() if name not in SHARED})
     spare.effects, spare.replicas = [], {each: _cloned(state.replicas[each]) for each in partitions}
+    spare.connections = {}  # They would drop the copy.
     return spare
 
 

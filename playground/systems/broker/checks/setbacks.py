@@ -16,6 +16,7 @@ from algorithms.broker.messages import (
     AddOffsetsToTxnResponse,
     AddPartitionsToTxnRequest,
     AddPartitionsToTxnResponse,
+    ConnectionReset,
     ConsumerGroupHeartbeatRequest,
     ConsumerGroupHeartbeatResponse,
     EndTxnRequest,
@@ -75,7 +76,7 @@ class Setbacks:
         self._busy_polls = 0
         self._expulsions = 0
 
-    def of(self, send: Send) -> tuple[Received | TimerFired, str] | None:
+    def of(self, send: Send, machine: BrokerClient) -> tuple[Received | TimerFired, str] | None:
         """The next bad ending for a request of this type, and words for it; None if all have been tried."""
         request, kind = send.message, type(send.message)
         if type(request) is MetadataRequest and not self._tried[kind]:
@@ -86,6 +87,8 @@ class Setbacks:
             return None
         assert isinstance(request, Request), f"{request} is no request."
         self._tried[kind] += 1
+        if not tried and machine.session.settings.keep_connections:
+            return Received(send.target, ConnectionReset(request.client_id, 0)), f"its {kind.__name__} meets a reset"
         if not tried:
             return TimerFired(f"request {request.correlation_id}"), f"its {kind.__name__} times out"
         response, errors = REFUSALS[kind]

@@ -9,7 +9,6 @@ from algorithms.broker.groups.group import STABLE, Group
 from algorithms.broker.image import Image
 from algorithms.broker.messages.external import ExternalSubscription
 from algorithms.broker.replica import Replica
-from algorithms.broker.replication.follower import BACKOFF
 from algorithms.broker.topics import INTERNAL, TopicPartition
 from algorithms.broker.transactions.transaction import ONGOING, Transaction
 from algorithms.units import SECOND
@@ -43,8 +42,13 @@ def repair_time(world: World, service: str) -> int:
 def _throttled_time(world: World, service: str) -> int:
     """A throttled replica still has to wait for the bytes that it has fetched, even if its move was replaced since."""
     states, image = lookup.brokers(world, service).values(), lookup.newest_image(world, service)
-    fetchers = ((state.now, each) for state in states for each in state.fetchers.values())
-    waits = [until - now for now, each in fetchers for until in each.waiting_until.values() if until - now > BACKOFF]
+    waits = [
+        until - state.now
+        for state in states
+        for fetcher in state.fetchers.values()
+        for until in fetcher.waiting_until.values()
+        if until - state.now > state.settings.replica_fetch_backoff
+    ]
     copies = [
         state.replicas[partition].log.size * SECOND // record.throttle
         for partition, record in (image.partitions.items() if image is not None else ())

@@ -18,10 +18,11 @@ from algorithms.broker.messages import (
 from algorithms.broker.messages.data import EpochAsked, EpochEnd, EpochEndOffset, FetchedPartition, FetchPartition
 from algorithms.broker.metadata import PartitionRecord, RemoveTopicRecord
 from algorithms.broker.records import batch_size
-from algorithms.broker.replication.follower import BACKOFF
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Append, Effect, Save, Send
+
+BACKOFF = BrokerSettings().replica_fetch_backoff
 
 
 def follower(settings: BrokerSettings | None = None) -> Talk:
