@@ -17,7 +17,7 @@ from algorithms.broker.state import Connection, State
 from algorithms.machine import Record, Send
 
 REMEMBERED = 100
-"""How many requests of a connection the broker recognises if they arrive again."""
+"""How many requests of a connection the broker recognises if they arrive again. Open ones are kept longest."""
 
 
 def accept(state: State, source: str, request: ApiVersionsRequest) -> None:
@@ -44,7 +44,7 @@ def is_repeated(state: State, source: str, request: Request) -> bool:
         return True
     answers[number] = None
     if len(answers) > REMEMBERED:
-        del answers[next(iter(answers))]
+        del answers[next((each for each, answer in answers.items() if answer is not None), next(iter(answers)))]
     return False
 
 

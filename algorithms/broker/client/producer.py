@@ -206,6 +206,9 @@ class Producer:
             batch.perhaps_written |= self.accumulator.is_flying(batch)
             error = batch.last_error if batch.last_error is not Error.NONE else Error.REQUEST_TIMED_OUT
             what = error.value if error is batch.last_error else "the batch was not acknowledged in time"
+            if session.settings.keep_connections and error is not Error.REQUEST_TIMED_OUT:
+                # Kafka's producer keeps the refusals to itself, and throws a TimeoutException.
+                error, what = Error.REQUEST_TIMED_OUT, f"the batch has expired after {error.name}"
             self._give_up(batch, error, f"{what} (delivery.timeout)")
         since = session.now - session.settings.default_api_timeout
         lost = [ask for ask, began in self._unplaced if began <= since]
