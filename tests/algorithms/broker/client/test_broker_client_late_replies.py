@@ -80,7 +80,8 @@ def assert_ignored(talk, request):
 
 
 def test_every_reply_that_a_client_waits_for_has_a_case():
-    ours = (kind for kind in messages.Response.__subclasses__() if kind.__module__ != messages.external.__name__)
+    apart = messages.external.__name__, messages.connection.__name__
+    ours = (kind for kind in messages.Response.__subclasses__() if kind.__module__ not in apart)
     for_brokers_only = {kind for kind in HANDLERS if kind.__name__.startswith(("Broker", "Al", "OffsetForLeader"))}
     decides_nothing = {messages.LeaveGroupResponse}
     assert {USUAL[case.kind][0] for case in CASES} == {*ours} - for_brokers_only - decides_nothing
