@@ -7,6 +7,8 @@ lost packets meanwhile, which takes three messages here: `Overdue`, `PacketLost`
 
 from __future__ import annotations
 
+from itertools import takewhile
+
 from msgspec.structs import replace
 
 from algorithms.broker.client.backoff import backoff_timer
@@ -19,6 +21,7 @@ from algorithms.broker.messages import (
     GroupRequest,
     MetadataResponse,
     Overdue,
+    ProduceResponse,
     Request,
     Response,
 )
@@ -49,6 +52,8 @@ class ConnectedSession(Session):
         self._connections: dict[str, Connection] = {}
         self._waits: dict[int, tuple[int, int]] = {}
         """By correlation id: the request's deadline (local us), and its retransmission timeout."""
+        self._early: dict[int, Response] = {}
+        """By correlation id: answers to produce requests that have overtaken an earlier one's."""
         self._wants_metadata = False
         self._is_quiet = False
         """Whether the timer `session quiet` must run out before the next request for metadata."""
@@ -69,7 +74,18 @@ class ConnectedSession(Session):
 
     def _end(self, number: int) -> Pending | None:
         self._waits.pop(number, None)
+        self._early.pop(number, None)
         return super()._end(number)
+
+    def in_order(self, response: Response) -> list[Response]:
+        """Kafka answers the requests of a connection in their order. So a batch that cannot be committed holds up the
+        producer's other partitions on that broker."""
+        pending = self._pending.get(response.correlation_id)
+        if type(response) is not ProduceResponse or response.client_id != self.client_id or pending is None:
+            return [response]
+        self._early.setdefault(response.correlation_id, response)
+        sent = (key for key, it in self._pending.items() if (it.target, it.purpose) == (pending.target, "produce"))
+        return [self._early[number] for number in takewhile(self._early.__contains__, sent)]
 
     def expired(self, number: int) -> list[Pending]:
         pending = self._pending.get(number)
@@ -87,7 +103,7 @@ class ConnectedSession(Session):
         deadline, wait = self._waits[number]
         self._waits[number] = deadline, 2 * wait
         self.timer(f"request {number}", min(2 * wait, deadline - self.now))
-        if number not in self._connections[target].unsent:
+        if number not in self._connections[target].unsent and number not in self._early:
             self.effects.append(Send(target, Overdue(self.client_id, number)))
 
     def retransmit(self, lost: Response) -> None:

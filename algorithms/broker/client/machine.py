@@ -181,7 +181,11 @@ class BrokerClient(WallClock):
         assert isinstance(message, Response), f"{source} sent a broker client {message}"
         if isinstance(message, (ApiVersionsResponse, ConnectionReset, PacketLost)):
             self._take_of_connection(source, message)
-            return
+        else:
+            for each in self.session.in_order(message):
+                self._take(each)
+
+    def _take(self, message: Response) -> None:
         pending = self.session.answered(message)
         if pending is None:
             return  # The request has ended, perhaps in an earlier life.

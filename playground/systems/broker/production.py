@@ -30,7 +30,7 @@ SERVERS = {
     "default_replication_factor": Default(3, "default.replication.factor", "Kafka's default is 1."),
     "min_insync_replicas": Default(2, "min.insync.replicas", "Kafka's default is 1."),
     "controllers": Default(3, "controller.quorum.voters", "The first three brokers are also controllers."),
-    "offsets_topic_num_partitions": Default(5, "offsets.topic.num.partitions", "Kafka has 50. A group uses one."),
+    "offsets_topic_num_partitions": Default(1, "offsets.topic.num.partitions", "Kafka has 50. A group uses one."),
     "transaction_topic_num_partitions": Default(
         5, "transaction.state.log.num.partitions", "Kafka has 50. A producer uses one."
     ),

@@ -188,6 +188,22 @@ def test_replicas_of_a_partition_are_on_as_many_racks_as_there_are() -> None:
         assert {plan.image.brokers[name].rack for name in each.replicas} == {"a", "b", "c"}
 
 
+def test_four_replicas_in_two_racks_are_two_and_two() -> None:
+    plan = draft(cluster(racks=("a", "b", "a", "b", "a")))
+    create(plan, count=10, factor=4)
+    for each in plan.image.of_topic("orders"):
+        assert sorted(plan.image.brokers[name].rack for name in each.replicas) == ["a", "a", "b", "b"]
+
+
+def test_a_rack_whose_brokers_are_fenced_gets_its_replica_all_the_same() -> None:
+    plan = draft(cluster(racks=("a", "a", "b", "b", "c")))
+    brokers.fence(plan, "n5")
+    create(plan, count=4)
+    for each in plan.image.of_topic("orders"):
+        assert "n5" in each.replicas
+        assert "n5" not in each.in_sync_replicas
+
+
 @few_examples
 @given(st.integers(1, 30), st.integers(1, 5))
 def test_every_partition_has_its_replicas_on_different_brokers(count: int, factor: int) -> None:
