@@ -16,7 +16,8 @@ from playground.systems.broker.settings import REAL_TIMINGS
 from playground.systems.broker.workload import BrokerWorkload
 
 TOPIC, GROUP = "orders", "billing"
-CONSUMERS, SPARE_CONSUMERS = 3, 4
+CONSUMERS, SPARE_CONSUMERS = 2, 5
+"""As in the other named clusters, so that a script means the same in all."""
 
 
 def _named(usual: Record, timings: Mapping[str, int], **real_names: str) -> dict[str, Default]:
