@@ -33,8 +33,8 @@ class Driver(RingClient):
         super().__init__(name, servers, settings, self._store.preloaded_keys)
         self._closed: dict[str, None] = {}
         """The nodes without a connection. They are also in `_down`, which pings them."""
-        self._silent_since: dict[str, int] = {}
-        """By node: when the oldest request was sent that has timed out without any sign of the node."""
+        self._orphans: dict[str, list[int]] = {}
+        """By node: when each request was sent that has timed out since the last sign of the node."""
 
     # ------------------------------------------------------------ connections
 
@@ -47,18 +47,18 @@ class Driver(RingClient):
             self._close(source, "ClosedConnectionException")
             return
         self._closed.pop(source, None)
-        self._silent_since.pop(source, None)
+        self._orphans.pop(source, None)
         super()._on_response(source, message)
 
     def _ping(self, server: str) -> None:
         super()._ping(server)
-        if server in self._silent_since and self._now - self._silent_since[server] >= LONGEST_SILENCE:
+        if server in self._orphans and self._now - self._orphans[server][0] >= LONGEST_SILENCE:
             self._close(server, "HeartbeatException")
 
     def _close(self, server: str, error: str) -> None:
         """Requests on the connection are not repeated, because the driver takes no statement for idempotent."""
         self._closed[server] = None
-        self._silent_since.pop(server, None)
+        self._orphans.pop(server, None)
         self._mark_down(server)
         for request in [each for each in self._requests.values() if each.server == server and not each.is_change]:
             self._fail(request, f"{error}: the connection to {server} was closed")
@@ -111,7 +111,7 @@ class Driver(RingClient):
     def _in_flight(self, server: str) -> int:
         """A request that has timed out still counts, until the node answers."""
         waiting = sum(request.server == server for request in self._requests.values())
-        return waiting + (server in self._silent_since)
+        return waiting + len(self._orphans.get(server, ()))
 
     # ------------------------------------------------------------ errors
 
@@ -136,7 +136,7 @@ class Driver(RingClient):
             return
         server = request.server
         if self._down.heard_from(server) == request.heard:
-            self._silent_since.setdefault(server, request.asked_at)
+            self._orphans.setdefault(server, []).append(request.asked_at)
             self._mark_down(server)
         self._fail(request, f"DriverTimeoutException: no answer from {server} in time")
 
