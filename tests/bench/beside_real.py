@@ -47,18 +47,13 @@ class Run(NamedTuple):
         return self.experiments[0].system, self.experiments[0].settings["nodes"]
 
 
-def what_is_played(experiment: Experiment) -> str:
-    shared = SYSTEMS[experiment.system].SIDE_BY_SIDE
-    settings = {path: value for path, value in experiment.settings.items() if path not in shared}
-    return repr((settings, experiment.steps))
-
-
 def missing_runs(experiments: list[Experiment], wanted: int, file: Path) -> list[Run]:
     """They go round by round, so that a busy minute of the machine cannot spoil all runs of one experiment."""
     runs: dict[tuple[int, str], Run] = {}
     for experiment in experiments:
+        name = SYSTEMS[experiment.system].run_name(experiment)
         for number in range(store.runs_of(experiment.name, file) + 1, wanted + 1):
-            runs.setdefault((number, what_is_played(experiment)), Run(number, [])).experiments.append(experiment)
+            runs.setdefault((number, name), Run(number, [])).experiments.append(experiment)
     return sorted(runs.values(), key=lambda each: (each.experiments[0].system, each.number, each.cluster()))
 
 

@@ -1,4 +1,4 @@
-"""Real Cassandra with three replicas, and its Java driver with one session at QUORUM and one at ONE.
+"""Real Cassandra with three replicas, and its Java driver at QUORUM or at ONE.
 
 What the nodes think of each other, and when they deliver hints, is read from their logs.
 """
@@ -36,7 +36,6 @@ HINTS_FLUSH_PERIOD = 10.0
 
 class Cassandra(Cluster):
     SETTINGS: ClassVar = {"ring.w", "ring.r", "workload.ring.clients", "workload.ring.rate", "workload.ring.get"}
-    SIDE_BY_SIDE: ClassVar = {"ring.w", "ring.r"}
 
     @staticmethod
     def install(cache: Path) -> None:
@@ -116,12 +115,21 @@ class Cassandra(Cluster):
     def _client(self, *options: object) -> list[str]:
         return jvm.java(self.cache / "cassandra-driver", "Load", address_of(self.servers[0]), *options)
 
+    @staticmethod
+    def run_name(experiment: Experiment) -> str:
+        """The loss of one replica is measured at both levels at once.
+
+        The loss of two is not: requests at QUORUM then wait in all of the survivor's threads, and hold up those at ONE.
+        """
+        name = experiment.name
+        return name.rpartition("-")[0] if name.startswith("cassandra-one-") else name
+
     def begin_run(self, experiment: Experiment, logs: Path) -> None:
         settings = experiment.settings
         reads = settings.get("workload.ring.get", 1)
-        # Without reads, the run is about hints. A second session would double them, and earlier ones would add to them.
-        levels = [*LEVELS.values()] if reads else [LEVELS[settings["ring.w"]]]
-        if not reads:
+        is_shared = self.run_name(experiment) != experiment.name
+        levels = [*LEVELS.values()] if is_shared else [LEVELS[settings["ring.w"]]]
+        if not reads:  # The run is about hints.
             wait_until(self.has_converged, "the hints of earlier runs")
         for level in levels:
             self.start_client(level, self._client(level, settings["workload.ring.rate"], reads / (reads + 1)), logs)

@@ -38,8 +38,6 @@ class Cluster(ABC):
 
     SETTINGS: ClassVar[set[str]]
     """The settings of a script that this system can apply."""
-    SIDE_BY_SIDE: ClassVar[set[str]] = set()
-    """Experiments that differ only in these settings share one run, which has a client for each."""
 
     def __init__(self, size: int, cache: Path, folder: Path) -> None:
         self.servers = [f"n{number}" for number in range(1, size + 1)]
@@ -76,6 +74,11 @@ class Cluster(ABC):
     @abstractmethod
     def figures(self, experiment: Experiment, timeline: Timeline, logs: Path) -> Figures:
         """The figures of a run whose faults are healed and whose clients have ended."""
+
+    @staticmethod
+    def run_name(experiment: Experiment) -> str:
+        """Experiments for which this is equal share one run, which has a client for each."""
+        return experiment.name
 
     def add_consumer(self, name: str) -> None:
         raise SystemExit("Only Kafka has consumers.")
