@@ -51,6 +51,14 @@ def drop(state: State, hint: Hint) -> None:
 def start(state: State) -> None:
     """Set the first timer to a random time, so that the nodes do not all deliver at once."""
     state.set_timer("hints", 0, state.settings.hint_interval)
+    if state.settings.hint_files:
+        state.set_timer("flush", 0, state.settings.hint_interval)
+
+
+def flush(state: State) -> None:
+    """Move the hints from the buffer into their files. In Cassandra, that is not in step with the deliveries."""
+    state.set_timer("flush", state.settings.hint_interval)
+    state.hints.flushed_at = state.now
 
 
 def deliver(state: State) -> None:
@@ -61,13 +69,12 @@ def deliver(state: State) -> None:
         if target not in state.everyone:
             _turn_into_strays(state, target)
         elif state.is_alive(target):
-            state.hints.close_file(target, state.now)
+            state.hints.close_file(target)
             if _sendable(state, target):
                 _send_if_due(state, target)
 
 
 def _sendable(state: State, target: str) -> list[Hint]:
-    """Cassandra's HintsDispatchTrigger sends only files that an earlier round has closed."""
     return state.hints.sendable(target) if state.settings.hint_files else state.hints.of(target)
 
 

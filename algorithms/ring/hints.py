@@ -41,16 +41,18 @@ class Passing:
 class Hints:
     """All hints of one node, by target and key."""
 
-    __slots__ = ("_closed_at", "_held", "_sendable_until", "_since", "parcels", "passing")
+    __slots__ = ("_closed_until", "_held", "_sendable_until", "_since", "flushed_at", "parcels", "passing")
 
     def __init__(self) -> None:
         self._held: dict[str, dict[str, Hint]] = {}
         self._since: dict[tuple[str, str], int] = {}
         """By target and key: when the first write came, or 0 if that was in an earlier life (us since the boot)."""
-        self._closed_at: dict[str, int] = {}
-        """By target: when `close_file` was last called."""
+        self.flushed_at = 0
+        """With `hint_files`: the hints up to this time are in files, and later ones in a buffer."""
+        self._closed_until: dict[str, int] = {}
+        """By target: the hints up to this time are in closed files."""
         self._sendable_until: dict[str, int] = {}
-        """By target: when it was called before that."""
+        """By target: the present round sends the hints up to this time."""
         self.parcels: dict[str, Parcel] = {}
         """By target: the hints that were sent and not confirmed. A parcel is never empty."""
         self.passing: Passing | None = None
@@ -94,13 +96,18 @@ class Hints:
     def of(self, target: str) -> list[Hint]:
         return list(self._held.get(target, {}).values())
 
-    def close_file(self, target: str, now: int) -> None:
-        """Start a new file for the target. The one that was closed the last time becomes `sendable`."""
-        self._sendable_until[target] = self._closed_at.get(target, 0)
-        self._closed_at[target] = now
+    def close_file(self, target: str) -> None:
+        """Begin a round of Cassandra's HintsDispatchTrigger: send the closed files, and close the open one.
+
+        A delivery goes on until no file is left, so it takes that one along. If there was none, it waits a round.
+        """
+        self._sendable_until[target] = self._closed_until.get(target, 0)
+        self._closed_until[target] = self.flushed_at
+        if self.sendable(target):
+            self._sendable_until[target] = self.flushed_at
 
     def sendable(self, target: str) -> list[Hint]:
-        """The hints for the target that were in a closed file when the present round began."""
+        """The hints for the target that the present round sends."""
         until = self._sendable_until.get(target, 0)
         return [hint for hint in self.of(target) if self._since[target, hint.key] <= until]
 

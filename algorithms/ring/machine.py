@@ -240,6 +240,7 @@ def hints_are_due(state: State) -> None:
 TIMERS = {
     "probe": swim.probe,
     "hints": hints_are_due,
+    "flush": handoff.flush,
     "anti_entropy": anti_entropy.round,
     "strays": strays.hand_over,
     "tombstones": tombstones.collect,

@@ -93,8 +93,8 @@ class RingSettings(Record, frozen=True):
     """Treat a node as alive until `suspicion_time` is over, as Cassandra does until its failure detector convicts it.
     A request without a quorum then times out, and is refused at once only later."""
     hint_files: bool = False
-    """Deliver hints one `hint_interval` later, as Cassandra does: one round closes the file of a node that is alive,
-    and the next sends it."""
+    """As in Cassandra, a hint is first flushed to a file, which is then closed, and then sent. Each step can take a
+    `hint_interval`."""
     rack_repeats: bool = False
     """Place replicas as Cassandra's NetworkTopologyStrategy does. If N exceeds the number of zones, each zone gets one
     replica, and the others go to the next nodes clockwise, whatever their zones. If off, zones get equal shares."""

@@ -14,6 +14,7 @@ from algorithms.replicated.messages import ClientCommand, ClientRequest, ClientR
 from nodes.observation import Turn
 from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Tracer, Trail, sends, shown
+from playground.status.story import cites
 from playground.status.words import lasting
 from playground.systems.replicated.quorum_write import Logs, QuorumWrite
 
@@ -115,6 +116,16 @@ class Tries:
             text = f"{refusal} {client} waits a little, and keeps trying."
             self._trail.tell_once("no leader", text, client, server, tone="waiting")
 
+    def take_detour(self, turn: Turn) -> None:
+        """Tell if a server that does not lead forwards the request, or holds it."""
+        node, trail = turn.node, self._trail
+        if targets := [target for target, each in sends(turn, ClientRequest) if self.is_ours(each)]:
+            text = f"{node} is not the {self._role}, so it forwards the {self._noun} to {targets[0]}."
+            trail.tell_once(("forwards", node, targets[0]), text, node, targets[0])
+        elif type(turn.event) is Received and self.is_ours(turn.event.message) and cites(turn, rules.HOLD_REQUEST):
+            text = f"{node} knows no {self._role}, so it holds the {self._noun}."
+            trail.tell_once(("no leader", node), text, node, tone="waiting")
+
     def carried(self, message: Record, label: str) -> str | None:
         if not self.is_ours(message):
             return None
@@ -169,6 +180,7 @@ class WriteTracer(Tracer):
         if turn.node == self.trail.client:
             self._logs.tries.take(turn, self._logs.leaders())
         elif isinstance(self.trail.machine(turn.node), self._logs.machine):
+            self._logs.tries.take_detour(turn)
             self._write.take(turn)
             self.index, self.places = self._write.place, self._write.places
 
@@ -232,13 +244,17 @@ class ReadTracer(Tracer):
             return
         if not isinstance(self.trail.machine(node), self._logs.machine):
             return
+        tries.take_detour(turn)
+        message = turn.event.message if type(turn.event) is Received else None
+        if type(message) is ClientResponse:  # The leader's answer, on its way back.
+            return
         cited = {each.rule for each in turn.effects if type(each) is Note}
         responses = [each for _, each in sends(turn, ClientResponse) if tries.is_ours(each)]
         if responses and responses[0].status == "ok":
             self._answers(node, responses[0].value, cited)
         elif responses:
             self._leader = ""
-        elif type(turn.event) is Received and tries.is_ours(turn.event.message):
+        elif tries.is_ours(message) and rules.FORWARD_REQUEST.id not in cited:
             self._holds(node, cited)
 
     def _holds(self, node: str, cited: set[str]) -> None:

@@ -16,7 +16,7 @@ HOUR = 3_600 * SECOND
 
 PRODUCTION = Production(
     product="Cassandra 5.0",
-    longest_reaction=30 * SECOND,
+    longest_reaction=35 * SECOND,
     workload=RingWorkload(keys=KEYS, skew=1.0, get=1, put=1, delete=0),
     settings={
         "n": Default(3, "replication_factor", "a keyspace must state it"),

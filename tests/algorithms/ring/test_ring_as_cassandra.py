@@ -6,12 +6,11 @@ import pytest
 from helpers.ring.quorum_talk import (
     FIRST,
     HOMES,
+    NEW,
     SECOND,
     THIRD,
-    alive,
     coordinator,
     dead,
-    has_it,
     number,
     read,
     response,
@@ -19,10 +18,11 @@ from helpers.ring.quorum_talk import (
     to,
     write,
 )
-from helpers.ring.server_talk import fired, timers, told
+from helpers.ring.server_talk import fired, live_until, sent, timers, told
 
 from algorithms.client import ConnectionReset
 from algorithms.machine import Send
+from algorithms.ring.hints import Hint
 from algorithms.ring.messages import ClientPing, Fetch, Ping, Status, Store
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import first_ring, placement
@@ -58,16 +58,33 @@ def test_without_a_replica_timeout_a_hint_waits_for_the_timeout_of_the_write():
     assert timers(effects)[f"op {number(effects)}"] == (2_000 * MS, 2_000 * MS)
 
 
-@pytest.mark.parametrize(("hint_files", "rounds"), [(False, [[FIRST], []]), (True, [[], [FIRST]])])
-def test_one_round_closes_a_file_of_hints_and_the_next_sends_it(hint_files, rounds):
-    machine = coordinator(strict(hint_files=hint_files))
-    dead(machine, FIRST)
-    operation = number(write(machine, now=100 * MS))
-    has_it(machine, SECOND, operation)
-    has_it(machine, THIRD, operation)
-    fired(machine, "hints", 500 * MS)
-    alive(machine, FIRST)
-    assert [to(fired(machine, "hints", at * MS), Store) for at in (1_000, 1_500)] == rounds
+def hint_for_first(machine, key, now):
+    live_until(machine, now * MS)
+    machine.state.hints.put(Hint(FIRST, key, NEW, counted=False), now * MS)
+
+
+def delivered(machine, now):
+    """The keys of the hints that a round sends."""
+    return [store.key for _, store in sent(fired(machine, "hints", now * MS), Store)]
+
+
+def test_a_hint_is_flushed_and_its_file_closed_before_a_round_sends_it():
+    machine = coordinator(strict(hint_files=True))
+    hint_for_first(machine, "a", 100)
+    assert delivered(machine, 500) == []
+    fired(machine, "flush", 700 * MS)
+    assert [delivered(machine, 1_000), delivered(machine, 1_500)] == [[], ["a"]]
+
+
+def test_a_delivery_takes_the_open_file_along_but_not_the_buffer():
+    machine = coordinator(strict(hint_files=True))
+    hint_for_first(machine, "closed", 100)
+    fired(machine, "flush", 200 * MS)
+    delivered(machine, 500)
+    hint_for_first(machine, "open", 600)
+    fired(machine, "flush", 700 * MS)
+    hint_for_first(machine, "buffered", 900)
+    assert delivered(machine, 1_000) == ["closed", "open"]
 
 
 @pytest.mark.parametrize("resets", [False, True])

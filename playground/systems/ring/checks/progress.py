@@ -17,8 +17,8 @@ from algorithms.ring.state import State
 def needed_timers(state: State, indirect: Container[int]) -> Iterator[str]:
     """A timer for everything that the node waits for. `indirect` are the probes that it has passed on to helpers."""
     yield from ("probe", "hints", "strays", "tombstones")
-    if state.settings.anti_entropy:
-        yield "anti_entropy"
+    optional = {"anti_entropy": state.settings.anti_entropy, "flush": state.settings.hint_files}
+    yield from (timer for timer, is_on in optional.items() if is_on)
     for number in state.operations:
         yield f"op {number}"
     for number, exchange in state.exchanges.items():

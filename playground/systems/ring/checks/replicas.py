@@ -31,11 +31,11 @@ def time_to_converge(evidence: Evidence) -> int:
     """How long replicas may differ without faults (us).
 
     A node compares with one peer in each interval, so two replicas may not meet until it has been through all others.
-    With `hint_files`, a hint may just miss a round, after its write has timed out or its node was seen alive again.
+    With `hint_files`, a hint may take three rounds after its write has timed out or its node was seen alive again.
     """
     ring, settings = evidence.tables.newest, evidence.settings
     cycle = len(ring.members) * settings.anti_entropy_interval if ring and settings.anti_entropy else 0
-    hints = CONVERGE_WITHIN + 2 * settings.hint_interval if settings.hint_files else 0
+    hints = CONVERGE_WITHIN + 3 * settings.hint_interval if settings.hint_files else 0
     return max(CONVERGE_WITHIN, cycle, hints)
 
 
