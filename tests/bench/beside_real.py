@@ -4,7 +4,7 @@ The real values are stored. With `--runs`, each experiment is first run on the r
 runs, so an interrupted measurement continues. That takes about 90 minutes, and needs root on Linux, nftables, Java 17,
 Maven and Go. All real processes run in a network namespace of their own, and end with this one.
 
-Run alone: python tests/bench/beside_real.py [PATTERN ...] [--seeds 9] [--write] [--runs 5] [--cache FOLDER]
+Run alone: python tests/bench/beside_real.py [PATTERN ...] [--seeds 5] [--write] [--runs 5] [--cache FOLDER]
 """
 
 from __future__ import annotations

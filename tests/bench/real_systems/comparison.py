@@ -16,7 +16,7 @@ from real_systems import store
 from real_systems.simulated import simulate
 
 SHARE, SLACK = 0.25, 0.5
-SEEDS = range(1, 10)
+SEEDS = range(1, 6)
 
 LABELS = {
     "outage": "outage",

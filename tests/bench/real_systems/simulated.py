@@ -8,6 +8,8 @@ from __future__ import annotations
 
 from collections import Counter
 
+from msgspec.structs import replace
+
 from algorithms.broker.client.partitioner import partition_of_key
 from algorithms.broker.commands import Polled, ProduceRecord
 from algorithms.machine import Answer, Failed, Invoke, Record, Unknown
@@ -16,6 +18,8 @@ from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import load
+from playground.runs.steps.line import Line
+from playground.session.language.steps import Wait
 from playground.systems.broker.lookup import newest_image
 from playground.systems.ring.lookup import servers
 from real_systems import figures
@@ -23,8 +27,10 @@ from real_systems.cassandra import around_death
 from real_systems.experiment import FOLDER
 from real_systems.figures import OK, Fault, Figures, Request, Timeline
 from real_systems.kafka import PARTITIONS, of_partitions
+from real_systems.running import LONGEST_PHASE
 
 APPLICATION = "app1"
+PHASES = 5
 KAFKAS_ERRORS = {"REQUEST_TIMED_OUT": "TimeoutException", "NOT_ENOUGH_REPLICAS": "NotEnoughReplicasException"}
 """By error code: what the Java client raises."""
 
@@ -68,7 +74,10 @@ def _outcome_of(result: Record) -> str:
 
 def simulate(name: str, seed: int) -> Figures:
     log = ClientLog()
-    run = Run(load(str(FOLDER / f"{name}.chaos")), seed, observers=(log.observe,))
+    scenario = load(str(FOLDER / f"{name}.chaos"))
+    # As on the real systems, the fault comes at any moment between two heartbeats. The seeds cover them evenly.
+    phase = Wait(round((seed % PHASES + 0.5) / PHASES * LONGEST_PHASE * SECOND))
+    run = Run(replace(scenario, lines=(Line(0, phase), *scenario.lines)), seed, observers=(log.observe,))
     (service,) = (each.name for each in run.scenario.spec.services)
     replicas = _replicas(run) if service == "broker" else {}
     verdicts: dict[tuple[str, str], float] = {}
