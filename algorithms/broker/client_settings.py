@@ -106,5 +106,6 @@ class BrokerClientSettings(Record, frozen=True):
     retry_backoff_max: Microseconds = 0
     """`retry_backoff` doubles with each attempt to send a batch, up to this (KIP-580); with 0 it stays the same."""
     exact_auto_commit: bool = False
-    """As in Kafka, a cooperative member commits before it joins, and not when it gives partitions up, and the
-    `auto_commit_interval` begins anew with each assignment. On in production."""
+    """As in Kafka, a cooperative member commits before it joins, and not when it gives partitions up. An eager
+    one reads nothing after its last commit. The `auto_commit_interval` begins anew with each assignment. On in
+    production."""

@@ -33,6 +33,11 @@ class Commits:
         """Whether a commit is unanswered."""
         return bool(self._out)
 
+    @property
+    def is_last_under_way(self) -> bool:
+        """Whether the commit before a rebalance is unanswered."""
+        return self._rebalance_is_announced and self.is_under_way
+
     def in_doubt(self, partition: TopicPartition) -> CommittedOffset | None:
         """The offset of a commit that the coordinator may still accept, because its generation has not ended."""
         request, membership = self._in_doubt.get(partition), self._membership

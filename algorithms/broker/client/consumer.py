@@ -214,7 +214,8 @@ class Consumer:
             self._join()
         if self._needs_offsets and self.group and self._membership.state == "stable":
             self._ask_offsets()
-        self._delivery.poll(self.group, self.generation)
+        if not self._is_about_to_revoke():
+            self._delivery.poll(self.group, self.generation)
         if self._reconciler is not None:
             self._delivery.poll_again_soon()
         self._fetcher.find_beginnings()
@@ -223,6 +224,12 @@ class Consumer:
             lost, self._fetcher.lost = self._fetcher.lost, []
             self._session.explain(rules.NO_RESET, partition=lost[0])
             self._stop("auto.offset.reset is none", Error.OFFSET_OUT_OF_RANGE)
+
+    def _is_about_to_revoke(self) -> bool:
+        """Kafka's eager member reads nothing after its last commit, since the next owner would read that again
+        (ConsumerCoordinator.maybeMarkPartitionsPendingRevocation)."""
+        is_eager = self._reconciler is None and not self._membership.is_cooperative
+        return self._session.settings.exact_auto_commit and is_eager and self._commits.is_last_under_way
 
     def _know_topics(self) -> bool:
         """Whether there is metadata for all topics.

@@ -5,11 +5,11 @@ from msgspec.structs import replace
 
 from algorithms.broker.client.backoff import backoff_timer
 from algorithms.broker.client_settings import BrokerClientSettings
-from algorithms.broker.commands import Produced, ProduceRecord
+from algorithms.broker.commands import Polled, Produced, ProduceRecord
 from algorithms.broker.messages import JoinGroupRequest, OffsetCommitRequest
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicPartition
-from algorithms.machine import Send
+from algorithms.machine import Answer, Send
 from algorithms.units import MS, SECOND
 from nodes.faults import Kill, ShutDown
 from nodes.observation import Turn
@@ -159,3 +159,18 @@ def test_a_cooperative_member_commits_before_it_joins():
     sent = (each for turn in cluster.turns if turn.node == "c1" for each in turn.effects if type(each) is Send)
     kinds = [type(each.message) for each in sent if isinstance(each.message, JoinGroupRequest | OffsetCommitRequest)]
     assert kinds[:2] == [OffsetCommitRequest, JoinGroupRequest]
+
+
+def test_an_eager_rebalance_makes_nobody_read_a_record_twice():
+    cluster = Cluster()
+    cluster.session.do("consume orders --group billing on c1")
+    cluster.wait(SERVERS.group_initial_rebalance_delay + 2 * SECOND)
+    cluster.session.do("slow * -> c1 30ms")  # Several records arrive while the last commit is under way.
+    cluster.session.do("consume orders --group billing on c2")
+    for number in range(175):
+        cluster.world.ask("c2", "broker", ProduceRecord("orders", f"k{number}", str(number)))
+        cluster.wait(20 * MS)
+    cluster.wait(SECOND)
+    results = (each.result for turn in cluster.turns for each in turn.effects if type(each) is Answer)
+    values = [record.value for result in results if type(result) is Polled for record in result.records]
+    assert sorted(map(int, values)) == list(range(175))
