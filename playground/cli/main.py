@@ -137,8 +137,8 @@ def app(context: click.Context) -> int:
 
 
 RUN_SECTIONS = {
-    "Common options": "--seed --use --set --show-settings --profile --verbose --html",
-    "What if": "--compare --seeds --jobs --dask",
+    "Common options": "--seed --use --set --profile --verbose --html",
+    "What if": "--show-settings --compare --seeds --jobs --dask",
     "Files": "--json --junit --save --history --input --force",
     "The event log": "--events --events-to --only --around --routine --ids",
     "For your own servers": "--node --with --real-time --lockstep",

@@ -59,6 +59,8 @@ KINDS: dict[type[Record], Kind] = {
     kafka.HeartbeatRequest: Kind.BEAT, HeartbeatResponse: Kind.BEAT,
     kafka.ConsumerGroupHeartbeatRequest: Kind.GROUP, kafka.ConsumerGroupHeartbeatResponse: Kind.GROUP,
     kafka.ConsumerGroupDescription: Kind.LOOKUP, kafka.DescribeSettingsRequest: Kind.LOOKUP,
+    kafka.ApiVersionsRequest: Kind.LOOKUP, kafka.ApiVersionsResponse: Kind.LOOKUP,
+    kafka.ConnectionReset: Kind.REFUSAL, kafka.Overdue: Kind.BEAT, kafka.PacketLost: Kind.BEAT,
     MetadataQuorum: Kind.METADATA,
 }  # fmt: skip
 

@@ -139,8 +139,8 @@ COLLECTION = Collection(
             source="KIP-903",
             rule=rules.EXPAND_ISR,
             target=f"{LEADER}:follower_fetched",
-            old="following is None or known is None or known.broker_epoch > request.broker_epoch",
-            new="following is None or known is None",
+            old=" or (known.broker_epoch > request.broker_epoch and not is_trusted)",
+            new="",
             checks=("in-sync-when-joined", "lost-write", "committed-stays", "lemmas"),
         ),
         Mutation(
