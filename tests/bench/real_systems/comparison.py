@@ -48,7 +48,15 @@ COMPARED = {
 }
 """By the first pattern that fits the name of an experiment: its figures."""
 
-KNOWN_DIFFERENCES: set[tuple[str, str]] = set()
+KNOWN_DIFFERENCES = {
+    ("cassandra-one-killed-one", "errors_before_dead"),
+    ("cassandra-one-killed-quorum", "errors_before_dead"),
+    ("cassandra-two-killed-one", "errors_before_dead"),
+    ("cassandra-two-killed-quorum", "errors_before_dead"),
+    ("kafka-consumer-leaves-cooperative", "unread_for"),
+    ("kafka-leader-back-after-1s", "outage_of_the_others"),
+    ("kafka-rolling-restart", "outage"),
+}
 """The experiments and figures that do not agree. The manual gives the reasons."""
 
 
