@@ -22,6 +22,8 @@ PREFIX = 12
 """Hexadecimal digits of a checkpoint's digest."""
 
 Natural = Annotated[int, Meta(ge=0, le=(1 << 63) - 1)]
+Instant = Annotated[int, Meta(ge=-(1 << 63), le=(1 << 63) - 1)]
+"""It is negative during a head start."""
 Verdict = Literal["", "pass", "fail", "undecided"]
 
 
@@ -29,7 +31,7 @@ class Checkpoint(Struct, frozen=True, array_like=True):
     """The beginning of the digest of the first `count` observations, the last of which was at `at` (us)."""
 
     count: Natural
-    at: Natural
+    at: Instant
     digest: Annotated[str, Meta(pattern="^[0-9a-f]{8,64}$")]
 
 
@@ -41,7 +43,7 @@ class SavedCheck(Struct, frozen=True):
     held: bool | None
     expected: Literal["pass", "fail", "either"]
     detail: str
-    at: Natural | None = None
+    at: Instant | None = None
 
 
 class PackedLines(Struct, frozen=True):

@@ -8,7 +8,7 @@ all other events of the same instant. So spec, seed and interventions always rep
 from __future__ import annotations
 
 import pickle
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from copy import copy
 from typing import Any
 
@@ -60,8 +60,8 @@ class Session:
     """A cluster and the commands carried out on it. Observers receive every observation.
 
     `given` is the path of the file that commands call `input`. If it is empty, the file is generated from the seed.
-    `drawn` receives the world's random choices by name. `at_boot` is called when the nodes have booted, so that it can
-    add observers which need the session and must not miss the spec's `head_start`.
+    `drawn` receives the world's random choices by name. A new session has played the spec's `head_start`, and is at
+    time 0. With `stops_at_boot`, the caller does that, so that observers which need the session miss nothing.
     """
 
     def __init__(
@@ -71,7 +71,7 @@ class Session:
         observers: tuple[Observer | Watch, ...] = (),
         given: str = "",
         drawn: list[Draw] | None = None,
-        at_boot: Callable[[Session], None] | None = None,
+        stops_at_boot: bool = False,
     ) -> None:
         self.spec = spec
         self.seed = seed
@@ -95,9 +95,12 @@ class Session:
         self.kept: dict[str, Any] = {}
         """Data that systems keep outside the world, by a name of their choice. Forks share it, so entries may only be
         added."""
-        if at_boot is not None:
-            at_boot(self)
-        if spec.head_start:
+        if not stops_at_boot:
+            self.play_head_start()
+
+    def play_head_start(self) -> None:
+        """Run to time 0. Without a head start nothing happens, so the events of that instant are still to come."""
+        if self.world.now < 0:
             self.world.run_until(0)
 
     def _keep_ledgers(self) -> None:

@@ -176,7 +176,7 @@ class Graph:
         self, recording: Recording, start: Keyframe | None = None, begin: Callable[[Watch], Session] | None = None
     ) -> None:
         self.recording, self.start = recording, start
-        self.since = start.at if start else 0
+        self.since = start.at if start else -recording.spec.head_start
         self.points: list[Point] = []
         self.faults: list[Point] = []
         self.flights: dict[int, Flight] = {}
@@ -196,7 +196,7 @@ class Graph:
         self._is_booted = False
         watch = Watch(self._observe, tap=self._tap)
         if start is None:
-            self.session = begin(watch) if begin else Session(recording.spec, recording.seed, (watch,))
+            self.session = begin(watch) if begin else _booted(recording, watch)
         else:
             self.session = start.restore()[0]
             self.session.world.add_observer(watch)
@@ -408,3 +408,7 @@ def clocks(points: list[Point]) -> Iterator[tuple[Point, int, dict[str, int]]]:
             vector[each.node] = vector.get(each.node, 0) + 1
             known[each] = max(ours, theirs) + 1, vector
             yield each, *known[each]
+
+
+def _booted(recording: Recording, watch: Watch) -> Session:
+    return Session(recording.spec, recording.seed, (watch,), stops_at_boot=True)

@@ -243,7 +243,7 @@ def why(recording: Recording, subject: str, service: str = "", graph: Graph | No
     else:
         subject, probe = _asks(subject, (graph or Graph.of(recording)).session, service)
     recent = _last_change(Graph(recording, graph.start if graph else None), subject, probe, recording.until - RECENT)
-    return recent if recent.reasons else _last_change(Graph(recording), subject, probe, 0)
+    return recent if recent.reasons else _last_change(Graph(recording), subject, probe, -recording.spec.head_start)
 
 
 def of_message(graph: Graph, flight: Flight) -> Explanation:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import partial
 from typing import Any, NamedTuple
 
 import tomli_w
@@ -66,7 +67,8 @@ class RunTrace:
     def again(cls, running: Run) -> RunTrace:
         """The graph and the log of a run that nobody has observed, which is played again."""
         recording = running.recording
-        found = cls(recording, lambda observers: Session(recording.spec, recording.seed, observers, running.given))
+        begin = partial(Session, recording.spec, recording.seed, given=running.given, stops_at_boot=True)
+        found = cls(recording, begin)
         found.graph.complete()
         return found
 

@@ -18,7 +18,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible
 from playground.session.events.happening import Happening, Sort
 from playground.session.events.lines import text_lines
-from playground.session.origin import Natural, Origin, PackedLines, SavedCheck
+from playground.session.origin import Instant, Natural, Origin, PackedLines, SavedCheck
 from playground.session.recording import ProgramUnavailable, StoredRun
 from playground.session.spec import ServiceSpec
 
@@ -33,7 +33,7 @@ T = TypeVar("T")
 
 
 class _Event(msgspec.Struct):
-    at: Natural
+    at: Instant
     nodes: tuple[str, ...]
     service: str
     sort: str

@@ -50,24 +50,20 @@ class CheckedSession:
         self._services = [checked_service(spec, service.name, system_of(service.kind)) for service in spec.services]
         clients = frozenset(spec.clients)
         histories = (Watch(service.history.observe, service.name, clients) for service in self._services)
-        session = Session(spec, seed, (*histories, *observers), given, at_boot=self._watch)
-        self.recovery = {name: RecoveryWork(session, name) for name in session.timelines}
-        _CHECKED[id(session)] = self
-        self._looked_at = 0
-        self._last_step: tuple[int, int] | None = None
-        """The number of interventions and the time when the settle phase began."""
-
-    def _watch(self, session: Session) -> None:
-        """Attach the checkers and the meters to a session whose nodes have just booted."""
-        self.session: Session = session
+        self.session = session = Session(spec, seed, (*histories, *observers), given, stops_at_boot=True)
         self._attach_checkers()
-        spec = session.spec
+        self.recovery = {name: RecoveryWork(session, name) for name in session.timelines}
         self.measurements = {
             name: Measurement(ServiceMeter(timeline, spec.work(name), skips_start=spec.script_rules))
             for name, timeline in session.timelines.items()
         }
         for name, measurement in self.measurements.items():
-            session.world.add_observer(Watch(measurement.observe, name, frozenset(spec.clients)))
+            session.world.add_observer(Watch(measurement.observe, name, clients))
+        session.play_head_start()
+        _CHECKED[id(session)] = self
+        self._looked_at = 0
+        self._last_step: tuple[int, int] | None = None
+        """The number of interventions and the time when the settle phase began."""
 
     def _attach_checkers(self) -> None:
         """Create the checkers of each service. They observe everything after the boot."""

@@ -25,6 +25,7 @@ class SecondRun:
 
     def __init__(self, session: Session) -> None:
         self._clients = session.spec.clients
+        self._systems = {service.name: session.system(service.name) for service in session.spec.services}
         self.traffic = Traffic(session.spec.services)
         self.requests: Counter[tuple[str, str]] = Counter()
         """By node and service: the messages from clients, without bare acknowledgements of a channel."""
@@ -49,7 +50,7 @@ class SecondRun:
 
     def _observe(self, seen: Observation) -> None:
         if type(seen) is Turn and type(seen.event) is Received and seen.event.source in self._clients:
-            carried = self.run.session.system(seen.service).messaging.payload(seen.event.message)
+            carried = self._systems[seen.service].messaging.payload(seen.event.message)
             self.requests[seen.node, seen.service] += carried is not None
 
 

@@ -4,14 +4,19 @@ import pytest
 from msgspec.structs import replace
 
 from nodes.observation import Turn
+from playground.debug.causes.graph import Graph
+from playground.debug.reports.page import chapter
+from playground.debug.stored.comparing import compare
+from playground.debug.stored.saving import origin_of
 from playground.io.errors import BadInput
+from playground.runs.checking.second_run import second_run
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import load, script_scenario
 from playground.runs.scenarios.what_if import edited, load_edited
 from playground.session import recording
 from playground.session.default_cluster import CLUSTERS, named_cluster
 from playground.session.language.steps import Wait
-from playground.session.session import Session, replay
+from playground.session.session import Session
 from playground.session.settings_in_force import set_lines, timeout_in_words
 from playground.session.variation import varied
 
@@ -59,11 +64,29 @@ def test_longer_timeouts_get_a_longer_head_start():
     assert Session(slow, 1).leader("raft")
 
 
-def test_a_fault_has_the_time_that_the_script_gives_it_and_its_recording_replays():
-    run = Run(script(f"use production\n{RAFT}at 2s kill leader\nwait 5s")).play()
-    assert run.result().faults[0].at == 2 * SECOND
-    stored = recording.load(recording.save(run.recording), "test")
-    assert replay(stored).world.turns == run.session.world.turns
+@pytest.fixture(scope="module")
+def fail_over():
+    return Run(script(f"use production\n{RAFT}at 500ms kill leader\nwait 2s")).play()
+
+
+def test_a_fault_has_the_time_that_the_script_gives_it(fail_over):
+    assert fail_over.result().faults[0].at == SECOND // 2
+
+
+@pytest.mark.slow
+def test_a_saved_run_opens_and_replays_although_its_first_events_have_negative_times(fail_over):
+    origin = origin_of(fail_over.recording)
+    assert origin.checkpoints[0].at < 0
+    stored = recording.read(recording.save(fail_over.recording, origin), "test")
+    assert stored.origin.digest == fail_over.digest
+    assert compare(stored, stored.recording.until) is None
+
+
+@pytest.mark.slow
+def test_observers_that_need_the_session_see_the_head_start(fail_over):
+    assert Graph.of(fail_over.recording).points[0].at == -fail_over.scenario.spec.head_start
+    assert "kill n" in chapter(fail_over, fail_over.result()).html
+    assert second_run(fail_over.session).operations == fail_over.operations
 
 
 def test_the_last_wait_outlasts_a_consumers_session():
