@@ -10,6 +10,9 @@ from typing import Literal
 
 from algorithms.machine import Microseconds, Record
 
+FETCH_BACKOFF = 100_000
+"""The default of `replica_fetch_backoff` (us)."""
+
 
 class BrokerSettings(Record, frozen=True):
     """Kafka's names with underscores, where Kafka has the setting."""
@@ -151,7 +154,7 @@ class BrokerSettings(Record, frozen=True):
     stripe_replicas: bool = True
     """The replicas of a partition are spread evenly over the racks, also if there are more replicas than racks, or a
     rack's brokers are fenced, as in Kafka. Off in runs that were stored before 0.8.0."""
-    replica_fetch_backoff: Microseconds = 100_000
+    replica_fetch_backoff: Microseconds = FETCH_BACKOFF
     """How long a follower waits before it fetches a partition again that its leader has refused."""
     kill_resets_connections: bool = False
     """The operating system resets and refuses the connections of a broker whose process has ended, so clients with

@@ -214,7 +214,7 @@ WITHOUT_EXEMPTION = {
         "since n1 lost power",
     ),
     "ring-slow-anti-entropy": (
-        ("ring.checks.replicas:time_to_converge", "max(CONVERGE_WITHIN, cycle)", "CONVERGE_WITHIN"),
+        ("ring.checks.replicas:time_to_converge", "max(CONVERGE_WITHIN, cycle, hints)", "CONVERGE_WITHIN"),
         "replicas-converge",
         "the limit is 10 s",
     ),
