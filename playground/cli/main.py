@@ -158,7 +158,7 @@ RUN_SECTIONS = {
     metavar="KEY=A,B",
     help="Print a table with a column for each value, as in nodes=3,5,7. Given twice, it combines the values.",
 )
-@click.option("--seeds", metavar="N|A..B", help="The seeds of each column; five by default.")
+@click.option("--seeds", metavar="N|A..B", help="Give the median and the worst of these seeds; five with --compare.")
 @jobs_option
 @dask_option
 @json_option("the report")

@@ -1,4 +1,7 @@
-"""What `playground run --compare` does: it runs one scenario under several designs and the same seeds."""
+"""What `playground run --compare` does: it runs one scenario under several designs and the same seeds.
+
+`playground run --seeds` is a comparison of one design, which has no settings of its own.
+"""
 
 from __future__ import annotations
 
@@ -74,18 +77,19 @@ class Comparison:
             tell(f"playground: this is a bug in the playground. {error.complaint}\n  repeat: {error.repeat}")
             return BUG
         if not seeds:
-            tell("playground: no seed has ended under all designs")
+            tell(f"playground: no seed has ended{' under all designs' if any(self._designs) else ''}")
             return EXIT_CODES["undecided"]
         columns = [
             Column(heading_of(design), [run.details.run._replace(repeat=run.repeat) for run in own])
             for design, own in zip(self._designs, results, strict=True)
         ]
         has_goal = any(isinstance(line.step, Expect | ExpectFor | WaitUntil) for line in self.scenarios[0].lines)
-        table = ComparisonTable(columns, verbose, has_goal)
+        table = ComparisonTable(columns, verbose, has_goal and len(columns) > 1)
         decision = decide("unknown" if outcome == "undecided" else outcome for outcome in table.outcomes)
-        summary = f"{_passing(table, has_goal)}, with {counted(len(seeds), 'seed')} each"
-        headline = f"{MARKS[decision.outcome][0]} {self._name}: {summary}"
-        notes = ["One seed only; the differences may be chance."] * (len(seeds) == 1) + self._assumed()
+        headline = f"{MARKS[decision.outcome][0]} {self._name}: {_summary(table, has_goal)}"
+        notes = self._assumed()
+        if len(seeds) == 1 and not table.has_one_design:
+            notes.insert(0, "One seed only; the differences may be chance.")
         content = as_json(table, self._name, decision.outcome, self._designs)
         if prints_json:
             say_json(content.decode())
@@ -116,16 +120,25 @@ def _seeds(text: str | None, first: int | None, own: int) -> range:
         str(USUAL_SEEDS) if text is None else text, None if is_range else own if first is None else first
     )
     if seeds.stop - seeds.start not in COMPARED_SEEDS:
-        raise BadInput(f"a comparison has {COMPARED_SEEDS.most:,} seeds at most; playground sweep runs more")
+        raise BadInput(f"playground run takes {COMPARED_SEEDS.most:,} seeds at most; playground sweep runs more")
     return seeds
 
 
 def _under(scenario: Scenario, settings: Sequence[str], design: Design) -> Scenario:
-    where = f"with {in_words(design)}"
+    where = f"with {in_words(design)}" if design else "--set"
     scenario = edited(scenario, (*settings, *design), where)
-    refuse_too_few_nodes(scenario, where)
+    if design:
+        refuse_too_few_nodes(scenario, where)
     refuse_unknown_checks(scenario)
     return scenario
+
+
+def _summary(table: ComparisonTable, has_goal: bool) -> str:
+    seeds = counted(len(table.seeds), "seed")
+    if not table.has_one_design:
+        return f"{_passing(table, has_goal)}, with {seeds} each"
+    passing = sum(run.outcome == "pass" for run in table.columns[0].runs)
+    return f"{passing:,} of {seeds} {'passes' if passing == 1 else 'pass'}"
 
 
 def _passing(table: ComparisonTable, has_goal: bool) -> str:

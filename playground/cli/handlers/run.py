@@ -154,7 +154,7 @@ def _retry_saved_failure(names: list[str], options: Options) -> int | None:
 
 def _refuse_clashing_options(plans: Sequence[Scenario | Comparison], options: Options) -> None:
     if len(plans) > 1 and (options.junit or options.html) and not all(isinstance(plan, Scenario) for plan in plans):
-        raise BadInput("with a comparison, --junit and --html work with one scenario only")
+        raise BadInput("with --seeds or a comparison, --junit and --html work with one scenario only")
     if len(plans) > 1 and (options.json or options.history or options.save or options.given or options.events.file):
         raise BadInput(f"--json, --history, --save, {FILE} and --input work with one scenario only")
     if options.json == "-" and options.events.shown:
@@ -171,15 +171,16 @@ def _plan(
     stated = (*settings, *first_design(asked))
     scenario = load(name, stated).with_profile(profile)
     alternatives = (*undecided(scenario.source.alternatives if scenario.source else (), stated), *asked)
-    if not alternatives and comparing:
-        raise BadInput("--seeds, --jobs and --dask need --compare; playground sweep runs one design under many seeds")
-    if not alternatives:
+    if not alternatives and comparing and comparing.seeds is None:
+        raise BadInput("--jobs and --dask share out several runs, so they need --seeds or --compare")
+    if not alternatives and not comparing:
         return edited(scenario, settings)
     from playground.cli.handlers.compare import Comparison, Request
 
     if options.history or options.save or options.given or options.verify or options.events.wanted or planting():
         flags = "--history, --save, --input, --events, --plant and --verify-determinism"
-        raise BadInput(f"{flags} are for one run; choose it with {as_options(first_design(alternatives)).strip()}")
+        choice = as_options(first_design(alternatives)).strip() or "--seed in place of --seeds"
+        raise BadInput(f"{flags} are for one run; choose it with {choice}")
     designs = designs_of(alternatives, "--compare")
     return Comparison(scenario, settings, designs, comparing or Request(), options.seed)
 

@@ -75,7 +75,8 @@ def as_page(table: ComparisonTable, headline: str, verdict: str, notes: Sequence
     """`notes` follow those of the table."""
     from playground.io.pages import render  # Jinja is slow to import.
 
-    plotted = (row for row in table.rows if row.differs and row.service != CHECK and not row.is_zero)
+    figures = (row for row in table.rows if row.service != CHECK and not row.is_zero)
+    plotted = (row for row in figures if row.differs or table.has_one_design)
     return render(
         "debug/reports/templates/comparison.html",
         marks=MARKS,
@@ -89,11 +90,12 @@ def as_page(table: ComparisonTable, headline: str, verdict: str, notes: Sequence
 
 
 def _bars(table: ComparisonTable, row: Row) -> list[Bar]:
-    """The axis begins at 0, so that a small difference looks small."""
-    most = max(reading.value for cell in row.cells for reading in cell.readings if reading)
+    """The axis begins at 0, so that a small difference looks small. That of a share ends at the whole."""
+    readings = [reading for cell in row.cells for reading in cell.readings if reading]
+    most = 1.0 if any(reading.whole for reading in readings) else max(reading.size for reading in readings)
     bars = []
     for column, cell, text in zip(table.columns, row.cells, table.cells(row), strict=True):
-        shares = {place: reading.value / most for place, reading in enumerate(cell.readings) if reading}
+        shares = {place: reading.size / most for place, reading in enumerate(cell.readings) if reading}
         median = 0.0 if cell.median is None else shares[cell.median]
         bars.append(Bar(column.heading, text, median, sorted({round(share, 3) for share in shares.values()})))
     return bars

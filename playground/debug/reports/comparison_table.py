@@ -10,6 +10,7 @@ from textwrap import wrap
 from playground.checks.decision import Outcome, decide
 from playground.debug.travel.differences import (
     CLIENT_OUTAGE,
+    FEWEST_SEEDS,
     HARM,
     NETWORK,
     OUTAGE,
@@ -32,14 +33,17 @@ SHARED = ("availability", OUTAGE, *HARM)
 MAIN = (*SHARED, SHARDS_DOWN, CLIENT_OUTAGE)
 """The figures that keep their rows even if only chance may make them differ."""
 LARGE = 1.25
-"""The ratio of two medians from which any other figure gets a row."""
+"""The ratio of two medians above which any other figure gets a row, unless the seeds put that in doubt."""
+VERY_LARGE = 2
+"""The ratio of two medians above which a figure gets a row even so."""
 NONE = {OUTAGE: "no outage", "lost_writes": "no lost write", "stale_reads": "no stale read"}
 
 
 class ComparisonTable:
     """Lost data and failed checks always have a row. So have the figures in `always`.
 
-    With `verbose`, every figure that differs has a row, and a sentence has all others.
+    With `verbose`, every figure that differs has a row, and a sentence has all others. A single design has a row
+    for each figure that is not 0.
     """
 
     def __init__(
@@ -48,6 +52,7 @@ class ComparisonTable:
         self.columns = columns
         self.verbose = verbose
         self._always = always
+        self.has_one_design = len(columns) == 1
         self.all_rows = differences(columns)
         self.seeds = [run.seed for run in columns[0].runs]
         self.outcomes = [_outcome(column) for column in columns]
@@ -68,20 +73,40 @@ class ComparisonTable:
         return not (row.differs or row.figure in self._always), not row.is_clear and len(self.seeds) > 1
 
     def _has_room(self, row: Row) -> bool:
-        """A difference in other than the main figures must be clear and large. Nor may it just repeat an outage, as
-        the latency of requests that still wait does."""
         if row.shows_harm or row.figure in self._always:
             return True
-        if self.verbose or not row.differs:
-            return row.differs
-        if row.figure in REQUESTS:  # The share that was served says the same.
-            return False
-        readings = [reading for cell in row.cells for reading in cell.readings if reading]
+        has_news = not row.is_zero if self.has_one_design else row.differs
+        if self.verbose or not has_news:
+            return has_news
+        if row.figure == SHARDS_DOWN:
+            return any(reading.is_partial for cell in row.cells for reading in cell.readings if reading)
         if row.figure.startswith(MAIN):
-            return row.figure != SHARDS_DOWN or any(reading.is_partial for reading in readings)
-        medians = [cell.median_value for cell in row.cells]
-        is_telling = max(medians) > LARGE * min(medians) and not any(reading.is_lower_bound for reading in readings)
-        return is_telling and row.service != NETWORK and (row.is_clear or len(self.seeds) == 1)
+            return True
+        if self.has_one_design:
+            return row.figure in MEASURES
+        if row.service == NETWORK or row.figure in REQUESTS:  # The share that was served tells of the requests.
+            return False
+        return self._differs_much(row)
+
+    def _differs_much(self, row: Row) -> bool:
+        medians = self._own_medians(row)
+        if len(medians) < 2:
+            return False
+        if row.is_clear or len(self.seeds) < FEWEST_SEEDS:  # With so few seeds, no difference can be clear.
+            return max(medians) > LARGE * min(medians)
+        # One election in place of none is no large difference, although the ratio is infinite.
+        return max(medians) > VERY_LARGE * max(min(medians), 1)
+
+    def _own_medians(self, row: Row) -> list[float]:
+        """The designs' medians, but for those that only repeat an outage, as the latency of waiting requests does."""
+        medians = []
+        for column, cell in zip(self.columns, row.cells, strict=True):
+            if cell.median is not None:
+                figures = column.runs[cell.median].services[row.service]
+                if row.figure in figures.at_least and OUTAGE in figures.at_least:
+                    continue
+            medians.append(cell.median_value)
+        return medians
 
     def cells(self, row: Row) -> list[str]:
         """With one seed any difference may be chance, which a sentence says once."""
@@ -137,7 +162,8 @@ class ComparisonTable:
             words if len(own) == having[figure] else f"{words} in {listed(own)}"
             for (figure, words), own in services.items()
         ]
-        return [f"The same in all: {'; '.join(parts)}."] if parts else []
+        opening = "In every run" if self.has_one_design else "The same in all"
+        return [f"{opening}: {'; '.join(parts)}."] if parts else []
 
     def _median_runs(self, row: Row) -> list[tuple[str, ServiceFigures]]:
         """Each design's heading, and the service's figures in the run that is the median of this row."""
@@ -155,14 +181,14 @@ class ComparisonTable:
             if runs and not self.verbose:
                 runs = [max(runs, key=lambda run: run[1].longest_outage or 0)]
             headings = {next(sentences_of(row.service, figures)): heading for heading, figures in reversed(runs)}
-            yield from (f"{heading}, {sentence}" for sentence, heading in reversed(headings.items()))
+            yield from (_under(heading, sentence) for sentence, heading in reversed(headings.items()))
 
     def _causes_of_lag(self) -> Iterator[str]:
         """Why records lay unread, in the median run of the worst design, if the table has that row."""
         for row in (row for row in self.rows if row.figure == "unread_for"):
             heading, figures = max(self._median_runs(row), key=lambda run: run[1].unread_for or 0)
             if (unread := figures.unread) and unread.cause and not figures.outage:
-                yield f"{heading}, {row.service}: records lie unread while {unread.cause}."
+                yield _under(heading, f"{row.service}: records lie unread while {unread.cause}.")
 
     def _weaknesses(self) -> Iterator[str]:
         """Why a check may fail under a design that passes."""
@@ -188,7 +214,7 @@ class ComparisonTable:
         """For each design that has not passed: what its first such run found, and the command that repeats it."""
         for column in self.columns:
             if run := next((run for run in column.runs if run.outcome != "pass"), None):
-                sentence = f"{column.heading}, seed {run.seed}: {'; '.join(run.complaints)}"
+                sentence = _under(column.heading, f"seed {run.seed}: {'; '.join(run.complaints)}")
                 yield f"{MARKS[run.outcome][0]} {visible(sentence)}", run.repeat
 
     def worst_runs(self) -> dict[str, list[str]]:
@@ -199,6 +225,11 @@ class ComparisonTable:
                 if (worst := row.cells[place].worst) is not None and (repeat := column.runs[worst].repeat):
                     figures.setdefault(repeat, []).append(f"{row.service} {row.label}")
         return figures
+
+
+def _under(heading: str, sentence: str) -> str:
+    """A sentence about one design. A single design has no heading."""
+    return f"{heading}, {sentence}" if heading else sentence
 
 
 def _outcome(column: Column) -> Outcome:

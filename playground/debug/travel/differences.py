@@ -49,6 +49,13 @@ class Reading(NamedTuple):
     is_lower_bound: bool = False
     is_partial: bool = False
     """Whether it counts some of the shards, but not all."""
+    whole: int = 0
+    """Of how many it counts some, as in "2 of 6". It is 0 for any other figure."""
+
+    @property
+    def size(self) -> float:
+        """What is compared and drawn. For a part it is the share, since designs can differ in the whole."""
+        return self.value / self.whole if self.whole else self.value
 
 
 class RunFigures(NamedTuple):
@@ -194,10 +201,9 @@ def _readings(run: RunFigures, service: str, clients: Sequence[str]) -> Iterator
         outage = figures.outage
         down = len(outage.shards) or outage.shard_count if outage else 0
         text = f"{down} of {outage.shard_count}" if outage else "none"
-        yield (
-            SHARDS_DOWN,
-            Reading(down, text, f"{figures.shard_noun}s it hit", is_partial=bool(outage and outage.shards)),
-        )
+        label = f"{figures.shard_noun}s it hit"
+        whole = outage.shard_count if outage else 0
+        yield SHARDS_DOWN, Reading(down, text, label, is_partial=bool(outage and outage.shards), whole=whole)
     for client in clients:
         own = figures.cut_off.get(client)
         length, is_open = (own.length, own.is_open) if own else (0, False)
@@ -220,7 +226,7 @@ def _row(service: str, figure: str, readings: Sequence[Sequence[dict[str, Readin
 def _cell(figure: str, readings: tuple[Reading | None, ...]) -> Cell:
     """The median, and in parentheses the worst if that reads differently."""
     sign = -1 if figure == "served" or measure_of(figure).is_more_better else 1
-    taken = [(sign * each.value, each.is_lower_bound, -place, each.text) for place, each in enumerate(readings) if each]
+    taken = [(sign * each.size, each.is_lower_bound, -place, each.text) for place, each in enumerate(readings) if each]
     if not taken:
         return Cell("-", readings)
     taken.sort()
@@ -242,7 +248,7 @@ def _clearly_differ(one: Cell, other: Cell) -> bool:
 
 def _rank(reading: Reading) -> float:
     """What has not ended may go on for any time, so two such readings cannot be told apart."""
-    return UNENDED if reading.is_lower_bound else reading.value
+    return UNENDED if reading.is_lower_bound else reading.size
 
 
 def _failures(check: str, runs: Sequence[RunFigures]) -> Cell:

@@ -127,9 +127,18 @@ def _wrapped_cell(cell: str, widest: int) -> list[str]:
         else:
             glued = re.sub(r"(?<=≥) | (?=m?s\b|~|of \d+\b)|(?<=\d of) ", GLUE, part)
             pieces = [glued] if len(glued) <= widest else glued.replace("/", "/\n").split("\n")
-            lines += (
-                line.replace(GLUE, " ") for piece in pieces for line in wrap(piece, widest, break_long_words=False)
-            )
+            wrapped = (line for piece in pieces for line in wrap(piece, widest, break_long_words=False))
+            lines += (short.replace(GLUE, " ") for line in wrapped for short in _wrapped_name(line, widest))
+    return lines
+
+
+def _wrapped_name(word: str, widest: int) -> list[str]:
+    """A word that is too long for a cell, such as a setting with its value, is broken after `_` or `=`."""
+    lines = [""]
+    for piece in re.split(r"(?<=[_=])", word):
+        if lines[-1] and len(lines[-1] + piece) > widest:
+            lines.append("")
+        lines[-1] += piece
     return lines
 
 

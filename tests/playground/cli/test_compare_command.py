@@ -56,6 +56,8 @@ def test_values_are_read_as_people_write_them_and_combined(texts, designs):
         ("kill n1", "--compare nodes=3,5 --seeds 1001", "1,000 seeds at most"),
         ("kill n1", "--compare nodes=3,5 --set nodes=7", "leave one out"),
         ("kill n1", "--compare nodes=3,5 --save run.json", "choose it with --set nodes=3"),
+        ("kill n1", "--seeds 3 --save run.json", "choose it with --seed in place of --seeds"),
+        ("kill n1", "--jobs 2", "need --seeds or --compare"),
         ("kill n1", "--set nodes=3,5,7", "did you mean: --compare nodes=3,5,7"),
         ("set nodes=3,5\nkill n1", "", "did you mean: compare nodes=3,5"),
         pytest.param(f"compare zones={'[' * 9_000}\nkill n1", "", "5,000 characters at most", id="long"),
@@ -115,3 +117,13 @@ def test_the_files_can_be_written_again_and_a_fault_that_misses_nodes_of_one_des
     assert "nodes=7, line 2: " in ran.out
     assert len(list(ElementTree.parse(tmp_path / "t.xml").iter("testsuite"))) == 2
     assert "nodes=7" in (tmp_path / "t.html").read_text(encoding="utf-8")
+
+
+@pytest.mark.slow
+def test_seeds_alone_give_the_median_and_the_worst_of_the_single_runs(run):
+    text = f"{RAFT}set nodes=3\nkill leader\nwait 500ms"
+    alone = [json.loads(run(text, f"--seed {seed} --json -").out) for seed in (1, 2, 3)]
+    _, median, worst = sorted(each["figures"]["raft"]["longest_outage"] for each in alone)
+    code, (design,) = compared(run, text, "--seeds 3")
+    outage = design["figures"]["raft"]["longest_outage"]
+    assert (code, design["settings"], outage["median"], outage["worst"]) == (0, [], median, worst)

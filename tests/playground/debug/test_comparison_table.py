@@ -1,13 +1,15 @@
 """The table of a comparison, from figures that are made up: what it shows, marks and leaves out."""
 
+import re
 from random import Random
 
 import pytest
+from msgspec.structs import replace
 
 from playground.debug.reports.comparison_files import as_page
 from playground.debug.reports.comparison_table import ComparisonTable
 from playground.debug.travel.differences import Column, RunFigures
-from playground.figures.record import ServiceFigures
+from playground.figures.record import Outage, ServiceFigures
 
 MS = 1_000
 
@@ -71,3 +73,63 @@ def test_the_page_has_a_plot_for_each_figure_that_differs_and_a_heading_stays_te
     table = ComparisonTable([column("<b>a", [5, 6]), column("b", [1, 2], lost={1: 1})])
     page = as_page(table, "T", "pass", ()).decode()
     assert (page.count("<figure>"), "<b>a" in page, "&lt;b&gt;a" in page) == (2, False, True)
+
+
+def design(heading, *runs):
+    """A design whose runs differ from a quiet one in these fields."""
+    quiet = ServiceFigures(9, 9, 100.0, 0, MS, MS, 0, 0)
+    figures = ({"broker": replace(quiet, **fields)} for fields in runs)
+    return Column(heading, [RunFigures(services, seed=seed) for seed, services in enumerate(figures, 1)])
+
+
+def with_latencies(heading, latencies):
+    return design(heading, *({"latency_p50": latency * MS} for latency in latencies))
+
+
+@pytest.mark.parametrize("seeds", range(1, 7))
+def test_a_large_difference_has_a_row_with_any_number_of_seeds(seeds):
+    assert "latency p50" in rows(with_latencies("a", [7] * seeds), with_latencies("b", [10] * seeds))
+
+
+def test_a_difference_that_the_seeds_put_in_doubt_has_a_row_only_if_it_is_very_large():
+    usual = with_latencies("a", [7, 7, 7, 7, 90])
+    assert rows(usual, with_latencies("b", [6, 85, 85, 85, 85]))["latency p50"][1] == "85 ms ~"
+    assert rows(usual, with_latencies("b", [6, 10, 10, 10, 10])) == {}
+
+
+def test_a_figure_that_has_not_ended_is_left_out_only_if_it_repeats_an_outage():
+    stuck = design("stuck", {"unread_for": 9_000 * MS, "at_least": ("unread_for",)})
+    assert "unread for" in rows(design("a", {"unread_for": MS}), stuck)
+    endless = ("longest_outage", "latency_p50")
+    down = design("down", {"longest_outage": 3_000 * MS, "latency_p50": 2_000 * MS, "at_least": endless})
+    assert "latency p50" not in rows(down, with_latencies("a", [7]))
+    assert "latency p50" in rows(down, with_latencies("a", [7]), with_latencies("b", [85]))
+
+
+def test_the_page_draws_the_share_of_the_shards_that_were_down():
+    def losing(down, count):
+        outage = Outage(0, MS, False, tuple(map(str, range(down))), count)
+        return design(str(count), {"longest_outage": MS, "outage": outage, "shard_noun": "partition"})
+
+    page = as_page(ComparisonTable([losing(2, 6), losing(21, 60)]), "T", "pass", ()).decode()
+    widths = [float(width) for width in re.findall(r'<b style="width: ([\d.]+)%', page)]
+    assert widths == pytest.approx([100 * 2 / 6, 100 * 21 / 60], abs=0.1)
+
+
+def test_a_long_name_of_a_setting_does_not_split_the_table():
+    name = "replica_high_watermark_checkpoint_interval"
+    table = ComparisonTable([column(f"{name}={value}s", [value, 900]) for value in (1, 2, 3)], shows_verdicts=True)
+    lines = list(table.lines(78))
+    assert sum(line.startswith("verdict") for line in lines) == 1
+    assert max(map(len, lines)) <= 78
+
+
+def test_a_single_design_has_a_row_for_each_figure_that_is_not_zero():
+    table = ComparisonTable([column("", [100, 300, 200])])
+    assert rows(*table.columns) == {
+        "served": ["100%"],
+        "longest outage": ["200 ms (300 ms)"],
+        "latency p50": ["1 ms"],
+        "latency p99": ["1 ms"],
+    }
+    assert table.same_in_all() == ["In every run: no lost write; no stale read."]
