@@ -14,7 +14,7 @@ from playground.io.errors import BadInput
 from playground.session.plugin.catalogue import OWN_CODE, system_called
 
 GROUPS = {
-    "Watch and learn": ("play", "learn", "list", "lab", "placement", "web"),
+    "Watch and learn": ("play", "learn", "practice", "list", "lab", "placement", "web"),
     "Inject faults and check the result": ("run", "sweep", "history", "explore", "museum", "coverage"),
     "Test your own code": ("test", "serve", "do", "ask", OWN_CODE, "check"),
     "Understand a failure": ("why", "shrink", "blame", "trace", "diff", "events"),
@@ -42,6 +42,7 @@ ELSEWHERE = {
     OWN_CODE: "harness:harness",
     "museum": "museum:museum",
     "placement": "placement:placement",
+    "practice": "practice:practice",
     "serve": "serve:serve",
     "shrink": "shrink:shrink",
     "sweep": "sweep:sweep",

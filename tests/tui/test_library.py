@@ -27,7 +27,7 @@ async def replaced(app, pilot, *keys):
 def test_every_lesson_and_scenario_is_listed_once_and_has_a_system():
     items = [item for shelf in shelves().values() for item in shelf]
     assert sorted(item.name for item in items if item.number) == sorted(names())
-    assert sorted(item.name for item in items if not item.number) == sorted(built_in())
+    assert sorted(item.name for item in items if item.sort == "scenario") == sorted(built_in())
     assert [item.name for item in items if not item.systems] == []
 
 
@@ -57,7 +57,7 @@ def test_the_short_list_has_about_twenty_entries_whose_lines_fit_and_whose_lesso
 async def test_the_mouse_alone_reaches_the_long_list_and_opens_an_entry():
     async with opened((80, 24)) as (app, pilot):
         await press(pilot, "L")
-        assert "20 of " in shown(app)
+        assert "21 of " in shown(app)
         await pilot.click(offset=(shown(app).splitlines()[-1].index("All"), 23))
         row = next(y for y, line in enumerate(shown(app).splitlines()) if "Nodes and components" in line)
         await pilot.click(offset=(20, row))

@@ -143,6 +143,7 @@ LESSON_KEYS: tuple[Key, ...] = (
     Key("read(-1)", "pageup", "pgup", "Up", "Scroll the lesson up."),
     Key("read(-9999)", "home", "home", "Top", "Scroll to the top of the page."),
     Key("read(9999)", "end", "end", "End", "Scroll to the end of the page."),
+    Key("practice", "Q", "Q", "Practice", "Answer questions on fresh cases of the lesson's system.", True),
 )
 """Keys that exist only in a lesson, or mean something else there."""
 

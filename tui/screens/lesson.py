@@ -57,6 +57,7 @@ class LessonScreen(MainScreen):
         self.controls.parts = [WalkControl(self.controls), *self.controls.parts, lesson, lesson.view]
         self.controls.keys = (*map(_in_a_lesson, self.controls.keys), LESSON_KEYS[3])
         self.tools.irreplaceable = "the lesson needs this cluster"
+        self.tools.practice_topics = lesson.sitting.practice
         self.tools.help = lambda: LessonHelp(self.controls, lesson.player)
 
     def on_mount(self) -> None:

@@ -112,7 +112,8 @@ class LessonControl:
 
     def _closing_words(self) -> tuple[Passage, ...]:
         if self.player.stage is Stage.OVER:
-            return (*self._following, Passage("muted", self.words("yours")))
+            practice = Passage("muted", self.words("practice", self._named["practice"]))
+            return (*self._following, *[practice] * bool(self.sitting.practice), Passage("muted", self.words("yours")))
         doubt = (GAP, Passage("ask", "", self._doubt)) if self._doubt else ()
         if not (self.line.display or self._wants_typing):
             return doubt
@@ -185,7 +186,8 @@ class LessonControl:
             case Stage.CODING:
                 return {"onward": "try", "lesson_hint": "hint", "lesson_solution": "solution"}
             case Stage.OVER:
-                return ({"grow": "next-lesson"} if self._following else {}) | {"leave": "leave"}
+                practice = {"practice": "practice"} if self.sitting.practice else {}
+                return ({"grow": "next-lesson"} if self._following else {}) | practice | {"leave": "leave"}
             case _:
                 return mend | onward
 

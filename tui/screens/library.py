@@ -149,10 +149,10 @@ class Library(Sheet):
         if item is None:
             draw_box(canvas, "nothing found")
             return
-        draw_box(canvas, f"lesson {item.number}, {item.minutes} minutes" if item.number else "scenario")
+        draw_box(canvas, f"lesson {item.number}, {item.minutes} minutes" if item.number else item.sort)
         lines = [(line, colors.text) for line in wrap(item.about, width)]
         if room > 12:
-            command, gap = hint(f"playground {'learn' if item.number else 'play'} {item.name}", ""), [("", "")]
+            command, gap = hint(item.command, ""), [("", "")]
             title = [(line, colors.bright) for line in wrap(item.title, width)]
             shell = [(line, colors.dim) for line in wrap(command, width, break_on_hyphens=False)]
             lines = [*gap, *title, *gap, *lines, *gap, *shell]
@@ -166,6 +166,6 @@ def _draw_item(row: Canvas, item: Item, is_selected: bool) -> None:
     if is_selected:
         row.ground = mix(row.ground, colors.sky, 0.25)
         row.text(0, 0, " >".ljust(row.width), colors.gold, bold=True)
-    row.text(3, 0, "lesson" if item.number else "scenario", colors.mint if item.number else "")
+    row.text(3, 0, item.sort, {"lesson": colors.mint, "practice": colors.pink}.get(item.sort, ""))
     text = clip(item.line or item.title, row.width - 4 - TAG)
     row.text(3 + TAG, 0, text, colors.bright if is_selected else colors.text, is_selected)

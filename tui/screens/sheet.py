@@ -1,4 +1,4 @@
-"""The base of windows that draw one page between the main screen's header and a line of their own keys.
+"""The base of windows that draw one page between a header and a line of their own keys.
 
 As in a menu, the keys are priority bindings, so they take effect in the order in which they were typed.
 """
@@ -18,7 +18,7 @@ from tui.control.controls import Controls
 from tui.dashboard.header import draw_header
 from tui.dialogs.modal import Modal
 from tui.drawing.canvas import Canvas
-from tui.drawing.glyphs import SETS
+from tui.drawing.glyphs import SETS, Glyphs
 from tui.drawing.style import Look
 from tui.widgets.part import Part
 from tui.widgets.parts import MOVES
@@ -35,25 +35,31 @@ SHOWN = {"esc": "escape", "↑": "up", "↓": "down", "←": "left", "→": "rig
 SMALLEST = Size(40, 14)
 
 
-class Sheet(Modal[None]):
-    """Subclasses have `draw`, `keys` and `press`."""
+class Page(Modal[None]):
+    """Subclasses have `blank`, `draw_header`, `draw`, `keys` and `press`."""
 
     BLANK = True
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding(key, f"press('{key}')", show=False, priority=True) for key in (*ascii_letters, *digits, *SIGNS, *NAMED)
     ]
 
-    def __init__(self, controls: Controls) -> None:
+    def __init__(self, glyphs: Glyphs) -> None:
         super().__init__()
-        self.controls = controls
         self.top = 0
         """The row of the screen in which the canvas of `draw` begins."""
         self._footer: list[tuple[int, str]] = []
         """The column in which each key of the footer begins, as last drawn."""
-        self.canvas = Part("sheet", self._paint, SETS[controls.config.glyphs])
+        self.canvas = Part("sheet", self._paint, glyphs)
 
     def compose(self) -> ComposeResult:
         yield self.canvas
+
+    def blank(self, width: int, height: int, look: Look) -> Canvas:
+        """An empty canvas that knows the machines of this page."""
+        raise NotImplementedError
+
+    def draw_header(self, header: Canvas) -> None:
+        raise NotImplementedError
 
     def draw(self, canvas: Canvas) -> None:
         raise NotImplementedError
@@ -79,19 +85,9 @@ class Sheet(Modal[None]):
             if key in (*NAMED, *ascii_letters, *SIGNS.values()):
                 self.action_press(key)
 
-    def work_out(self, doing: str, work: Callable[[], T], then: Callable[[T], None]) -> None:
-        """As `Jobs.work_out`, for a result that changes this page."""
-
-        def show(result: T) -> str:
-            then(result)
-            self.canvas.repaint()
-            return ""
-
-        self.controls.voice.attempt(lambda: self.controls.jobs.work_out(doing, work, show))
-
     def _paint(self, _: str, size: Size, look: Look) -> Canvas:
-        picture, self._footer = self.controls.view.still(), []
-        canvas = Canvas.blank(size.width, size.height, look, picture.machines)
+        self._footer = []
+        canvas = self.blank(size.width, size.height, look)
         if size.width < SMALLEST.width or size.height < SMALLEST.height:
             canvas.text(0, 0, "Too small. Esc: close.", canvas.colors.text)
             return canvas
@@ -99,7 +95,7 @@ class Sheet(Modal[None]):
         header = canvas.part(0, 0, size.width, top)
         header.ground = look.palette.bar
         header.text(0, 0, " " * size.width)
-        draw_header(header, picture)
+        self.draw_header(header)
         self.draw(canvas.part(0, top, size.width, size.height - 1 - top))
         footer, x = canvas.part(0, size.height - 1, size.width, 1), 1
         for key, label in self.keys().items():
@@ -112,3 +108,28 @@ class Sheet(Modal[None]):
             x = footer.text(x, 0, f"{label}  ", canvas.colors.text)
         self._footer.append((x, ""))
         return canvas
+
+
+class Sheet(Page):
+    """A page about the cluster, below the main screen's header. Subclasses have `draw`, `keys` and `press`."""
+
+    def __init__(self, controls: Controls) -> None:
+        super().__init__(SETS[controls.config.glyphs])
+        self.controls = controls
+
+    def blank(self, width: int, height: int, look: Look) -> Canvas:
+        self._picture = self.controls.view.still()
+        return Canvas.blank(width, height, look, self._picture.machines)
+
+    def draw_header(self, header: Canvas) -> None:
+        draw_header(header, self._picture)
+
+    def work_out(self, doing: str, work: Callable[[], T], then: Callable[[T], None]) -> None:
+        """As `Jobs.work_out`, for a result that changes this page."""
+
+        def show(result: T) -> str:
+            then(result)
+            self.canvas.repaint()
+            return ""
+
+        self.controls.voice.attempt(lambda: self.controls.jobs.work_out(doing, work, show))

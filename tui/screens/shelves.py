@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 from playground.io.browser import IN_BROWSER
 from playground.runs.scenarios.built_in import SUFFIX, built_in, source_of
 from playground.runs.scenarios.scenario import load
-from playground.session.plugin.catalogue import BUILT_IN
+from playground.session.plugin.catalogue import BUILT_IN, PRACTICE
 from playground.teaching.first_steps import FIRST_STEPS
 from playground.teaching.lessons.blocks import front_matter
 from playground.teaching.lessons.library import Course
@@ -23,11 +23,12 @@ COURSE = Path("/course")
 
 OWN = Heading("This course", "from your teacher")
 FIRST = Heading("First lessons", "what a distributed system is")
+EXAM = Heading("Testing yourself", "as in an exam")
 TOGETHER = Heading("Side by side", "several systems, one fault")
 
 
 class Item(NamedTuple):
-    """A lesson, with its `number` in the course, or a scenario, whose number is 0. `systems` are those that it runs."""
+    """A lesson, with its `number` in the course, or else practice or a scenario. `systems` are those that it runs."""
 
     name: str
     title: str
@@ -39,12 +40,38 @@ class Item(NamedTuple):
     """The folder of a teacher's own lesson or scenario."""
     line: str = ""
     """What the short list shows in place of the title."""
+    topics: tuple[str, ...] = ()
+    """What practice asks about; empty for a lesson or a scenario."""
+
+    @property
+    def sort(self) -> str:
+        """`lesson`, `practice` or `scenario`."""
+        if self.topics:
+            return "practice"
+        return "lesson" if self.number else "scenario"
+
+    @property
+    def command(self) -> str:
+        """The command that opens it."""
+        if self.topics:
+            return f"playground practice {self.name}".rstrip()
+        return f"playground {'learn' if self.number else 'play'} {self.name}"
 
     @property
     def scenario(self) -> str:
         """The argument with which `load` finds it."""
         return f"{self.folder}/{self.name}{SUFFIX}" if self.folder else self.name
 
+
+ABOUT_PRACTICE = "Questions as in an exam, on a fresh case each time. The real algorithm gives the answer."
+ALL_PRACTICE = Item(
+    name="",
+    title="Practise all the rules on fresh cases",
+    about=ABOUT_PRACTICE,
+    systems=tuple(HEADINGS[topic.systems[0]] for topic in PRACTICE.values()),
+    line="Practise the rules on fresh cases",
+    topics=tuple(PRACTICE),
+)
 
 Shelves = Mapping[Heading, tuple[Item, ...]]
 
@@ -60,6 +87,10 @@ def shelves() -> Shelves:
         front = front_matter(course.path(cover.name).read_text(encoding="utf-8"), cover.name)
         item = Item(cover.name, cover.title, cover.about, _systems(front.values), number, cover.minutes)
         found[FIRST if cover.part == course.covers[0].part else _shelf(item)].append(item)
+    found[TOGETHER].append(ALL_PRACTICE)
+    for name, topic in PRACTICE.items():
+        system = HEADINGS[topic.systems[0]]
+        found[system].append(Item(name, topic.summary, ABOUT_PRACTICE, (system,), topics=(name,)))
     for name in built_in():
         table = tomllib.loads(source_of(name))
         item = Item(name, table["title"], " ".join(table.get("story", "").split()), _systems(table))
@@ -69,12 +100,14 @@ def shelves() -> Shelves:
 
 @cache
 def short_list() -> Shelves:
-    """What the library opens on: a teacher's own items, and the first steps."""
-    items = {(item.number > 0, item.name): item for each in shelves().values() for item in each if not item.folder}
+    """What the library opens on: a teacher's own items, the first steps, and practice."""
+    built = (item for each in shelves().values() for item in each if not item.folder and not item.topics)
+    items = {(item.number > 0, item.name): item for item in built}
     steps = {
         Heading(*heading): tuple(items[each.is_lesson, each.name]._replace(line=each.line) for each in some)
         for heading, some in FIRST_STEPS.items()
     }
+    steps[EXAM] = (ALL_PRACTICE,)
     return {OWN: shelves()[OWN], **steps} if OWN in shelves() else steps
 
 
@@ -117,8 +150,8 @@ def search(words: str) -> Shelves:
         return [
             item.name,
             item.title,
-            lines.get((item.number > 0, item.name), ""),
-            "lesson" if item.number else "scenario",
+            lines.get((item.number > 0, item.name), item.line),
+            item.sort,
         ]
 
     found = {}

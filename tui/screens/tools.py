@@ -26,6 +26,7 @@ from playground.session.saved_files import keep_picture
 from tui.control.console import verbs
 from tui.control.controls import Controls
 from tui.control.refusals import refuse_programs
+from tui.drawing.glyphs import SETS
 from tui.drawing.theme import OWN
 from tui.live.runs import keep_branches
 from tui.screens.saving import Saving, saved
@@ -68,6 +69,8 @@ class Tools:
         self.irreplaceable = ""
         """Why no other run can be loaded into this screen; empty if one can."""
         self.has_library = True
+        self.practice_topics: tuple[str, ...] = ()
+        """What the key for practice asks about; everything if this is empty."""
         self.saving = Saving(controls)
         self.help: Callable[[], Screen[None]] = self._usual_help
         """Makes the window with help."""
@@ -164,10 +167,26 @@ class Tools:
         from playground.teaching.lessons.library import Course
         from playground.teaching.lessons.progress import ProgressStore, Sitting
 
-        if item.number:
+        if item.topics:
+            self._practise(item.topics)
+        elif item.number:
             self._screen.app.post_message(LessonChosen(Sitting(Course(item.folder), item.name, ProgressStore())))
         else:
             self._replace_run(load(item.scenario), plays=True)
+
+    def action_practice(self) -> None:
+        """Open practice on the systems of the lesson."""
+        self._practise(self.practice_topics)
+
+    def _practise(self, topics: tuple[str, ...]) -> None:
+        """Open practice on these topics, or on all, over the cluster."""
+        from playground.teaching.practice.catalogue import kinds_called
+        from playground.teaching.practice.progress import PracticeStore
+        from playground.teaching.practice.quiz import Quiz
+        from tui.screens.practice import Practice
+
+        quiz = Quiz(kinds_called(topics), PracticeStore())
+        self._screen.app.push_screen(Practice(quiz, SETS[self._controls.config.glyphs]))
 
     @property
     def _recording(self) -> Recording:

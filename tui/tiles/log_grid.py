@@ -8,16 +8,17 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from functools import cache, partial
-from typing import NamedTuple
+from typing import NamedTuple, Protocol
 
 from rich.cells import cell_len
 
+from playground.session.plugin.followed import Followed
+from playground.status.details import Detail
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.paper import clip
 from tui.drawing.theme import ON_TERM, ink, term_color
 from tui.drawing.wrapping import first_fit
-from tui.frame.scene import Scene
 from tui.tiles.logs import Entry, Log, Logs, has_unsaved_entries
 
 IN_TRANSIT = 2
@@ -44,10 +45,22 @@ class Cell(NamedTuple):
     follows_gap: bool
 
 
+class Setting(Protocol):
+    """What a grid reads of a `Scene`. A case in practice has no cluster, and so no scene."""
+
+    @property
+    def followed(self) -> Followed | None: ...
+
+    @property
+    def is_walk(self) -> bool: ...
+
+    def shows(self, detail: Detail) -> bool: ...
+
+
 class LogGrid:
     """The indexes that fit into `room` columns. If `has_commands`, the cells show those too, unless that hides news."""
 
-    def __init__(self, scene: Scene, logs: Logs, room: int, has_commands: bool = False) -> None:
+    def __init__(self, scene: Setting, logs: Logs, room: int, has_commands: bool = False) -> None:
         self._logs, self._room, self._followed = logs, room, scene.followed
         self._has_terms, self._has_commits = scene.shows("terms"), scene.shows("commit")
         self._is_walk = scene.is_walk
@@ -58,6 +71,11 @@ class LogGrid:
         self._first_command = self._choose_commands() if has_commands else logs.last + 1
         """The entries from this index on show their commands."""
         self._cells = self._choose(self._first_command)
+
+    @property
+    def width(self) -> int:
+        """The columns that the cells take."""
+        return max((cell.x + cell.width + 1 for cell in self._cells), default=0)
 
     # ------------------------------------------------------------ which indexes are shown
 

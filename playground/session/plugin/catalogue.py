@@ -118,6 +118,22 @@ INTRODUCTIONS = {
 SEVERAL = Introduction("Several systems under the same faults", "one-cut-five-reactions", "one-cut-five-reactions")
 
 
+class PracticeTopic(NamedTuple):
+    """Questions for `playground practice`. The module `practice` of the first of the `systems` has their `KINDS`."""
+
+    systems: tuple[str, ...]
+    summary: str
+
+
+PRACTICE = {
+    "ring": PracticeTopic(("ring",), "Replicas, moving keys and stale reads"),
+    "raft": PracticeTopic(("raft",), "Votes, winners, AppendEntries and commits"),
+    "broker": PracticeTopic(("broker",), "High watermarks, lost writes and assignments"),
+    "paxos": PracticeTopic(("synod", "paxos"), "An acceptor's answer, and a proposer's value"),
+}
+"""By the system's name under which a topic is offered."""
+
+
 def other_names() -> dict[str, str]:
     """The built-in system for each well-known product."""
     return {product: name for name, each in INTRODUCTIONS.items() for product in each.products}

@@ -80,6 +80,8 @@ class _Dialogue:
             self._tell_events(known)
             self._tell_page()
         self.print(f"\n{sitting.farewell(player)}")
+        if player.stage is Stage.OVER and sitting.practice:
+            self.print(self.say("plain-practice", f"playground practice {' '.join(sitting.practice)} --plain"))
         if player.stage is Stage.OVER and (following := sitting.following()):
             self.print(self.say("list-next", f"{opening(sitting.course, following.name)} --plain"))
 

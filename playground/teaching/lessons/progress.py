@@ -27,6 +27,7 @@ from playground.teaching.lessons.consent import ask_about_programs
 from playground.teaching.lessons.lesson import Cover, Lesson
 from playground.teaching.lessons.library import Course, continued
 from playground.teaching.lessons.player import LessonPlayer
+from playground.teaching.practice.catalogue import topics_for
 
 SCHEMA = "CREATE TABLE IF NOT EXISTS attempts (lesson TEXT PRIMARY KEY, standing TEXT NOT NULL, attempt TEXT NOT NULL)"
 VERSION = 2
@@ -181,6 +182,11 @@ class Sitting:
         with suppress(BadInput):  # Another lesson's file is broken.
             return self.course.upcoming(self._done, self.key)
         return None
+
+    @property
+    def practice(self) -> tuple[str, ...]:
+        """The topics of `playground practice` that ask about the lesson's systems."""
+        return topics_for(service.kind for service in self.lesson.spec.services)
 
     def greeting(self, player: LessonPlayer) -> str:
         """What to say when the lesson opens; often nothing."""

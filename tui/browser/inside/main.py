@@ -106,7 +106,9 @@ class Tab:
 def _restore(progress: dict[str, list[str]]) -> None:
     if progress:
         from playground.teaching.lessons.progress import ProgressStore
+        from playground.teaching.practice.progress import PAGE_KEY, PracticeStore
 
         for key, row in progress.items():
             with suppress(BadInput):
-                ProgressStore().put(key, *row)
+                store = PracticeStore() if key.startswith(PAGE_KEY) else ProgressStore()
+                store.put(key, *row)

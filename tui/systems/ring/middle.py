@@ -12,11 +12,11 @@ from playground.systems.ring.movement import copies_of
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.frame.scene import Scene
-from tui.systems.ring.band import Oval
 from tui.systems.ring.change import Move, countdown_of
 from tui.systems.ring.frame import KeyFace
-from tui.systems.ring.labels import LONGEST, Labels
 from tui.systems.ring.spread import Spread, circle_of
+from tui.tiles.band import Oval
+from tui.tiles.labels import LONGEST, Labels
 
 Wordings = tuple[tuple[str, ...], ...]
 """Several ways to say it, each as its lines. The longest is first."""

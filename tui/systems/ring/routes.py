@@ -8,9 +8,9 @@ from math import dist
 from tui.drawing.canvas import Canvas
 from tui.drawing.dots import Dots, Point, between
 from tui.drawing.theme import mix
-from tui.systems.ring.band import Oval
-from tui.systems.ring.labels import Labels
 from tui.systems.ring.transfer import Route
+from tui.tiles.band import Oval
+from tui.tiles.labels import Labels
 
 FEWEST_LINES, MOST_LINES = 6, 12
 """For a small ring and a large one. Further lines would fill it. The bars still count their copies."""

@@ -11,7 +11,6 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.glyphs import Kind
 from tui.frame.scene import Flight, Scene
-from tui.systems.ring.band import Oval
 from tui.systems.ring.buckets import draw_buckets
 from tui.systems.ring.change import countdown_of, draw_change, draw_headline, move_of
 from tui.systems.ring.chunks import File, draw_file, file_of, rows_of_file
@@ -20,6 +19,7 @@ from tui.systems.ring.shares import MOST_ROWS, draw_shares, draw_shares_in_a_row
 from tui.systems.ring.spread import Spread, take_spread
 from tui.systems.ring.transfer import draw_bars, rows_of_bars
 from tui.systems.ring.wheel import Wheel, margin_of
+from tui.tiles.band import Oval
 from tui.tiles.graph import Graph, draw_graph, draw_strip, fits
 from tui.tiles.remarks import REMARK_ROWS, draw_remarks
 from tui.tiles.replicas import DETAILED

@@ -21,14 +21,14 @@ from tui.drawing.glyphs import Kind
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
 from tui.frame.scene import Scene
-from tui.systems.ring.band import THICK, THIN, USUAL, Arc, Oval, cells_of, draw_band
 from tui.systems.ring.change import DONE, LANDING, Move
 from tui.systems.ring.frame import KeyFace, marks_for
-from tui.systems.ring.labels import LONGEST, Labels, middle_of
 from tui.systems.ring.middle import draw_middle, wordings_of
 from tui.systems.ring.routes import Lines, Stop, draw_routes, next_stop
 from tui.systems.ring.spread import Spread, circle_of
 from tui.systems.ring.transfer import log_of
+from tui.tiles.band import THICK, THIN, USUAL, Arc, Oval, cells_of, draw_band
+from tui.tiles.labels import LONGEST, Labels, middle_of
 
 FLIGHT, LAP, FLASH = 0.9, 1.5, 0.3
 """Seconds in which a copy travels along its line, a write runs past its nodes, and a written key is lit."""

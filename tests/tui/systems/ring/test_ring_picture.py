@@ -18,10 +18,10 @@ from tui.dashboard.board import Board
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import ASCII, in_ascii
 from tui.drawing.style import Look
-from tui.systems.ring.band import USUAL, Arc, Oval, painted
 from tui.systems.ring.change import move_of
 from tui.systems.ring.spread import take_spread
 from tui.systems.ring.wheel import Wheel
+from tui.tiles.band import USUAL, Arc, Oval, painted
 
 MS = 1_000
 LOW, HIGH = (50, 10), (76, 20)
