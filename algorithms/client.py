@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 
+from algorithms.hindsight import Hindsight
 from algorithms.machine import (
     Asked,
     Effect,
@@ -36,6 +37,7 @@ class Client(ABC):
         """The place of the next server. It counts on without end."""
         self._done = self._failed = self._unknown = 0
         """The requests that ended in each way."""
+        self.hindsight = Hindsight()
         self._now = 0
         self._effects: list[Effect] = []
 

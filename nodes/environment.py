@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Protocol
 
+from algorithms.hindsight import Hindsight
 from algorithms.machine import (
     Answer,
     Append,
@@ -70,6 +71,8 @@ class Environment:
         """By request from outside: its result, until the caller takes it."""
         self.answered_at: dict[int, int] = {}
         """By request from outside: when it ended. The host drops the entry with the result."""
+        self._duplicated: dict[str, None] = {}
+        """The nodes of which the network has duplicated a packet."""
         self.woken: list[int] = []
         """Keys of wakes that are due and ids of requests that were answered, until the host takes them."""
         self.draws: Draws | None = None
@@ -180,6 +183,8 @@ class Environment:
         elif not carried:
             self.held.append(packet)
         else:
+            if len(carried) > 1:
+                self._duplicated[packet.source] = None
             for due in carried:
                 self.agenda.push(due, packet)
 
@@ -187,11 +192,18 @@ class Environment:
         """Pass a result to the caller outside. The operations of a workload have no caller."""
         service = node.asked.pop(effect.request_id, None)
         if service is not None:
-            self._answer(effect.request_id, effect.result)
+            self._answer(effect.request_id, self._in_hindsight(node, service, effect))
             if effect.request_id in node.terminating and type(effect.result) is Ok:
                 self.agenda.push(self.now, Exit(node.name, service, node.life))
         elif self.wiring is not None:
             self.wiring.carry(node.name, effect.result)
+
+    def _in_hindsight(self, node: Node, service: str, answer: Answer) -> Record:
+        """The result, or a better account of an unknown outcome if the client has one."""
+        hindsight = getattr(node.machines.get(service), "hindsight", None)
+        if isinstance(hindsight, Hindsight) and type(answer.result) is Unknown:
+            return hindsight.outcome(answer.request_id, answer.result, node.name in self._duplicated)
+        return answer.result
 
     def _answer(self, request_id: int, result: Record) -> None:
         self.outcomes[request_id], self.answered_at[request_id] = result, self.now

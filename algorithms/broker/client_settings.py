@@ -92,6 +92,8 @@ class BrokerClientSettings(Record, frozen=True):
     before."""
     subscribe: tuple[str, ...] = ()
     """The topics that such a client consumes from its first start; with none, it waits for a command."""
+    close_on_shutdown: bool = True
+    """At a `shut down`, a member of a group finishes its poll, commits and leaves. Otherwise it is killed."""
     # Real clients.
     kafka_version: Literal["4.0", "2.3"] = "4.0"
     """The release of Kafka whose requests and versions `playground serve` offers to real clients."""

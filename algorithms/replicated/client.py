@@ -267,6 +267,8 @@ class LogClient(Client):
             # The deadline came before the try timed out, so nothing else makes the client leave a dead leader.
             self._turn_away_from(request.server)
         reason = request.refusal or _why(request)
+        if request.refusal and request.unanswered:  # The doubt comes from the silence, and not from the refusal.
+            self.hindsight.keep(request.request_id, Unknown(f"{_why(request)}; another try was refused by {reason}"))
         # A change was turned away only for the moment. No server remembers that, so it would carry out a duplicate.
         may_follow = request.is_change and not self._settings.refusals_are_final
         self._end(request, Failed(reason) if self._surely_not_done(request) and not may_follow else Unknown(reason))

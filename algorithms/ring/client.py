@@ -10,6 +10,7 @@ exactly that, its own earlier writes included. Values that it has not seen stay 
 from __future__ import annotations
 
 from algorithms.client import Client, ConnectionReset
+from algorithms.hindsight import TurnedAway
 from algorithms.lives import Life, next_life
 from algorithms.machine import (
     Answer,
@@ -44,6 +45,7 @@ from algorithms.ring.file_transfer import FileTransfer
 from algorithms.ring.messages import (
     READ_TIMEOUT,
     UNAVAILABLE,
+    WRITE_TIMEOUT,
     ChangeRequest,
     ClientAck,
     ReadRequest,
@@ -80,8 +82,8 @@ class Request:
         """`DownNodes.heard_from` its server when the last try began."""
         self.was_unavailable = False
         """Whether a coordinator has answered that too few replicas are alive."""
-        self.perhaps_done = False
-        """Whether a coordinator has answered that the outcome is uncertain."""
+        self.doubt = ""
+        """The last answer of a coordinator that the outcome is uncertain; empty if there was none."""
         self.silent: list[str] = []
         """The server of each try without an answer in time."""
         self.refusal = ""
@@ -101,6 +103,25 @@ class Request:
     def is_change(self) -> bool:
         """Whether it is a change of members."""
         return isinstance(self.message, ChangeRequest)
+
+    @property
+    def perhaps_done(self) -> bool:
+        """Whether a coordinator has answered that the outcome is uncertain."""
+        return bool(self.doubt)
+
+    def in_hindsight(self, last_error: str) -> TurnedAway | Unknown:
+        """What became of a write that has ended with this error. A later refusal does not undo an earlier try."""
+        if self.doubt:
+            return Unknown(self.doubt)
+        if self.silent:
+            return Unknown(self.silence)
+        return TurnedAway(last_error)
+
+    @property
+    def silence(self) -> str:
+        """Which servers have not answered."""
+        tries = "1 try" if self.tries == 1 else f"{self.tries} tries"
+        return f"no answer from {', '.join(dict.fromkeys(self.silent))} in {tries}"
 
     def view(self) -> Asking:
         return Asking(self.request_id, self.command, self.asked_at, self.tries, self.server)
@@ -300,11 +321,13 @@ class RingClient(Client, WallClock):
             case ReadRequest():
                 rests_on_ring = False
         is_uncertain = rests_on_ring or self._is_uncertain(request)
+        self._keep_account(request, reason)
         self._end(request, Unknown(reason) if is_uncertain else Failed(reason))
 
     def _try_later(self, request: Request, source: str, reason: str, perhaps_done: bool) -> None:
         """Try the next server, usually after a short wait."""
-        request.perhaps_done = request.perhaps_done or perhaps_done
+        if perhaps_done:
+            request.doubt = reason or WRITE_TIMEOUT
         if source != request.server or request.refusal:
             return  # A late answer to an earlier try, or a duplicate.
         if reason.startswith(UNAVAILABLE) and not request.was_unavailable and self._avoids_down_nodes(request):
@@ -328,11 +351,15 @@ class RingClient(Client, WallClock):
     def _give_up(self, request: Request) -> None:
         if not request.refusal:
             self._no_answer(request)
-        silent = ", ".join(dict.fromkeys(request.silent))
-        tries = "1 try" if request.tries == 1 else f"{request.tries} tries"
-        reason = request.refusal or f"no answer from {silent} in {tries}"
+        reason = request.refusal or request.silence
+        self._keep_account(request, reason)
         # Even if the only try was refused, that was just for the moment: a duplicate of it may still be stored.
         self._end(request, Failed(reason) if request.is_read else Unknown(reason))
+
+    def _keep_account(self, request: Request, last_error: str) -> None:
+        """The chunks of a file have no outcome of their own."""
+        if type(request.message) is WriteRequest and request.sequence not in self._transfers:
+            self.hindsight.keep(request.request_id, request.in_hindsight(last_error))
 
     def _end(self, request: Request, outcome: Record) -> None:
         del self._requests[request.sequence]
@@ -340,7 +367,7 @@ class RingClient(Client, WallClock):
             self._effects.append(CancelTimer(f"{timer} {request.sequence}"))
         transfer = self._transfers.pop(request.sequence, None)
         if transfer is None:
-            self._answer(request.request_id, request.command, outcome)
+            self._answer(request.request_id, request.command, outcome, request.doubt)
             return
         result = transfer.ended(request.sequence, outcome)
         if result is not None:
@@ -354,12 +381,13 @@ class RingClient(Client, WallClock):
             transfer.started(sequence, number)
             self._transfers[sequence] = transfer
 
-    def _answer(self, request_id: int, command: RingCommand, outcome: Record) -> None:
+    def _answer(self, request_id: int, command: RingCommand, outcome: Record, doubt: str = "") -> None:
         self._count(outcome)
         if isinstance(outcome, Failed):
             self._explain(rules.OUTCOME, request=words(command), failure=outcome.reason)
         elif isinstance(outcome, Unknown):
-            self._explain(rules.UNKNOWN_OUTCOME, request=words(command), failure=outcome.reason)
+            errors = dict.fromkeys(filter(None, (doubt, outcome.reason)))
+            self._explain(rules.UNKNOWN_OUTCOME, request=words(command), failure="; then ".join(errors))
         self._effects.append(Answer(request_id, outcome))
 
 

@@ -79,7 +79,9 @@ class Driver(RingClient):
             # The deadline comes before the end of the try.
             self._send(request, plan[0], self._settings.request_timeout + 2 * TIMER_TICK)
         elif request.tries:
-            self._fail(request, f"AllNodesFailedException: {request.refusal}")
+            reason = f"AllNodesFailedException: {request.refusal}"
+            self._keep_account(request, reason)
+            self._fail(request, reason)
         else:
             self._end(request, Failed("NoNodeAvailableException: no node has an open connection"))
 
@@ -128,6 +130,8 @@ class Driver(RingClient):
                 asked = words(request.command)
                 self._explain(rules.RETRY_AT_ONCE, request=asked, server=source, target=request.server, answer=reason)
         else:
+            if not perhaps_done:
+                self._keep_account(request, reason)
             self._fail(request, reason)
 
     def _give_up(self, request: Request) -> None:

@@ -247,7 +247,7 @@ class _Outline(msgspec.Struct, tag=Recording.__name__):
 def _decoded(raw: _Service, where: str, has_gateways: bool, release: Release) -> ServiceSpec:
     try:
         system = system_of(raw.kind)
-        earlier = system.earlier_gateway if has_gateways else {}
+        earlier = {**system.client_settings_in(release), **(system.earlier_gateway if has_gateways else {})}
         client = msgspec.convert({**earlier, **raw.client}, system.machines.client_settings)
         special = tuple(
             ClientSpec(each.client, msgspec.convert({**earlier, **each.settings}, system.machines.client_settings))
@@ -377,10 +377,23 @@ def differences(spec: Spec, base: Spec) -> dict[str, Any]:
 def changed(spec: Spec, settings: Sequence[str], where: str = "--set") -> Spec:
     """The cluster with lines like `raft.pre_vote=false` or `workload.raft.rate=50`. Raises BadInput."""
     tables = {"cluster": cluster_table(spec), "workload": workload_table(spec)}
+    first = _first_service(spec, settings)
     for each in settings:
-        _set(tables, each, spec.services[0].name, where)
+        _set(tables, each, first, where)
     _drop_unlisted(tables, spec, settings)
     return spec_of(tables, where)
+
+
+def _first_service(spec: Spec, settings: Sequence[str]) -> str:
+    """The service that comes first once the settings apply. A setting such as `workload.rate` is for that one."""
+    first = spec.services[0].name
+    for setting in settings:
+        key, _, text = setting.partition("=")
+        if key.strip().removeprefix("cluster.") == "services":
+            match value_of(text):
+                case [str(name), *_]:
+                    first = name
+    return first
 
 
 def _drop_unlisted(tables: dict[str, Any], spec: Spec, settings: Sequence[str]) -> None:

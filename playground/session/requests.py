@@ -41,6 +41,12 @@ class Answers:
         self._places[request_id] = place
         self._open[request_id] = None
 
+    def done_at_once(self, ask: Ask, place: int) -> None:
+        """Record a request that no client had to send. Its id is negative, unlike those that the world gives."""
+        request_id = -1 - place
+        self.asked(request_id, ask, place)
+        self.ended(request_id, Ok())
+
     def ended(self, request_id: int, outcome: Record) -> None:
         """Record an outcome that was taken from the world."""
         if self._open.pop(request_id, 0) is None:

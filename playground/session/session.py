@@ -39,6 +39,7 @@ from playground.session.language import (
 from playground.session.language.names import IT, Names
 from playground.session.language.requests import nodes_of, request_of
 from playground.session.language.sockets import SocketData, SocketEvent, as_request, data_line
+from playground.session.language.validity import is_left_to_cluster
 from playground.session.language.values import Group, Named, SetLoad
 from playground.session.load import set_load
 from playground.session.planted_bugs.catalogue import with_bug
@@ -235,6 +236,9 @@ class Session:
         if row is not None and row.makes_node:
             for who in nodes_of(ask.request):
                 self._make_node(who)
+        if is_left_to_cluster(self.spec, ask):
+            self.answers.done_at_once(ask, len(self.interventions) - 1)
+            return None
         command = self.system(ask.service).command_of(ask, self)
         if isinstance(command, Unanswered):
             self.world.tell(ask.client, ask.service, command.message)

@@ -219,6 +219,8 @@ def _service(cluster: Table, name: str, nodes: tuple[str, ...], names: tuple[str
     usual, usual_client = _defaults(kind, cluster.flag("real_timings", False))
     if release := writer_of(cluster.source):
         usual = msgspec.structs.replace(usual or kind.machines.settings(), **kind.settings_in(release))
+        usual_client = usual_client or kind.machines.client_settings()
+        usual_client = msgspec.structs.replace(usual_client, **kind.client_settings_in(release))
     table = kind.user_code.upgraded(table, usual or kind.machines.settings())
     clients = table.table("client")
     special = tuple(_special(clients, each, kind, nodes, usual_client) for each in names if clients.has(each))

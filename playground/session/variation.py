@@ -47,6 +47,8 @@ def varied(spec: Spec, settings: Sequence[str], where: str = "--set") -> Spec:
     try:
         other = changed(spec, [*_implied(spec, settings), *settings], where)
     except BadInput:
+        with suppress(BadInput):  # A suggestion must suit the services that will run.
+            spec = changed(spec, [setting for setting in settings if key_of(setting) == "services"])
         for setting in settings:
             _refuse_several_values(spec, setting, where)
             _refuse_if_misplaced(spec, setting, where)
@@ -92,6 +94,17 @@ def asked_by(settings: Iterable[str]) -> dict[str, Any]:
     return {key_of(setting): value_of(setting.partition("=")[2]) for setting in settings}
 
 
+def is_setting(spec: Spec, name: str, value: str) -> bool:
+    """Whether the cluster has a setting of this name. The value only helps to tell, and need not be valid."""
+    from playground.session.settings_in_force import set_lines  # Few runs need it.
+
+    with suppress(BadInput):
+        return bool(varied(spec, [f"{name}={value}"]))
+    if key_of(name) in ("zones", "zone_aware", "client_zones", "real_timings"):  # No line has them while they are off.
+        return True
+    return any(line.startswith(f"set {key_of(name)}=") for line in set_lines(spec))
+
+
 def _refuse_several_values(spec: Spec, setting: str, where: str) -> None:
     """Raise BadInput if values with commas between them are meant as a list, or as a comparison."""
     if re.fullmatch(r"[^=]+=[\w.% ]+(,[\w.% ]+)+", setting):
@@ -130,6 +143,8 @@ def _refuse_if_misplaced(spec: Spec, setting: str, where: str) -> None:
         for table, record in (("", service.settings), ("client.", service.client))
         if hasattr(record, name)
     ]
+    keys += [f"workload.{each.name}.{name}" for each in services]
+    keys += [f"{table}.{name}" for table in ("network", "disk") if not path]
     if ".".join((*path, name)) in keys or hasattr(spec, name) or "workload" in path or works(setting):
         return
     if meant := next(filter(works, (f"{other}={value}" for other in keys)), None):

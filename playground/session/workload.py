@@ -199,6 +199,7 @@ class Workload(WallClock):
         self.client = client
         self._timekeeper = client if isinstance(client, WallClock) else None
         """The client, if it needs the time of day."""
+        self.hindsight = getattr(client, "hindsight", None)
         self.operations = operations or KvOperations()
         self.spec = spec
         self._name = name
@@ -225,6 +226,11 @@ class Workload(WallClock):
         """The average time between two operations, microseconds."""
         usual = SECOND // self.spec.rate if self.spec.kind == "open" else self.spec.think
         return usual and max(1, round(usual / self.load))
+
+    @property
+    def hands_over(self) -> bool:
+        """Whether the client understands `Terminate`."""
+        return getattr(self.client, "hands_over", False)
 
     def view(self) -> Record:
         return self.client.view()

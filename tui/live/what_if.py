@@ -12,7 +12,7 @@ from playground.io.errors import BadInput
 from playground.runs.scenarios.scenario import Scenario
 from playground.runs.scenarios.what_if import edited
 from playground.session.spec import Spec
-from playground.session.variation import in_words, key_of, varied
+from playground.session.variation import USE, asked_by, in_words, key_of, varied
 from tui.live.live import LiveRun
 from tui.systems.questions import LastFault, Question, Situation
 
@@ -40,8 +40,13 @@ class WhatIf:
 
     @property
     def heading(self) -> str:
-        """For the header; empty if nothing is changed."""
-        return f"what if {in_words(self.settings)}" if self.settings else ""
+        """For the header; empty if nothing is changed. A named cluster is where one starts from, and no change."""
+        cluster = asked_by(self.settings).get(USE)
+        changes = [each for each in self.settings if key_of(each) != USE]
+        parts = [str(cluster)] if cluster else []
+        if changes:
+            parts.append(f"what if {in_words(changes)}")
+        return ", ".join(parts)
 
 
 def spec_of(what: Spec | Scenario) -> Spec:

@@ -32,6 +32,7 @@ class Batch:
         "asks",
         "began",
         "deadline",
+        "doubt",
         "has_sequence",
         "is_done",
         "is_transactional",
@@ -66,6 +67,8 @@ class Batch:
         self.retry_at = 0
         self.perhaps_written = False
         """Whether an attempt may have been appended without an acknowledgement."""
+        self.doubt = Error.NONE
+        """How the last such attempt ended."""
         self.was_turned_away = False
         """Whether a broker refused an attempt as not its own. It may have led when another copy of it arrived."""
         self.went_behind = False

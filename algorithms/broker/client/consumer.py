@@ -141,6 +141,11 @@ class Consumer:
         return self._delivery.is_busy
 
     @property
+    def is_leaving(self) -> bool:
+        """Whether its last commit, or its request to leave the group, is unanswered."""
+        return self._commits.is_under_way or self._session.is_asking("consumer", "leave")
+
+    @property
     def partition_count(self) -> int:
         """The number of partitions it reads."""
         return len(self._fetcher.positions)
@@ -184,6 +189,10 @@ class Consumer:
             self._session.want(topic)
         self._session.refresh_soon()
         self._commits.begin()
+
+    def close(self) -> None:
+        """Commit what is finished, and leave the group, because the process is to end."""
+        self._stop("the consumer was shut down before its first assignment")
 
     def _stop(self, why: str, error: Error = Error.NONE) -> None:
         if self._waiting is not None:

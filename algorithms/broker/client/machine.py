@@ -54,7 +54,20 @@ from algorithms.broker.messages import (
 )
 from algorithms.broker.view import BrokerClientView
 from algorithms.lives import Life, next_life
-from algorithms.machine import Asked, Effect, Event, Ok, Received, Record, Save, Saved, TimerFired, WallClock
+from algorithms.machine import (
+    Answer,
+    Asked,
+    Effect,
+    Event,
+    Ok,
+    Received,
+    Record,
+    Save,
+    Saved,
+    Terminate,
+    TimerFired,
+    WallClock,
+)
 
 __all__ = ["BrokerClient", "BrokerClientSettings"]
 
@@ -70,8 +83,16 @@ class BrokerClient(WallClock):
         self.subscription = Subscription(self.session, self.outcomes, self.consumer)
         self.transactions = ProducerTransactions(self.session, self.outcomes, self.producer, self.consumer)
         self.administration = Administration(self.session, self.outcomes)
+        self.hindsight = self.outcomes.hindsight
+        self._terminating: int | None = None
+        """The id of the `Terminate` that is being carried out."""
         self._is_to_poll_alone = False
         """Whether the consumer resumes its own polls after the last transaction."""
+
+    @property
+    def hands_over(self) -> bool:
+        """Whether it understands `Terminate`. Only the member of a group has something to hand over."""
+        return self.session.settings.close_on_shutdown and bool(self.consumer.group or self._terminating)
 
     def handle(self, event: Event, now: int) -> list[Effect]:
         """One turn. The first event must be `Started`, which makes this life's name durable."""
@@ -81,6 +102,9 @@ class BrokerClient(WallClock):
             self._receive(event.source, event.message)
         elif type(event) is TimerFired:
             self._on_timer(event.name)
+        elif type(event) is Asked and type(event.command) is Terminate:
+            self._terminating = event.request_id
+            self.subscription.suspend()
         elif type(event) is Asked:
             self._begin(event.request_id, event.command)
         else:
@@ -97,8 +121,20 @@ class BrokerClient(WallClock):
         if self._is_to_poll_alone and not self.transactions.is_busy:
             self._is_to_poll_alone = False
             self.consumer.hold(False)
+        if self._terminating is not None:
+            self._close(self._terminating)
         self.consumer.step()
         self.subscription.step()
+
+    def _close(self, request_id: int) -> None:
+        """KafkaConsumer.close() after the application's last poll: commit, leave the group, and await the answers."""
+        if self.consumer.is_busy:
+            return
+        if self.consumer.state_word:
+            self.consumer.close()
+        if not self.consumer.is_leaving:
+            self._terminating = None
+            self.session.effects.append(Answer(request_id, Ok()))
 
     def view(self) -> BrokerClientView:
         """A picture of the client for onlookers."""

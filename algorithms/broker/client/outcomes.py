@@ -32,6 +32,7 @@ from algorithms.broker.commands import (
 )
 from algorithms.broker.errors import Error
 from algorithms.broker.topics import TopicPartition
+from algorithms.hindsight import Hindsight
 from algorithms.machine import Answer, Failed, Invoke, Record, Unknown
 
 FIRST_OWN = -1_000_001
@@ -45,6 +46,7 @@ class Outcomes:
     def __init__(self, session: Session) -> None:
         self._session = session
         self._next_own = FIRST_OWN
+        self.hindsight = Hindsight()
         self.done = self.failed = self.unknown = 0
 
     def answer(self, request_id: int, command: Record, outcome: Record) -> None:

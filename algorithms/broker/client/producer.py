@@ -281,6 +281,8 @@ class Producer:
     def _again(self, batch: Batch, error: Error) -> None:
         settings = self._session.settings
         batch.last_error = error
+        if error in PERHAPS_WRITTEN:
+            batch.doubt = error
         if batch.tries > settings.retries:
             self._give_up(batch, error)
         else:
@@ -341,7 +343,11 @@ class Producer:
                 self.identity.is_broken = True
             else:
                 self._raise_epoch()
+        # A later refusal does not undo an attempt that may have been appended, so that one is the reason for the doubt.
+        has_earlier_doubt = batch.doubt is not Error.NONE and error not in PERHAPS_WRITTEN
         for ask in batch.asks:
+            if has_earlier_doubt:
+                self._outcomes.hindsight.keep(ask.request_id, Unknown(f"{batch.doubt.words()}; then {error.name}"))
             self._refuse(ask, error, what, batch.is_in_doubt())
 
     def _refuse(self, ask: Ask, error: Error, what: str = "", perhaps_written: bool = False) -> None:

@@ -39,6 +39,10 @@ class Subscription:
             self.wanted = command if isinstance(command, Consume) else None
             self._session.effects.append(Save(CELL, command))
 
+    def suspend(self) -> None:
+        """Subscribe no more in this life. The disk keeps the subscription for the next."""
+        self.wanted = None
+
     def step(self) -> None:
         """Try again later if the consumer has given up, for example because its topic did not exist yet."""
         if self.wanted is not None and not self._waits and not self._consumer.state_word:

@@ -40,8 +40,10 @@ class Recorder:
         """What only a measured run can count, for its report as JSON."""
         if self.traffic is None or self._session is None:
             return {}
-        elections = {name: each.elections for name, each in self._session.timelines.items()}
-        return {"elections": elections, "disk_syncs": self._session.world.syncs, **self.traffic.facts()}
+        elected = {name: each.elections for name, each in self._session.timelines.items()}
+        # `elections` is the earlier name. The figure of that name leaves out the first leader, and the settle phase.
+        leaders = {"leaders_elected": elected, "elections": elected}
+        return {**leaders, "disk_syncs": self._session.world.syncs, **self.traffic.facts()}
 
 
 def hand_out(

@@ -4,9 +4,9 @@ A file of an earlier release may replay otherwise if it has one of these systems
 
 A stored recording must replay in the same way in every later release. The only exception is a bug fix, and only for
 runs that the bug touched. If a fix changes other runs too, it needs a setting or an edition: `System.settings_before`
-gives older recordings the old value, and `test_released_chaos.py` holds this. Add a row to this table, and say in a
-comment which failure the new rule prevents. If the fix changes `tests/digests.json`, name the bug in the commit
-message.
+or `client_settings_before` gives older recordings the old value, and `test_released_chaos.py` holds this. Add a row to
+this table, and say in a comment which failure the new rule prevents. If the fix changes `tests/digests.json`, name the
+bug in the commit message.
 """
 
 from __future__ import annotations

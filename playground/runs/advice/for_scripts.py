@@ -18,6 +18,7 @@ from playground.runs.advice.intents import KEY
 from playground.runs.advice.meaning import about_load, from_the_table, keeps_meaning, topic
 from playground.runs.advice.situation import Situation
 from playground.runs.conditions.impossible import asks_nothing
+from playground.runs.conditions.unknown_names import declared_names
 from playground.session.language import Names, parse_step
 from playground.session.language.table import language, question_for
 from playground.session.session import Session
@@ -105,14 +106,10 @@ def _meanings(situation: Situation, line: str, problem: Problem, names: Names) -
 
 def _with_subject(spec: Spec, name: str) -> str:
     """The question about the cluster's first consumer group or topic, if it needs one."""
-    consumers = [each.settings for service in spec.services for each in service.special]
-    subjects = {
-        "GROUP": [group for each in consumers if (group := getattr(each, "group_id", ""))],
-        "TOPIC": [topic for each in consumers for topic in getattr(each, "subscribe", ())],
-    }
     question = question_for(name, ())
     needed = re.match(r"[\w-]+\((\w+)", question.form) if question else None
-    return f"{name}({next(iter(subjects.get(needed[1], ())), '') if needed else ''})"
+    subjects = declared_names(spec, needed[1]) if needed else None
+    return f"{name}({subjects[0] if subjects else ''})"
 
 
 def _related(line: str, names: Names) -> list[str]:

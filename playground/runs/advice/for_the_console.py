@@ -12,10 +12,10 @@ from collections.abc import Iterator
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.problems import Problem, problem_of
-from playground.runs.advice.help_command import nowhere, synonym_of, usage
+from playground.runs.advice.help_command import nowhere, synonym_of, usable_forms, usage
 from playground.runs.advice.intents import INTENTS, KEY, Intent
 from playground.runs.advice.meaning import about_load, from_the_table, keeps_meaning
-from playground.runs.advice.situation import Situation, capital, sentence
+from playground.runs.advice.situation import Advice, Situation, capital, sentence
 from playground.runs.commands.implied_targets import read
 from playground.session.language import Ask, concerned, parse, write, write_who
 from playground.session.language.faults import undoing
@@ -36,37 +36,44 @@ HELP = "`help` shows what you can type."
 OF_DATA = r"(?:[\w-]+:\s*)?(put|get|set|cas|append|write|read|store|produce|propose|create|enqueue|topic|seek|weight)\b"
 """In these commands, any word may be a key or a value."""
 OF_TIME = r"(go|wait|sleep|run|advance|skip|tick|forward|back|rewind|speed|load)\b"
+FOLLOWED = ("put", "get", "cas", "append", "delete", "produce", "create", "set")
 NUMBERS = ("one", "two", "three", "four", "five")
 ROLES = {"master": "leader", "boss": "leader", "slave": "follower"}
 
 
 def advise(situation: Situation, typed: str, mistake: BadInput) -> str:
     """`mistake` is what the line has raised."""
-    told, verb = problem_of(mistake), typed.partition(" ")[0]
+    return _advice(situation, typed, problem_of(mistake)).text
+
+
+def _advice(situation: Situation, typed: str, told: Problem) -> Advice:
+    verb = typed.partition(" ")[0]
+    as_told = Advice(sentence(str(told)))
     if len(typed) > LONGEST or verb == "help" or told.kind == "comma":
-        return sentence(str(told))
+        return as_told
     usual_load, load = about_load(typed, situation.session.spec)
+    if usual_load and situation.accepts(load):
+        return Advice(f"{sentence(usual_load)} Did you mean `{load}`?", (load,))
     if usual_load:
-        return sentence(usual_load) + (f" Did you mean `{load}`?" if situation.accepts(load) else "")
+        return Advice(sentence(usual_load))
     if verb == "load":
-        return _by_intent(situation, typed, told) or sentence(str(told))
+        return _by_intent(situation, typed, told) or as_told
     if verb == "follow" and (rest := typed[len(verb) :].strip()) and not intent_of(situation, typed):
-        return sentence(str(told)) if situation.accepts(rest) else _followed(advise(situation, rest, mistake))
+        return as_told if situation.accepts(rest) else _followed(_advice(situation, rest, told))
     if situation.is_the_screens(typed) and told.noun != "command":
-        return _by_intent(situation, typed, told) or sentence(str(told))
+        return _by_intent(situation, typed, told) or as_told
     if not (problem := _problem(situation, typed)):  # It was refused for a reason outside the language.
-        return sentence(str(told))
-    if said := _one_at_a_time(situation, typed):
-        return said
-    said, nodes = _after_mending(situation, typed, problem), situation.machines
-    offered = re.findall("`([^`]*)`", said.replace(HELP, ""))
-    if offered and any(keeps_meaning(typed, line, nodes) for line in offered):
-        return said
-    meant = next(filter(situation.accepts, from_the_table(tidied(situation, typed), nodes)), "")
-    return _meant(situation, meant) if meant else said
+        return as_told
+    if advice := _one_at_a_time(situation, typed):
+        return advice
+    advice = _after_mending(situation, typed, problem)
+    if any(keeps_meaning(typed, line, situation.machines) for line in advice.lines):
+        return advice
+    meant = next(filter(situation.accepts, from_the_table(tidied(situation, typed), situation.machines)), "")
+    return _meant(situation, meant) if meant else advice
 
 
-def _after_mending(situation: Situation, typed: str, problem: Problem) -> str:
+def _after_mending(situation: Situation, typed: str, problem: Problem) -> Advice:
     """Takes one mistake after the other away, until the line is right or the next mistake has advice of its own."""
     line, verb = tidied(situation, typed), ""
     for _ in range(MOST_MENDED):
@@ -76,15 +83,17 @@ def _after_mending(situation: Situation, typed: str, problem: Problem) -> str:
             if (left := _problem(situation, line)) is None:
                 return _meant(situation, line)
             problem = left
-        if said := _unknown_machine(situation, problem) or _by_intent(situation, line, problem):
-            return said
+        if said := _unknown_machine(situation, problem):
+            return Advice(said)
+        if advice := _by_intent(situation, line, problem):
+            return advice
         if mended := _with_known_verb(situation, line):
             verb = verb or _verb(line)
         elif not (mended := as_hinted(line, problem)):
             break
         line = tidied(situation, mended)
     if verb and not synonym_of(verb) and line != _verb(line):  # Nothing shows that it was a slip for that verb.
-        return f"{_no_command(verb)} {HELP}"
+        return Advice(f"{_no_command(verb)} {HELP}")
     return _explained(situation, line, problem)
 
 
@@ -92,8 +101,15 @@ def _verb(line: str) -> str:
     return re.split(r"^(?:[\w-]+:\s*)?(\S*)", line)[1].lower()
 
 
-def _followed(advice: str) -> str:
-    return re.sub(r"`((?:\w+: )?(?:put|get|cas|append|delete|produce|create|set) [^`]*)`", r"`follow \1`", advice)
+def _followed(advice: Advice) -> Advice:
+    """The same advice, with `follow` before each request that it offers."""
+    text = advice.text
+    lines = []
+    for line in advice.lines:
+        offered = f"follow {line}" if _verb(line) in FOLLOWED else line
+        text = text.replace(f"`{line}`", f"`{offered}`")
+        lines.append(offered)
+    return Advice(text, tuple(lines))
 
 
 def _problem(situation: Situation, line: str) -> Problem | None:
@@ -105,17 +121,20 @@ def _problem(situation: Situation, line: str) -> Problem | None:
     return None
 
 
-def _meant(situation: Situation, line: str) -> str:
+def _meant(situation: Situation, line: str) -> Advice:
     why = situation.why_pointless(situation.resolved(line))
-    return f"{NOT_SO} Did you mean `{line}`?{f' ({sentence(why)})' if why else ''}"
+    return Advice(f"{NOT_SO} Did you mean `{line}`?{f' ({sentence(why)})' if why else ''}", (line,))
 
 
-def _meant_the_screens(situation: Situation, line: str) -> str:
+def _meant_the_screens(situation: Situation, line: str) -> Advice:
     """The arguments of the screen's commands cannot be tried, so only a verb that always works is suggested."""
     verb = line.partition(" ")[0]
     if line == verb and verb in ("status", "help", "break", "share", "quit", "exit"):
-        return f"{NOT_SO} Did you mean `{verb}`?"
-    return _by_intent(situation, line, Problem("")) or f'{NOT_SO} If you mean "{verb}": {usage(situation, verb)}'
+        return Advice(f"{NOT_SO} Did you mean `{verb}`?", (verb,))
+    if advice := _by_intent(situation, line, Problem("")):
+        return advice
+    how = usage(situation, verb)
+    return Advice(f'{NOT_SO} If you mean "{verb}": {how.text}', how.lines)
 
 
 def _with_known_verb(situation: Situation, line: str) -> str:
@@ -138,7 +157,7 @@ def as_hinted(line: str, problem: Problem) -> str:
 # ---------------------------------------------------------------- kinds of mistakes
 
 
-def _one_at_a_time(situation: Situation, line: str) -> str:
+def _one_at_a_time(situation: Situation, line: str) -> Advice | None:
     """For the parts of a scenario's step: several commands, a duration, or a time at which to begin."""
     verbs = "|".join(re.escape(each.verb) for each in language().commands)
     parts = re.split(rf"\s*(?:,?\s(?:and )?then\s|;|&&|(?:,|\sand)\s+(?=(?:{verbs})\b))\s*", line, flags=re.I)
@@ -150,15 +169,15 @@ def _one_at_a_time(situation: Situation, line: str) -> str:
     elif found := re.fullmatch(rf"(?:(at|after|in) {time},? )?(.+?)(?: (at|after|in) {time})?", line):
         word, number, unit = found.group(1, 2, 3) if found[1] else found.group(5, 6, 7)
         if not word or not situation.accepts(found[4]):
-            return ""
+            return None
         why, parts = "A command takes effect at once.", [f"go {'' if word == 'at' else '+'}{number}{unit}", found[4]]
     else:
-        return ""
+        return None
     first, *later = (_without_commas(tidied(situation, each)) for each in parts if each)
     if not situation.accepts(first):
-        return why
+        return Advice(why)
     # What comes later may need the first command, so it cannot be tried now.
-    return f"{why}\nType `{first}` first{''.join(f', then {each}' for each in later)}."
+    return Advice(f"{why}\nType `{first}` first{''.join(f', then {each}' for each in later)}.", (first,))
 
 
 def _with_its_end(situation: Situation, line: str) -> tuple[str, str] | None:
@@ -186,35 +205,41 @@ def _no_machine(situation: Situation, word: str) -> str:
     return f'There is no node "{word}". The nodes are {listed(situation.machines, MOST_LISTED)}.'
 
 
-def _explained(situation: Situation, line: str, problem: Problem) -> str:
+def _explained(situation: Situation, line: str, problem: Problem) -> Advice:
     """The reason, without what the parser only guesses."""
     verb, word = _verb(line), problem.word
     if problem.is_unknown("node"):
-        return _no_machine(situation, word)
+        return Advice(_no_machine(situation, word))
     if problem.is_unknown("service"):
-        return f'There is no system "{word}". The systems are {listed(situation.services, MOST_LISTED)}.'
+        return Advice(f'There is no system "{word}". The systems are {listed(situation.services, MOST_LISTED)}.')
     if problem.is_unknown("client"):
         clients = listed([name for name in situation.machines if name not in situation.servers], MOST_LISTED)
-        return f'"on" names the client that sends the request, and {word} is none. The clients: {clients}.'
+        return Advice(f'"on" names the client that sends the request, and {word} is none. The clients: {clients}.')
     if problem.kind == "unsupported" and problem.service in situation.services:
-        is_command, bare = problem.noun == "command", re.sub(r"^[\w-]+:\s*", "", line)
-        if is_command and bare == line and situation.forms_of(verb) and situation.services[1:]:
-            return nowhere(word)
-        purpose = "To ask" if is_command else f"For the {word} of"
-        lines = {
-            each: f"{each}: {bare}" if is_command else re.sub(rf"\b{word}(\(\w+\))?", f"{word}({each})", line)
-            for each in situation.services
-        }
-        ways = (
-            f"\n{purpose} {situation.title(each)}: `{new}`" for each, new in lines.items() if situation.accepts(new)
-        )
-        return sentence(situation.title(problem.service) + problem.fact.removeprefix(problem.service)) + next(ways, "")
+        return _in_another_service(situation, line, problem)
     if problem.kind == "syntax" and situation.forms_of(verb):
-        why, how = f'"{word}" does not fit here.' if word else "Something is missing.", usage(situation, verb, line)
-        return how if how == nowhere(verb) else f"{why} {how}"
+        how = usage(situation, verb, line)
+        why = f'"{word}" does not fit here.' if word else "Something is missing."
+        return Advice(f"{why} {how.text}", how.lines) if usable_forms(situation, verb) else how
     if problem.is_unknown("command") or not re.match("[a-z]", verb):
-        return f"{_no_command(verb)} {HELP}"
-    return sentence(problem.fact)
+        return Advice(f"{_no_command(verb)} {HELP}")
+    return Advice(sentence(problem.fact))
+
+
+def _in_another_service(situation: Situation, line: str, problem: Problem) -> Advice:
+    """For a command or a role that the service lacks: the same line for the first service that has it."""
+    word = problem.word
+    is_command = problem.noun == "command"
+    bare = re.sub(r"^[\w-]+:\s*", "", line)
+    if is_command and bare == line and situation.forms_of(_verb(line)) and situation.services[1:]:
+        return Advice(nowhere(word))
+    fact = sentence(situation.title(problem.service) + problem.fact.removeprefix(problem.service))
+    purpose = "To ask" if is_command else f"For the {word} of"
+    for service in situation.services:
+        new = f"{service}: {bare}" if is_command else re.sub(rf"\b{word}(\(\w+\))?", f"{word}({service})", line)
+        if situation.accepts(new):
+            return Advice(f"{fact}\n{purpose} {situation.title(service)}: `{new}`", (new,))
+    return Advice(fact)
 
 
 def _no_command(verb: str) -> str:
@@ -237,24 +262,26 @@ def intent_of(situation: Situation, line: str) -> Intent | None:
     return None
 
 
-def _by_intent(situation: Situation, line: str, problem: Problem) -> str:
+def _by_intent(situation: Situation, line: str, problem: Problem) -> Advice | None:
     if (intent := intent_of(situation, line)) is None:
-        return ""
+        return None
     choices = parts_of(situation, line)
     obstacles: list[str] = []
     offers = dict.fromkeys(each for offer in intent.offers for each in _offer(situation, offer, choices, obstacles))
     if not offers and not obstacles and intent.offers:
-        return ""
+        return None
     why = f"{intent.why.format_map(choices[0])}." if intent.why else _why(situation, choices[0]["verb"], problem)
     if not intent.why and isinstance(read(situation.session, line), Ask):  # Its words are right.
         why = sentence(str(problem))
         obstacles = [each for each in obstacles if each not in why]
-    return "\n".join((why, *([*offers][:MOST_OFFERS] or map(sentence, obstacles[:1]))))
+    shown = [*offers][:MOST_OFFERS] or [Advice(sentence(each)) for each in obstacles[:1]]
+    lines = tuple(offered for each in shown for offered in each.lines)
+    return Advice("\n".join((why, *(each.text for each in shown))), lines)
 
 
 def _offer(
     situation: Situation, offer: tuple[str, str], choices: list[dict[str, str]], obstacles: list[str]
-) -> Iterator[str]:
+) -> Iterator[Advice]:
     """The offer for the first of the `choices` with which it works, if any. Why it is pointless goes to `obstacles`."""
     for parts in choices:
         try:
@@ -264,10 +291,10 @@ def _offer(
         if line.startswith(KEY):
             if key := situation.keys.get(line.removeprefix(KEY)):
                 name = key if key.isalnum() else f'the key "{key}"'
-                yield f"To {purpose}: close the console with Esc, and press {name}"
+                yield Advice(f"To {purpose}: close the console with Esc, and press {name}")
             return
         if situation.accepts(line):
-            yield f"To {purpose}: `{line}`"
+            yield Advice(f"To {purpose}: `{line}`", (line,))
             return
         if not _problem(situation, line):
             obstacles.append(situation.why_pointless(situation.resolved(line)))

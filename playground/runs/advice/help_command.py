@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
-from playground.runs.advice.situation import Situation, example_of, sentence
+from playground.runs.advice.situation import Advice, Situation, example_of, sentence
 from playground.session.language import Ask, Form, verb_of, wire
 from playground.session.language.names import typo_of
 from playground.session.language.spellings import VERBS
@@ -41,9 +41,9 @@ def explain(situation: Situation, word: str) -> str:
         advice = f"Did you mean `help {meant}`?" if meant else "`help all` lists the commands."
         raise BadInput(f'There is no command "{brief(word)}". {advice}')
     lines = [f'"{first}" is another word for "{verb}".'] if verb != first else []
-    return "\n".join(
-        (*lines, *(f"{each.form}: {each.help}{_as_in(situation, each)}" for each in situation.forms_of(verb)))
-    )
+    for each in situation.forms_of(verb):
+        lines.append(f"{each.form}: {each.help}{_as_in(situation, each, _working_example(situation, each))}")
+    return "\n".join(lines)
 
 
 def synonym_of(word: str) -> str:
@@ -61,17 +61,24 @@ def _first_lines(situation: Situation) -> Iterator[str]:
             yield f"{heading:<9} {'  '.join(accepted)}"
 
 
-def usage(situation: Situation, verb: str, line: str = "") -> str:
+def usage(situation: Situation, verb: str, line: str = "") -> Advice:
     """`Write put KEY VALUE, as in put x 1.` Forms that have more of the line's words come first."""
-    forms, words = situation.forms_of(verb), set(line.split()) - {verb}
-    usable = [each for each in forms if not isinstance(example_of(each), Ask) or situation.owners([each])]
+    words = set(line.split()) - {verb}
+    usable = usable_forms(situation, verb)
     if not usable:
-        return nowhere(verb)
+        return Advice(nowhere(verb))
     fitting = [each for each in usable if words & set(each.form.replace("|", " ").split())] or usable
     if len(fitting) > MOST_FORMS + 1:
-        return f"`help {verb}` shows the ways to write it."
-    told = [f"{_short(each)}{_as_in(situation, each)}" for each in fitting[:MOST_FORMS]]
-    return f"Write {'; or '.join(told)}."
+        return Advice(f"`help {verb}` shows the ways to write it.", (f"help {verb}",))
+    examples = {each: _working_example(situation, each) for each in fitting[:MOST_FORMS]}
+    told = [_short(each) + _as_in(situation, each, example) for each, example in examples.items()]
+    return Advice(f"Write {'; or '.join(told)}.", tuple(filter(None, examples.values())))
+
+
+def usable_forms(situation: Situation, verb: str) -> list[Form]:
+    """The verb's forms, without the requests that no service takes."""
+    forms = situation.forms_of(verb)
+    return [each for each in forms if not isinstance(example_of(each), Ask) or situation.owners([each])]
 
 
 def nowhere(verb: str) -> str:
@@ -87,14 +94,21 @@ def _short(form: Form) -> str:
     return " ".join(text.split())
 
 
-def _as_in(situation: Situation, form: Form) -> str:
-    """The form's example, with this cluster's machines and services if its own are not here."""
-    if form in situation.forms:  # The arguments of the screen's commands cannot be tried.
+def _as_in(situation: Situation, form: Form, example: str) -> str:
+    """The clause with the form's working `example`, if it has one."""
+    if form in situation.forms:
         return f', as in "{form.example}"'
+    return f", as in `{example}`" if example else ""
+
+
+def _working_example(situation: Situation, form: Form) -> str:
+    """The form's example, with this cluster's machines and services if its own are not here; empty if none works."""
+    if form in situation.forms:  # The arguments of the screen's commands cannot be tried.
+        return ""
     servers = situation.servers
     plain = re.sub(r" on c\d+$| --[a-z].*", "", form.example)
     local = re.sub(r"\bn(\d)\b", lambda found: servers[(int(found[1]) - 1) % len(servers)], plain)
     lines = [re.sub(r"\braft\b", each, local) for each in situation.services]
     lines += [re.sub(r"\bn\d\b|\bleader\(raft\)", name, plain, count=1) for name in servers]
     lines.append(form.example)
-    return next((f", as in `{each}`" for each in dict.fromkeys(lines) if situation.accepts(each)), "")
+    return next(filter(situation.accepts, dict.fromkeys(lines)), "")

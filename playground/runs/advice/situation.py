@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -118,6 +119,13 @@ def example_of(form: Form) -> Command | None:
         return parse(form.example)
     except BadInput:
         return None
+
+
+class Advice(NamedTuple):
+    """A text, and the lines to type that it offers. Each of these stands in the text between backquotes."""
+
+    text: str
+    lines: tuple[str, ...] = ()
 
 
 def sentence(text: str) -> str:

@@ -1,7 +1,8 @@
 """Adding, removing and shutting down a node as one machine, as scripts and the dashboard do.
 
-One service creates or removes the node. Further commands keep a new one from bridging a partition, and give it a share
-of the other services or take that away. Each is recorded by itself, so a recording does not depend on their choice.
+One service creates or removes the node, or else the session does. Further commands keep a new one from bridging a
+partition, and give it a share of the other services or take that away. Each is recorded by itself, so a recording does
+not depend on their choice.
 """
 
 from __future__ import annotations
@@ -9,17 +10,17 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from algorithms.machine import Failed
+from playground.io.errors import BadInput
 from playground.runs.commands.implied_targets import in_view
 from playground.runs.commands.topology import arrange, topology_of
 from playground.session.language import Ask, Command, parse, write
 from playground.session.language.names import next_name
 from playground.session.language.requests import nodes_of, request_of, verb_of, whole_shutdown
+from playground.session.language.validity import ADD_NODE, REMOVE_NODE, resizing_service
 from playground.session.language.values import Group, OnNodes, name_of, names_in
 from playground.session.plugin.inspection import Farewell, Welcome
 from playground.session.plugin.running import Done
 from playground.session.session import Session
-
-REMOVE = "remove node"
 
 
 def carry_out(session: Session, command: str | Command, where: str, names: Mapping[str, Group]) -> Done:
@@ -38,7 +39,10 @@ def add_everywhere(session: Session, command: Ask, where: str, names: Mapping[st
     """Carry out an `add node`, and give the node its side of a partition and its share of every service."""
     session.run_until(session.world.now)  # The plan must see what earlier commands of this instant have done.
     name, first = name_of(nodes_of(command.request)[0]) or free_name(session), session.spec.services[0].name
-    further = [] if name in names or name in session.world.names else _further_commands(session, name)
+    is_new = name not in names and name not in session.world.names
+    if resizing_service(session.spec) and name in session.world.names and name not in removed_nodes(session):
+        raise BadInput(f"{name} is in the cluster already")
+    further = _further_commands(session, name) if is_new else []
     done = session.do(in_view(session, write(command), first), where, names)
     for line in further:
         session.do(in_view(session, line, first), where)
@@ -65,7 +69,7 @@ def is_shutting_down(session: Session, done: Done) -> bool:
 
 def removes_node(command: Command | None) -> bool:
     """Whether the command is a `remove node` for all services."""
-    return isinstance(command, Ask) and command.service is None and verb_of(command.request) == REMOVE
+    return isinstance(command, Ask) and command.service is None and verb_of(command.request) == REMOVE_NODE
 
 
 def after_removal(session: Session, done: Done) -> list[str]:
@@ -82,7 +86,7 @@ def removed_nodes(session: Session) -> list[str]:
         for name in names_in(nodes_of(ask.request)):
             if adds_node(ask):
                 removed.pop(name, None)
-            elif verb_of(ask.request) == REMOVE and not isinstance(session.answers.outcome(number), Failed):
+            elif verb_of(ask.request) == REMOVE_NODE and not isinstance(session.answers.outcome(number), Failed):
                 removed[name] = None
     return list(removed)
 
@@ -105,7 +109,10 @@ def welcomes(session: Session, name: str) -> list[Welcome]:
     """How the services take in a new node. One that can create the node comes first."""
     services = (each.name for each in session.spec.services)
     found = (session.system(each).inspection.welcome(session.world, each, name) for each in services)
-    return sorted(filter(None, found), key=lambda each: not each.creates_node)
+    ordered = sorted(filter(None, found), key=lambda each: not each.creates_node)
+    if resizing_service(session.spec):
+        return [Welcome(f"{name} starts.", (f"{ADD_NODE} {name}",), creates_node=True), *ordered]
+    return ordered
 
 
 def behind_the_wall(session: Session, new: str, beside: str = "") -> Iterator[str]:

@@ -6,12 +6,13 @@ from collections.abc import Iterator, Sequence
 
 from algorithms.machine import Record
 from playground.figures.recovery import Removal
-from playground.runs.commands.standing_faults import Part, ended_parts, lasting_parts
+from playground.runs.commands.standing_faults import Standing, StandingFaults
 from playground.session.events.faults import fault_line
 from playground.session.events.happening import Sort
 from playground.session.language import Ask, faults_of, parse
-from playground.session.language.requests import request_of
+from playground.session.language.requests import request_of, verb_of
 from playground.session.language.sockets import is_socket_line
+from playground.session.language.validity import ADD_NODE, REMOVE_NODE
 from playground.session.language.values import OnLinks
 from playground.session.recording import Intervention
 
@@ -37,25 +38,45 @@ def removal_spans(service: str, removals: Sequence[Removal], end: int) -> Iterat
 
 def fault_spans(commands: Sequence[Intervention], end: int, nodes: Sequence[str] = ()) -> tuple[FaultSpan, ...]:
     """A span for each fault and each change of members among these nodes. A command that only ends others has none."""
-    ends: dict[int, int] = {}
-    in_force: dict[Part, int] = {}  # Commands are known by their position.
-    resized_at, first_resized = -1, ""
-    for number, command in enumerate(commands):
-        if command.is_request:
-            # `add node` is several requests at one instant, and that to the first service stands for all.
-            if not (service := resized_service(command)) or (command.at == resized_at and service != first_resized):
-                continue
-            resized_at, first_resized = command.at, service
-        done = faults_of(parse(command.text))
-        ended = ended_parts(done, in_force)
-        ends |= {in_force.pop(part): command.at for part in ended}
-        in_force |= {part: number for fault in done for part in lasting_parts(fault, nodes)}
-        is_repair = bool(ended) or any(fault_line(fault)[0] is Sort.HEALED for fault in done)
-        if not is_repair:
-            ends[number] = command.at
-    ends |= dict.fromkeys(in_force.values(), end)
-    spans = ((commands[number], ends[number]) for number in sorted(ends))
-    return tuple(FaultSpan(_label(command, nodes), command.at, until) for command, until in spans)
+    in_force = StandingFaults()
+    added = [(each, in_force.add(parse(each.text), nodes, each.at)) for each in _faults_and_resizings(commands)]
+    spans = []
+    for command, standing in added:
+        if standing.size:
+            until = end if standing.ended_at is None else standing.ended_at
+            spans.append(FaultSpan(_label(command, nodes), command.at, until))
+        elif not _is_repair(standing):
+            spans.append(FaultSpan(_label(command, nodes), command.at, command.at))
+    return tuple(spans)
+
+
+def _faults_and_resizings(commands: Sequence[Intervention]) -> Iterator[Intervention]:
+    """`add node` and `remove node` are several requests at one instant, of which the first stands for all."""
+    first: Intervention | None = None
+    for command in commands:
+        if not command.is_request:
+            yield command
+        elif resized_service(command) and not (first and _is_part_of(command, first)):
+            first = command
+            yield command
+
+
+def _is_part_of(command: Intervention, first: Intervention) -> bool:
+    if command.at != first.at:
+        return False
+    if resized_service(command) != resized_service(first):
+        return True
+    return _adds_or_removes(first) and not _adds_or_removes(command)
+
+
+def _adds_or_removes(command: Intervention) -> bool:
+    ask = parse(command.text)
+    return isinstance(ask, Ask) and verb_of(ask.request) in (ADD_NODE, REMOVE_NODE)
+
+
+def _is_repair(standing: Standing) -> bool:
+    heals = any(fault_line(fault)[0] is Sort.HEALED for fault in faults_of(standing.command))
+    return heals or standing.has_ended_others
 
 
 def _label(command: Intervention, nodes: Sequence[str]) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from itertools import chain, permutations
 
+from algorithms.machine import WallClock
 from nodes import faults
 from nodes.faults import Fault, LinkFault
 from nodes.network import NO_TIME, Link
@@ -91,6 +92,14 @@ def why_void(fault: Fault, session: Session) -> str:
     if isinstance(fault, faults.Heal):
         return "all links work"
     return "that is so already"
+
+
+def why_clock_is_unread(node: Node) -> str:
+    """Why the wall clock of a node that runs all its services makes no difference; empty if it may."""
+    machines = node.machines.values()
+    if len(machines) < len(node.factories) or any(isinstance(each, WallClock) for each in machines):
+        return ""
+    return f"nothing on {node.name} reads the time of day"
 
 
 def condition_of(node: Node) -> str:

@@ -5,25 +5,45 @@ A script's report and the console both get their remarks from here, each with th
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from enum import StrEnum
+
+from msgspec.structs import replace
 
 from algorithms.machine import Record
+from nodes.faults import Fault, Skew
 from nodes.node import Node
-from nodes.observation import Injected, Observation
+from nodes.observation import Crashed, Injected, Observation
 from nodes.world import World
 from playground.runs.commands.add_and_remove_nodes import farewells, removed_nodes, removes_node
-from playground.runs.commands.no_effect import ends_partition, is_void, why_void
+from playground.runs.commands.no_effect import ends_partition, why_clock_is_unread, why_void
 from playground.runs.commands.standing_faults import Standing, StandingFaults
-from playground.session.language import Ask, Command, faults_of, parse, write
+from playground.session.language import Ask, Command, parse, write
 from playground.session.language.requests import nodes_of
-from playground.session.language.values import Choice, HealAll, OnLinks, Partition, Some, names_in
+from playground.session.language.values import Choice, HealAll, Named, OnLinks, OnNodes, Partition, Some, names_in
+from playground.session.load import busy_clients
 from playground.session.session import Session
 from playground.status.servers import hindrance
 from playground.status.words import listed, they
 
 MOST_NAMED = 12
-DOWN, PAUSED = "is still down", "is still paused"
+
+
+class Trouble(StrEnum):
+    """A fault of a node that healing the network does not end. Its value is a clause without its subject."""
+
+    DOWN = "is still down"
+    PAUSED = "is still paused"
+    FULL_DISK = "still has a full disk"
+    SLOW = "is still slow"
+    SLOW_DISK = "still has a slow disk"
+    STOPPED_SERVICE = "still has a stopped service"
+    LYING_DISK = "still has a lying disk"
+    DRIFT = "still has a drifting clock"
+
+
+BY_HINDRANCE = {"disk full": Trouble.FULL_DISK, "slow": Trouble.SLOW, "slow disk": Trouble.SLOW_DISK}
 
 
 class Shortfall(Record, frozen=True):
@@ -42,17 +62,42 @@ class Shortfall(Record, frozen=True):
         return f"{place}{self.text}.{f' To {self.purpose}: {self.remedy}' if self.remedy else ''}"
 
 
-def trouble_of(node: Node) -> str:
-    """The fault of a node that healing the network does not end, as a clause without its subject; empty if none."""
-    if not node.up or node.paused:
-        return PAUSED if node.up else DOWN
-    words = {"disk full": "still has a full disk", "slow": "is still slow", "slow disk": "still has a slow disk"}
-    others = {
-        "still has a stopped service": len(node.machines) < len(node.factories),
-        "still has a lying disk": node.disk.lying,
-        "still has a drifting clock": bool(node.clock.ppm),
-    }
-    return words.get(hindrance(node)) or next((text for text, is_so in others.items() if is_so), "")
+def trouble_of(node: Node) -> Trouble | None:
+    """The gravest trouble of a node, if it has any."""
+    if not node.up:
+        return Trouble.DOWN
+    if node.paused:
+        return Trouble.PAUSED
+    if trouble := BY_HINDRANCE.get(hindrance(node)):
+        return trouble
+    if len(node.machines) < len(node.factories):
+        return Trouble.STOPPED_SERVICE
+    if node.disk.lying:
+        return Trouble.LYING_DISK
+    return Trouble.DRIFT if node.clock.ppm else None
+
+
+class Strikes:
+    """What the faults of one command did. Selectors choose their nodes late, so each is seen as it strikes."""
+
+    def __init__(self, session: Session) -> None:
+        self._session = session
+        self.void: dict[Fault, str] = {}
+        """By fault: why it changed nothing; empty if it may have changed something."""
+        self.has_ended_partition = False
+        self.crashes: list[Crashed] = []
+
+    @property
+    def are_void(self) -> bool:
+        """Whether there were faults, and none changed anything."""
+        return bool(self.void) and all(self.void.values())
+
+    def observe(self, seen: Observation) -> None:
+        if type(seen) is Injected:
+            self.void.setdefault(seen.fault, why_void(seen.fault, self._session))
+            self.has_ended_partition |= ends_partition(seen.fault, self._session.world)
+        elif type(seen) is Crashed:
+            self.crashes.append(seen)
 
 
 class Shortfalls:
@@ -68,7 +113,7 @@ class Shortfalls:
         """The lines of which some fault of links has met a packet."""
         self._removed: set[str] = set()
         """The nodes that were to be removed from all services."""
-        self._healed: tuple[int, int, dict[str, str]] = (0, 0, {})
+        self._healed: tuple[int, int, dict[str, Trouble]] = (0, 0, {})
         """The line and the instant of the last `heal`, and by node the trouble that it left."""
 
     @classmethod
@@ -82,43 +127,55 @@ class Shortfalls:
         self._found.setdefault((line, kind), Shortfall(line, self.session.world.now, kind, text, purpose, remedy))
 
     @contextmanager
-    def watching(self, line: int) -> Iterator[None]:
-        """Selectors choose their nodes only when a command is carried out, so this sees each fault as it strikes."""
-        session, void, replaced = self.session, list[bool](), list[bool]()
+    def watching(self, line: int) -> Iterator[Strikes]:
+        """Examine the command that is carried out inside, which stands in this line."""
+        session = self.session
         session.run_until(session.world.now)
         count = len(session.interventions)
         self.look()
-
-        def observe(seen: Observation) -> None:
-            if type(seen) is Injected:
-                void.append(is_void(seen.fault, session.world))
-                replaced.append(ends_partition(seen.fault, session.world))
-
-        session.world.add_observer(observe)
+        strikes = Strikes(session)
+        session.world.add_observer(strikes.observe)
         try:
-            yield
+            yield strikes
         finally:
-            session.world.remove_observer(observe)
+            session.world.remove_observer(strikes.observe)
         for given in session.interventions[count : count + 1]:
             command = parse(given.text)
             if not isinstance(command, Ask):
-                self._examine(command, line, bool(void) and all(void), any(replaced))
+                self._examine(command, line, strikes)
             elif removes_node(parse(given.typed or given.text)):
                 self._removed.update(names_in(nodes_of(command.request)))
 
-    def _examine(self, command: Command, line: int, is_void: bool, has_replaced: bool) -> None:
+    def _examine(self, command: Command, line: int, strikes: Strikes) -> None:
         world = self.session.world
         if isinstance(command, HealAll):
             left = {name: trouble for name, node in world.nodes.items() if (trouble := trouble_of(node))}
             self._healed = line, world.now, left
-        if is_void and not (isinstance(command, HealAll) and self._healed[2]):
-            why = why_void(faults_of(command)[0], self.session)
+        if strikes.are_void and not (isinstance(command, HealAll) and self._healed[2]):
+            why = next(iter(strikes.void.values()))
             self.note(line, "no effect", f'"{_brief(command)}" changed nothing at {world.now / 1e6:.1f} s: {why}')
-        if has_replaced:
+        if strikes.has_ended_partition:
             self.note(line, "replaced partition", "this partition ends the earlier one, since they do not add up")
         if isinstance(command, Partition):
             self._look_for_bridges(command, line)
+        if skews := [fault for fault in strikes.void if isinstance(fault, Skew) and fault.offset]:
+            self._look_at_clocks(command, skews, line)
         self._unmet += [each for each in [*self.standing][-1:] if each.command == command and _awaits_packets(each)]
+
+    def _look_at_clocks(self, command: Command, skews: Sequence[Skew], line: int) -> None:
+        """People expect a server's clock to order the writes, but some systems take the time from their clients."""
+        session = self.session
+        if not isinstance(command, OnNodes) or any(skew.node in session.spec.clients for skew in skews):
+            return
+        for service in session.spec.services if session.spec.clients else ():
+            if why := session.system(service.name).inspection.why_clock_is_ignored(service):
+                writers = [client for client, name in busy_clients(session.spec) if name == service.name]
+                client = Named((*writers, *session.spec.clients)[0])
+                remedy = write(replace(command, nodes=(client,)))
+                self.note(line, "unread clock", f'"{_brief(command)}" {why}', "skew a client", remedy)
+        reasons = [why_clock_is_unread(session.world.node(skew.node)) for skew in skews]
+        if all(reasons) and not any(skew.monotonic for skew in skews):
+            self.note(line, "unread clock", f'"{_brief(command)}" has no effect: {listed(reasons, MOST_NAMED)}')
 
     def _look_for_bridges(self, partition: Partition, line: int) -> None:
         world, clients = self.session.world, self.session.spec.clients
@@ -148,9 +205,9 @@ class Shortfalls:
     def _left_by_heal(self) -> Iterator[Shortfall]:
         """A trouble that a later command has ended was left on purpose."""
         line, at, troubles = self._healed
-        left = {name: text for name, text in troubles.items() if trouble_of(self.session.world.node(name)) == text}
-        down = [name for name, text in left.items() if text == DOWN]
-        others = [f"{name} {text}" for name, text in left.items() if text != DOWN]
+        left = {name: each for name, each in troubles.items() if trouble_of(self.session.world.node(name)) is each}
+        down = [name for name, trouble in left.items() if trouble is Trouble.DOWN]
+        others = [f"{name} {trouble}" for name, trouble in left.items() if trouble is not Trouble.DOWN]
         clauses = [f"{they(down, 'is', 'are', MOST_NAMED)} still down"] * bool(down) + others
         way = (f"start {'them' if down[1:] else 'it'}", f"restart {' '.join(down)}")
         if left:
@@ -171,6 +228,8 @@ def kept_by(session: Session, node: str) -> Iterator[Shortfall]:
     for farewell in farewells(session, node):
         if farewell.remains:
             yield Shortfall(0, session.world.now, "not removed", farewell.remains, "change that", farewell.remedy)
+        if farewell.fixed_role:
+            yield Shortfall(0, session.world.now, "not removed", farewell.fixed_role)
 
 
 def _awaits_packets(standing: Standing) -> bool:

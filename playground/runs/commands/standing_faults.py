@@ -79,6 +79,9 @@ class Standing:
     parts: dict[Part, None]
     size: int
     """How many parts it had at first."""
+    has_ended_others: bool = False
+    ended_at: int | None = None
+    """When a later command ended its last part (us)."""
 
     def narrowed(self, command: Command, parts: Iterable[Part]) -> list[Command]:
         """Its own `command`, or the one that undoes it, for only these parts if others have been ended."""
@@ -119,10 +122,13 @@ class StandingFaults:
         done = faults_of(command)
         parts = dict.fromkeys(part for fault in done for part in lasting_parts(fault, nodes))
         covering = {kind for kind, _ in parts} if is_timed else set()
+        new = Standing(command, at, line, parts, len(parts))
         for older in self._all if done else ():
             for part in ended_parts(done, [part for part in older.parts if part[0] not in covering]):
                 del older.parts[part]
-        new = Standing(command, at, line, parts, len(parts))
+                new.has_ended_others = True
+            if not older.parts:
+                older.ended_at = at
         self._all = [each for each in (*self._all, new) if each.parts]
         return new
 

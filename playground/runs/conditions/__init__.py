@@ -5,6 +5,7 @@
     history_questions   answers those about the run so far, such as "outage(raft)"
     subjects            checks the nodes and services that a question names
     impossible          finds the conditions whose outcome no state can change
+    unknown_names       finds groups and topics that a script's cluster will never have
     unit_mistakes       finds comparisons in the wrong unit, such as 0.99 for 99%
     asked_by_tests      the same questions as text in a Python test
 

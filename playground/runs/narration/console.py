@@ -12,12 +12,11 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from nodes.faults import Fault
-from nodes.observation import Crashed, Injected, Observation
 from playground.runs.advice.situation import Situation, capital, sentence
 from playground.runs.commands.add_and_remove_nodes import after_removal, removes_node
 from playground.runs.commands.implied_targets import in_view, read
-from playground.runs.commands.no_effect import ends_partition, why_void, worth_telling
-from playground.runs.commands.shortfalls import Shortfall, Shortfalls, kept_by
+from playground.runs.commands.no_effect import worth_telling
+from playground.runs.commands.shortfalls import Shortfall, Shortfalls, Strikes, kept_by
 from playground.runs.narration.captions.commands import command_clause
 from playground.runs.narration.captions.naming import Naming
 from playground.runs.narration.story.actions import action_lines
@@ -25,6 +24,7 @@ from playground.session.events.sentences import in_all
 from playground.session.language import Ask, Command, concerned, faults_of, parse, write
 from playground.session.language.requests import done as no_value
 from playground.session.language.requests import nodes_of, request_of, verb_of, whole_shutdown
+from playground.session.language.validity import is_left_to_cluster
 from playground.session.language.values import (
     Choice,
     InRole,
@@ -74,34 +74,26 @@ def answer_to(situation: Situation, line: str, do: Callable[[str], Done]) -> Ans
         line = write(whole)
     aimed, shortfalls = in_view(session, line, situation.service), Shortfalls.after(session)
     before = {name: situation.condition(name) for name in session.world.names}
-    void: dict[Fault, str] = {}
-    results: list[str] = []
-
-    def watch(seen: Observation) -> None:
-        """Selectors choose their machines only when the line is carried out."""
-        if isinstance(seen, Injected):
-            void.setdefault(seen.fault, why_void(seen.fault, situation.session))
-            if ends_partition(seen.fault, session.world):
-                results.append("This ends the earlier partition.")
-        elif isinstance(seen, Crashed):
-            results.append(f"{seen.node} crashed at once: {seen.reason}.")
-
-    session.world.add_observer(watch)
-    try:
-        with shortfalls.watching(0):
-            result = do(aimed)
-            done = parse(result.text)
-            shortfalls.standing.add(done, session.world.names, session.world.now)
-    finally:
-        session.world.remove_observer(watch)
+    with shortfalls.watching(0) as strikes:
+        result = do(aimed)
+        done = parse(result.text)
+        shortfalls.standing.add(done, session.world.names, session.world.now)
     typed = read(session, aimed) or done
-    if isinstance(done, Ask) and removes_node(given) and session.spec.services[1:]:
+    is_by_cluster = is_left_to_cluster(session.spec, done) if isinstance(done, Ask) else False
+    if isinstance(done, Ask) and removes_node(given) and (session.spec.services[1:] or is_by_cluster):
         return Answer("\n".join((_request(situation, done), *_removal(situation, result, do))))
     if isinstance(done, Ask):
         return Answer("\n".join((_request(situation, done), *_about_request(situation, typed, done, before))))
-    text = " ".join((_fault(situation, typed, done, before, void), *results))
+    text = " ".join((_fault(situation, typed, done, before, strikes.void), *_side_effects(strikes)))
     remarks = (_remark(situation, each) for each in shortfalls.so_far() if each.kind not in ANSWERED)
-    return Answer("\n".join((text, *_about_fault(situation, typed, done), *remarks)), _is_void(done, void))
+    return Answer("\n".join((text, *_about_fault(situation, typed, done), *remarks)), _is_void(done, strikes.void))
+
+
+def _side_effects(strikes: Strikes) -> Iterator[str]:
+    if strikes.has_ended_partition:
+        yield "This ends the earlier partition."
+    for crash in strikes.crashes:
+        yield f"{crash.node} crashed at once: {crash.reason}."
 
 
 def _remark(situation: Situation, shortfall: Shortfall) -> str:

@@ -17,6 +17,8 @@ class Overview(Record, frozen=True):
     figures: dict[str, ServiceFigures]
     unloaded: dict[str, str]
     """The services without a workload, each with the `prerequisite` of one."""
+    is_script: bool = False
+    """Whether advice must be lines of a chaos script, and not of TOML."""
 
     @property
     def idle(self) -> list[str]:

@@ -297,7 +297,7 @@ class Run(CheckedSession):
     def _overview(self, experiences: dict[str, Experience], figures: dict[str, ServiceFigures]) -> Overview:
         quiet = (service for service in self._services if self.scenario.spec.work(service.name) is None)
         unloaded = {service.name: service.kind.workloads.prerequisite for service in quiet}
-        return Overview(self._healed_at, self.fault_spans(), experiences, figures, unloaded)
+        return Overview(self._healed_at, self.fault_spans(), experiences, figures, unloaded, self.scenario.is_script)
 
     def _sometimes(self) -> tuple[tuple[str, bool], ...]:
         """What the steps, the checkers and the random faults hope to see in some runs, and whether this one had it."""

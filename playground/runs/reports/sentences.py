@@ -87,17 +87,33 @@ def caveat(result: RunResult) -> str:
         is_untested = bool(overview.faults) and len(overview.idle) == len(overview.figures)
     else:
         is_untested = result.is_idle and result.has_random_faults and result.effort is None and not result.clients
-    return " (nothing was sent under the faults; add a [workload])" if is_untested else ""
+    if not is_untested:
+        return ""
+    if overview and overview.is_script:  # `idle_lines` has the lines to add.
+        return " (nothing was sent under the faults)"
+    return " (nothing was sent under the faults; add a [workload])"
 
 
 def idle_lines(overview: Overview) -> Iterator[str]:
     if idle := overview.idle:
         when = "under the faults" if overview.faults else "before the last step"
         yield f"idle: no client was sending to {listed(idle)} {when}."
-        if unloaded := [f"[workload.{name}]" for name in idle if name in overview.unloaded]:
-            yield f"  For load, add {listed(unloaded)}."
-        for name in filter(overview.unloaded.get, idle):
-            yield f"  Under [cluster.{name}], also add {overview.unloaded[name]}."
+        unloaded = {name: overview.unloaded[name] for name in idle if name in overview.unloaded}
+        yield from _load_in_script(unloaded) if overview.is_script else _load_in_toml(unloaded)
+
+
+def _load_in_script(prerequisites: dict[str, str]) -> Iterator[str]:
+    for name, prerequisite in prerequisites.items():
+        yield f"  For load, add: set workload.{name}.rate=5"
+        if prerequisite:
+            yield f"  Also add: set {name}.{prerequisite}"
+
+
+def _load_in_toml(prerequisites: dict[str, str]) -> Iterator[str]:
+    if prerequisites:
+        yield f"  For load, add {listed([f'[workload.{name}]' for name in prerequisites])}."
+    for name in filter(prerequisites.get, prerequisites):
+        yield f"  Under [cluster.{name}], also add {prerequisites[name]}."
 
 
 def why_lines(result: RunResult, with_fail_overs: bool = True) -> Iterator[str]:

@@ -8,18 +8,22 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
+from contextlib import suppress
+from itertools import takewhile
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
 from playground.io.errors import BadInput
+from playground.io.escaping import brief
 from playground.io.ranges import NODES, STEPS, WHOLE
 from playground.io.tables import Table
 from playground.runs.commands.add_and_remove_nodes import adds_node
 from playground.runs.conditions.evaluation import calls_in
 from playground.runs.conditions.impossible import asks_nothing
 from playground.runs.conditions.unit_mistakes import misread
+from playground.runs.conditions.unknown_names import unknown_names, words_of_requests
 from playground.runs.scenarios.compared_designs import Alternatives, first_design, read_alternatives, undecided
 from playground.runs.steps.line import Line
 from playground.session.default_cluster import FOR_SCRIPTS, named_cluster
@@ -47,7 +51,7 @@ from playground.session.language.values import Named
 from playground.session.production import longest_reaction
 from playground.session.spec import Spec
 from playground.session.timings import REAL_SETTLE, REAL_START
-from playground.session.variation import USE, asked_by, in_words, remarks_on, varied
+from playground.session.variation import USE, asked_by, in_words, is_setting, remarks_on, varied
 
 SCRIPT_SUFFIX = ".chaos"
 MOST_MISTAKES = 5
@@ -58,6 +62,10 @@ AFTERMATH = 2 * SECOND
 """The wait after a script that ends without one. Otherwise its last fault would be healed in the same instant."""
 
 _HEADER = re.compile(r"\s*(use|seed|compare|set(?=\s+[\w.-]+\s*=))[\s=:]+(.*?)(?:\s#.*)?", re.IGNORECASE)
+_BARE_SET = re.compile(
+    r'\s*set\s+([\w.-]+)(?:\s*:)?\s+(?:to\s+)?("[^"]*"|\[[^\]]*\]|[^\s=]\S*)\s*(?:\s#.*)?', re.IGNORECASE
+)
+SETTLE = "expect.settle"
 
 _BETWEEN_STEPS = re.compile(r"\s*;\s*|,?\s+then\s+(?=(?:wait|expect)\b)|(?:(?<=\ds)|(?<=\dms)),?\s+then\s+")
 _GOVERNS_ITS_LINE = re.compile(r"\b(every|when|whenever)\b", re.IGNORECASE)
@@ -110,6 +118,7 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
     steps = [(number, text) for number, text in texts if not _HEADER.fullmatch(text)]
     if not steps:
         raise BadInput(f'{where} has no commands; write one on each line, such as "kill leader" and then "wait 2s"')
+    _refuse_setting_without_equals(texts, where)
     header = _read_header(texts, steps[0][0], where)
     alternatives = undecided(header.alternatives, settings)
     further = (*first_design(alternatives), *settings)
@@ -119,6 +128,7 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
     if all_settings:  # They depend on each other, as a ring's n and w do, so they are checked together.
         spec = varied(spec, all_settings, place if further else _lines_of(header.settings, where))
     lines = with_waits(tuple(read_steps(steps, spec, place)), spec)
+    _refuse_unknown_names(lines, spec, place)
     settle = header.settle
     if has_real_start(spec, all_settings):
         lines = after_real_start(lines)
@@ -133,6 +143,34 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
         cluster=asked_by(all_settings).get(USE, header.cluster),
         remarks=tuple(remarks_on(spec, all_settings)),
     )
+
+
+def _refuse_setting_without_equals(texts: Sequence[NumberedText], where: str) -> None:
+    """`set` is also a word for `put`, so `set nodes 3` would write a key, and leave the cluster as it is.
+
+    Below another step, or with a name that no setting has, that is what it is taken for.
+    """
+    opening = list(takewhile(lambda each: _HEADER.fullmatch(each[1]) or _BARE_SET.fullmatch(each[1]), texts))
+    suspects = [(number, found) for number, text in opening if (found := _BARE_SET.fullmatch(text))]
+    if not suspects:
+        return
+    header = _read_header(opening, opening[-1][0], where)
+    spec = header.spec
+    with suppress(BadInput):  # It is reported later, with its lines.
+        spec = varied(spec, tuple(header.settings.values()))
+    for number, found in suspects:
+        name, value = found.groups()
+        if name == SETTLE or is_setting(spec, name, value):
+            setting = f'"set {name}={brief(value)}"'
+            request = f'"put {name} {brief(value)}"'
+            raise BadInput(f"{where}, line {number}: write {setting} for the setting, or {request} to write that key")
+
+
+def _refuse_unknown_names(lines: Sequence[Line], spec: Spec, where: str) -> None:
+    given = words_of_requests([line.step for line in lines])
+    for line in lines:
+        if mistake := next(unknown_names(line.step, spec, given), ""):
+            raise BadInput(f"{where}, line {line.number}: {mistake}")
 
 
 def _lines_of(numbers: Collection[int], where: str) -> str:
@@ -167,7 +205,7 @@ def _read_header(texts: list[NumberedText], first_step: int, where: str) -> _Hea
         if word == "use":
             cluster = value.strip('"')
             spec = named_cluster(cluster, place)
-        elif word == "set" and value.partition("=")[0].strip() == "expect.settle":
+        elif word == "set" and value.partition("=")[0].strip() == SETTLE:
             time = value.partition("=")[2].strip().strip('"')
             settle = Table({"settle": time}, place, path=("expect",)).duration("settle")
         elif word == "set":

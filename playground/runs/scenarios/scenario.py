@@ -115,6 +115,8 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
     """The named cluster that it starts from, if it does."""
     remarks: tuple[str, ...] = ()
     """Where its settings do less than they seem to."""
+    is_script: bool = False
+    """Whether it was read from a chaos script, so that advice must be lines of one."""
 
     @classmethod
     def of_spec(cls, spec: Spec, name: str = "", title: str = "", settle: int = SETTLE) -> Scenario:
@@ -276,6 +278,7 @@ def script_scenario(text: str, name: str, where: str, settings: Sequence[str] = 
         source=source,
         cluster=script.cluster,
         remarks=script.remarks,
+        is_script=True,
     )
 
 

@@ -1,11 +1,13 @@
 """The client requests of a scenario's own steps, and whether they ended as they should.
 
 A refused request fails the scenario, unless its step says `refused` or an expectation asks for its `answer()`. A step
-that says `refused` fails if the request succeeds. An unknown outcome fails nothing, but is reported.
+that says `refused` fails if the request succeeds. An unknown outcome fails nothing, but is reported. Nor does a write
+that was turned away for as long as its client tried.
 """
 
 from __future__ import annotations
 
+from algorithms.hindsight import TurnedAway
 from algorithms.machine import Failed, Record, Unknown
 from playground.checks.histories.history import NotDone
 from playground.session.requests import Answers
@@ -43,7 +45,8 @@ def complaint(asked: StepRequest, answers: Answers) -> str:
     """
     found = not_done(asked, answers)
     if found is not None:
-        may_be = asked.refused or asked.is_expected or found.outcome == "unknown"
+        is_for_now = isinstance(answers.outcome(asked.request_id), Unknown | TurnedAway)
+        may_be = asked.refused or asked.is_expected or is_for_now
         return "" if may_be else f"refused: {found.reason}"
     if not asked.refused:
         return ""

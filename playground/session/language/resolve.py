@@ -25,7 +25,7 @@ from playground.session.language.names import IT, next_name, no_such, no_such_zo
 from playground.session.language.requests import nodes_of, request_of, with_nodes
 from playground.session.language.sockets import is_socket_request
 from playground.session.language.table import language, no_such_node
-from playground.session.language.validity import messages_of, refusal
+from playground.session.language.validity import is_left_to_cluster, messages_of, refusal, resizing_service
 from playground.session.language.values import (
     ZONE,
     AnyOf,
@@ -279,6 +279,8 @@ class Resolution:
         if not clients:
             raise BadInput("this cluster has no client that could send the request")
         client = self._known("client", command.client or clients[0], clients)
+        if is_left_to_cluster(self.spec, command):
+            return Ask(self._resolved_resizing(command.request), client, resizing_service(self.spec))
         service = self._asked(command)
         kind = system_of(service.kind)
         self._must_be_possible(Ask(command.request, command.client, service.name, command.reach))
@@ -294,6 +296,13 @@ class Resolution:
         if row is not None and row.picks_client and command.client is None:
             return kind.requests.resolve(Ask(request, None, service.name, command.reach), service, self.world)
         return kind.requests.resolve(Ask(request, client, service.name, command.reach), service, self.world)
+
+    def _resolved_resizing(self, request: Record) -> Record:
+        if getattr(request, "weight", 1) != 1:
+            raise BadInput("no service of this cluster gives its nodes a weight; leave out --weight")
+        request = self._resolved_request(request)
+        self.servers_only(_named(names_in(nodes_of(request))))
+        return request
 
     def _of_a_socket(self, command: Ask) -> Ask:
         if command.client not in self.spec.gateways:

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 
 from playground.io.problems import Problem
 from playground.session.language.names import IT, Names
+from playground.session.language.requests import verb_of
 from playground.session.language.values import Ask, InRole
 from playground.session.plugin.catalogue import names
 from playground.session.plugin.registry import load_system, system_of
@@ -20,11 +21,14 @@ if TYPE_CHECKING:
     from playground.session.language.names import Saying
     from playground.session.spec import ServiceSpec, Spec
 
+ADD_NODE = "add node"
+REMOVE_NODE = "remove node"
+
 
 def names_of(spec: Spec) -> Names:
     """The names that sentences about this cluster may mention."""
     names = (*spec.nodes, *spec.clients), tuple(each.name for each in spec.services)
-    taken, refuses = (IT, *chain(*names)), partial(refusal, spec.services)
+    taken, refuses = (IT, *chain(*names)), partial(_refusal_in, spec)
     return Names(*names, refuses, taken, messages_of(spec), checks_of(spec), zones=zone_names(spec))
 
 
@@ -41,6 +45,30 @@ def messages_of(spec: Spec) -> tuple[str, ...]:
     """The types of the messages of all services, by name; empty if a system does not say which it has."""
     kinds = [system_of(each.kind).messaging.types for each in spec.services]
     return tuple(sorted({each.__name__ for kind in kinds for each in kind})) if all(kinds) else ()
+
+
+def resizing_service(spec: Spec) -> str:
+    """The service under whose name a cluster adds and removes nodes itself, since none of its services has commands for
+    that; empty if it does not. Only the rules of scripts go on to give such a node its share, or to take that away."""
+    requests = {each.name: system_of(each.kind).requests for each in spec.services}
+    if not spec.script_rules or any(ADD_NODE in each.verbs for each in requests.values()):
+        return ""
+    return next((name for name, each in requests.items() if each.tolerates_resizing), "")
+
+
+def is_left_to_cluster(spec: Spec, saying: Saying) -> bool:
+    """Whether this is an `add node` or a `remove node` that the cluster carries out itself.
+
+    A person names no service for it. The recorded command has both the service and a client, like any request.
+    """
+    if not (isinstance(saying, Ask) and verb_of(saying.request) in (ADD_NODE, REMOVE_NODE)):
+        return False
+    service = resizing_service(spec)
+    return bool(service) and (saying.service is None or (saying.service == service and saying.client is not None))
+
+
+def _refusal_in(spec: Spec, saying: Saying) -> str:
+    return "" if is_left_to_cluster(spec, saying) else refusal(spec.services, saying)
 
 
 def refusal(services: tuple[ServiceSpec, ...], saying: Saying) -> str:

@@ -76,6 +76,8 @@ class Farewell(Record, frozen=True):
     """What the machine still is to the service after them, as a clause."""
     remedy: str = ""
     """The command that would end that, if a person decides so."""
+    fixed_role: str = ""
+    """What else the machine still is to the service, and no command can change, as a clause."""
 
 
 class Consumer(Record, frozen=True):
@@ -166,6 +168,15 @@ class Inspection:
     def completions(self, world: World, service: str, what: str) -> Iterable[str]:
         """The names that the console offers for a placeholder in the form of a command, such as `TOPIC`."""
         return ()
+
+    def declared(self, service: ServiceSpec, workload: Any, what: str) -> Iterable[str] | None:
+        """The names for a placeholder such as `TOPIC` that can exist although no command gives them, the likeliest
+        first. With None, a script may ask for any name."""
+        return None
+
+    def why_clock_is_ignored(self, service: ServiceSpec) -> str:
+        """If a wrong clock on a server does less than people expect: what it does not do and why, as a predicate."""
+        return ""
 
     def holdings(self, world: World, service: str, before: Holdings | None) -> Holdings | None:
         """Which node holds how much, compared with an earlier moment; None if there is no server to ask."""

@@ -41,6 +41,9 @@ class Requests:
 
     verbs: tuple[str, ...] = ()
     """The verbs of the command language that its clients understand, such as `put`."""
+    tolerates_resizing = False
+    """Whether a node can be added or removed beside it, although it has no `add node`. A cluster without that command
+    then creates the node itself, and the service takes it in by `Inspection.welcome` and lets it go by `farewell`."""
     forms: Forms = Forms()
     """The commands, selectors and questions that a plug-in adds to the language."""
     commands: Mapping[str, type[Record]] = {}

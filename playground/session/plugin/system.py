@@ -81,6 +81,8 @@ class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKey
     """Client settings with which its gateways act as they did before these settings existed, for stored runs."""
     settings_before: Mapping[str, Mapping[str, Any]] = {}
     """By a version of the playground: the settings with which its servers act as in runs stored before that version."""
+    client_settings_before: Mapping[str, Mapping[str, Any]] = {}
+    """The same for its clients."""
 
     @property
     def timings_in_scripts(self) -> RealTimings | None:
@@ -89,11 +91,11 @@ class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKey
 
     def settings_in(self, release: Release) -> dict[str, Any]:
         """The defaults that differ for a run which that release has stored."""
-        found: dict[str, Any] = {}
-        for version, former in self.settings_before.items():
-            if release.is_before(version):
-                found = {**former, **found}
-        return found
+        return _in_release(self.settings_before, release)
+
+    def client_settings_in(self, release: Release) -> dict[str, Any]:
+        """The same for its clients."""
+        return _in_release(self.client_settings_before, release)
 
     def message_name(self, message: Record) -> str:
         """What a message is called: the type of what it carries."""
@@ -156,3 +158,11 @@ class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKey
         if isinstance(ask.request, PluginRequest):
             return self._command(ask.request)
         return self.requests.request(ask, session)
+
+
+def _in_release(settings_before: Mapping[str, Mapping[str, Any]], release: Release) -> dict[str, Any]:
+    found: dict[str, Any] = {}
+    for version, former in settings_before.items():
+        if release.is_before(version):
+            found = {**former, **found}
+    return found

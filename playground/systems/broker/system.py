@@ -43,7 +43,7 @@ from playground.systems.broker.faults import variations as group_variations
 from playground.systems.broker.faults.kinds import faults_for
 from playground.systems.broker.faults.live import LiveBrokerFaults, operator_of
 from playground.systems.broker.faults.sequences import SEQUENCE_KINDS, FaultsWithSequences
-from playground.systems.broker.language.consumers import consumers
+from playground.systems.broker.language.consumers import USUAL_GROUP, client_settings, consumers
 from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.language.welcome import farewell, welcome
 from playground.systems.broker.lookup import brokers, carried, controllers, groups, has_diverging_follower, newest_image
@@ -107,6 +107,7 @@ class BrokerMachines(Machines):
 
 class BrokerRequests(Requests):
     verbs = VERBS
+    tolerates_resizing = True
     reading = BrokerReading()
     refusal = staticmethod(refusal)
     resolve = staticmethod(resolve)
@@ -158,6 +159,16 @@ class BrokerInspection(Inspection):
                 return map(write_partition, partitions)
             case _:
                 return ()
+
+    def declared(self, service: ServiceSpec, workload: BrokerWorkload | None, what: str) -> Iterable[str] | None:
+        assert isinstance(service.settings, BrokerSettings), f"Brokers have BrokerSettings, not {service.settings}."
+        clients = client_settings(service)
+        if what == "GROUP":
+            return (*(each.group_id for each in clients if each.group_id), USUAL_GROUP)
+        if what == "TOPIC":
+            subscribed = (topic for each in clients for topic in each.subscribe)
+            return (*service.settings.initial_topics, *subscribed, (workload or BrokerWorkload()).topic, *INTERNAL)
+        return None
 
 
 class BrokerChecking(Checking):
@@ -287,6 +298,7 @@ SYSTEM = System(
     real_timings=REAL_TIMINGS,
     production=PRODUCTION,
     settings_before={"0.5.0": {"flush_on_roll": False}, "0.8.0": {"stripe_replicas": False}},
+    client_settings_before={"0.8.0": {"close_on_shutdown": False}},
     client_libraries=("aiokafka", "kafka"),
     earlier_gateway={"kafka_version": "2.3"},
 )

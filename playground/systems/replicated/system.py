@@ -100,6 +100,7 @@ class LogMachines(Machines):
 
 class LogRequests(Requests):
     verbs = VERBS
+    tolerates_resizing = True
 
     def refusal(self, ask: Ask, service: str) -> str:
         quorums = f"{service} has no --n, --r and --w: a majority of its voters takes part in everything"

@@ -166,6 +166,12 @@ class RingInspection(Inspection):
     def completions(self, world: World, service: str, what: str) -> Iterable[str]:
         return files(world, service) if what == "NAME" else ()
 
+    def why_clock_is_ignored(self, service: ServiceSpec) -> str:
+        assert isinstance(service.settings, RingSettings), f"A ring is set by RingSettings, not by {service.settings}."
+        if service.settings.conflicts != "last_write_wins":
+            return ""
+        return f"has no effect on which write wins in {service.name}: clients stamp the writes"
+
     def welcome(self, world: World, service: str, node: str) -> Welcome:
         sentence = f"{node} joins the ring and fetches its share of the keys from their present owners."
         command = f"{service}: add node {node}"

@@ -424,3 +424,13 @@ def test_a_client_with_a_home_begins_every_request_there() -> None:
     assert targets(reply(machine, "n2", "not_leader", leader_hint="n3")) == ["n3"]
     reply(machine, "n3", "ok")
     assert targets(ask(machine)) == ["n2"]
+
+
+def test_the_reason_for_a_doubt_is_the_unanswered_try_and_not_a_later_refusal() -> None:
+    machine = client()
+    (silent,) = targets(ask(machine))
+    (refusing,) = targets(fire(machine, "try 7"))
+    reply(machine, refusing, "refused", reason="not now", retriable=True)
+    answer = outcome(fire(machine, "deadline 7"))
+    assert isinstance(answer, Unknown)
+    assert machine.hindsight.outcome(7, answer, has_duplicates=False).reason.startswith(f"no answer from {silent} ")

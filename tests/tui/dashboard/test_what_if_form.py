@@ -134,3 +134,8 @@ async def test_j_takes_a_vote_away_and_gives_it_back_and_a_partition_has_three_s
             assert (node in app.main.run.session.state("raft").voters) == is_voter
         await press(pilot, "p", "1", "2", "t", "3", "3", "4", "4", "5", "5", "5", "enter")
         assert texts(app)[-1] == "partition n1 n2 | n3 n4 | n5 c1"
+
+
+def test_a_named_cluster_is_no_what_if():
+    assert WhatIf(showcase(), ("use=production",)).heading == "production"
+    assert WhatIf(showcase(), ("use=production", "nodes=3")).heading == "production, what if nodes=3"

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from algorithms.broker.client import subscription
 from algorithms.broker.client_settings import BrokerClientSettings
-from algorithms.broker.commands import Consume
+from algorithms.broker.commands import Consume, StopConsuming
 from nodes.world import World
 from playground.io.errors import BadInput
 from playground.session.plugin.inspection import Consumer
@@ -46,20 +46,28 @@ def _settings(service: ServiceSpec, client: str) -> BrokerClientSettings:
     return settings
 
 
+def _about_to_consume(world: World, service: ServiceSpec) -> dict[str, bool]:
+    """By client with a command that it has not taken yet: whether the last such command makes it a consumer."""
+    questions = lookup.queued_commands(world, service.name)
+    changes = (each for each in questions if isinstance(each.command, Consume | StopConsuming))
+    return {each.node: isinstance(each.command, Consume) for each in changes}
+
+
 def next_consumer(world: World, service: ServiceSpec, named: str | None) -> str:
     """The client that becomes a consumer. If there are machines for that purpose (`group_id`), it is one of those.
 
     Raises BadInput if none is free.
     """
     taken = {each.name: each for each in consumers(world, service)}
-    if named in taken:
+    coming = _about_to_consume(world, service)
+    if named in taken and coming.get(named, True):
         restart = "" if taken[named].up else f'; it is down, and "restart {named}" brings it back'
         raise BadInput(f"{named} is a consumer already{restart}")
     if named is not None:
         return named
     has_own_machines = any(_settings(service, each.client).group_id for each in service.special)
     for name in lookup.clients(world, service.name):
-        if name not in taken and (_settings(service, name).group_id or not has_own_machines):
+        if not coming.get(name, name in taken) and (_settings(service, name).group_id or not has_own_machines):
             return name
     raise BadInput("no client machine is free for another consumer")
 
@@ -70,20 +78,30 @@ def group_for(world: World, service: ServiceSpec, client: str) -> str:
     return _settings(service, client).group_id or next(others, USUAL_GROUP)
 
 
+def client_settings(service: ServiceSpec) -> list[BrokerClientSettings]:
+    """The usual settings of the clients, and those of each client that has its own."""
+    return [_settings(service, name) for name in ("", *(each.client for each in service.special))]
+
+
 def subscribed_topics(service: ServiceSpec, group: str) -> tuple[str, ...]:
     """The topics that the settings give to members of the group."""
-    everyone = (_settings(service, name) for name in ("", *(each.client for each in service.special)))
+    everyone = client_settings(service)
     return next((each.subscribe for each in everyone if each.group_id == group and each.subscribe), ())
 
 
 def leaving_consumer(world: World, service: ServiceSpec, named: str | None) -> str:
     """The named consumer, or else the last one that is up. Raises BadInput if it cannot leave."""
     known = {each.name: each for each in consumers(world, service)}
-    name = named or next((each.name for each in reversed(known.values()) if each.up), "")
-    if not name:
-        raise BadInput("no consumer is running")
-    if name not in known:
-        raise BadInput(f"{name} is not a consumer" + (f"; the consumers are {', '.join(known)}" if known else ""))
-    if not known[name].up:
-        raise BadInput(f"{name} is down, so it cannot say goodbye; only the session timeout ends its membership")
-    return name
+    coming = _about_to_consume(world, service)
+    if named is None:
+        running = [name for name in lookup.clients(world, service.name) if coming.get(name, name in known)]
+        if not running:
+            raise BadInput("no consumer is running")
+        return running[-1]
+    if coming.get(named):
+        return named
+    if named not in known:
+        raise BadInput(f"{named} is not a consumer" + (f"; the consumers are {', '.join(known)}" if known else ""))
+    if not known[named].up:
+        raise BadInput(f"{named} is down, so it cannot say goodbye; only the session timeout ends its membership")
+    return named

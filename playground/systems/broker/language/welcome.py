@@ -17,11 +17,11 @@ from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.topics import INTERNAL, TopicPartition
 from algorithms.machine import counted
 from algorithms.zoning import Zoning, zone_in
-from nodes.agenda import Question
 from nodes.world import World
 from playground.session.language.values import Ask, Named
 from playground.session.language.write import write
 from playground.session.plugin.inspection import Farewell, Welcome
+from playground.status.words import they
 from playground.systems.broker import lookup
 from playground.systems.broker.language.verbs import Reassign
 
@@ -79,8 +79,7 @@ def _racks(world: World, service: str) -> Zoning:
 
 def _as_asked(world: World, service: str, image: Image) -> list[PartitionRecord]:
     """The partitions, with the moves that have been asked for and have not begun. A second plan would undo those."""
-    queued = (*(item for _, _, item in world.agenda.heap), *(it for node in world.nodes.values() for it in node.inbox))
-    asked = [item.command for item in queued if type(item) is Question and item.service == service]
+    asked = [question.command for question in lookup.queued_commands(world, service)]
     asked += [command for each in lookup.clients(world, service).values() for command in each.administration.commands]
     targets = {each.partition: each.replicas for each in asked if isinstance(each, ReassignWhenReady)}
     return [_moving_to(each, targets[key]) if key in targets else each for key, each in image.partitions.items()]
@@ -122,10 +121,21 @@ def farewell(world: World, service: str, node: str, removed: Collection[str]) ->
         if heir := min(apart or free, key=load.__getitem__, default=""):
             plan[partition] = tuple(heir if name == node else name for name in replicas)
             load[heir] += 1
+    remains = ""
     if stuck := len(held) - len(plan):
         remains = f"{node} is removed, but keeps {counted(stuck, 'partition')}, which no other broker is free to take"
-        return Farewell(_commands(world, service, plan), remains)
-    return Farewell(_commands(world, service, plan))
+    return Farewell(_commands(world, service, plan), remains, fixed_role=_as_controller(world, service, node, removed))
+
+
+def _as_controller(world: World, service: str, node: str, removed: Collection[str]) -> str:
+    """The voters of the metadata quorum are fixed, as with Kafka's controller.quorum.voters."""
+    state = next(iter(lookup.brokers(world, service).values()))
+    voters = state.nodes[: state.settings.controllers]
+    if node not in voters:
+        return ""
+    gone = [name for name in voters if name in removed]
+    who = they(gone, "is removed, but is still a controller", "are removed, but are still controllers")
+    return f"{who} of the brokers, which need {len(voters) // 2 + 1} of their {len(voters)}"
 
 
 def _commands(world: World, service: str, plan: Mapping[TopicPartition, tuple[str, ...]]) -> tuple[str, ...]:

@@ -176,6 +176,9 @@ def test_a_record_with_an_unanswered_attempt_is_unknown() -> None:
     talk.fire("producer due")
     talk.produced(talk.take(ProduceRequest), Error.NOT_ENOUGH_REPLICAS)
     assert isinstance(talk.answers[2], Unknown)
+    account = talk.machine.hindsight.outcome(2, talk.answers[2], has_duplicates=False)
+    assert isinstance(account, Unknown)
+    assert account.reason.startswith("REQUEST_TIMED_OUT")
 
 
 def test_a_record_written_before_replicas_left_the_isr_is_unknown() -> None:

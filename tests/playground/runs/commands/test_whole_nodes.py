@@ -72,9 +72,9 @@ def test_nodes_that_are_removed_keep_no_replica(pause):
 @pytest.mark.slow
 def test_a_removed_node_that_still_votes_is_named_with_the_command_that_ends_that():
     _, result = script("remove node n2\n")
-    (shortfall,) = result.shortfalls
-    assert shortfall.remedy in flowing(result)
-    assert script(f"remove node n2\n{shortfall.remedy}\n")[1].shortfalls == ()
+    vote, as_controller = result.shortfalls
+    assert vote.remedy in flowing(result)
+    assert [each.text for each in script(f"remove node n2\n{vote.remedy}\n")[1].shortfalls] == [as_controller.text]
 
 
 @pytest.mark.slow

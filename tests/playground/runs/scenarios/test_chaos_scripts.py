@@ -159,7 +159,7 @@ def test_one_run_names_several_mistakes():
 
 @pytest.mark.slow
 def test_a_service_in_the_place_of_a_group_gets_the_form_of_the_question():
-    (claim,) = played(script("wait 1ms\nexpect lag(broker) == 0")).script.claims
+    (claim,) = played(script("wait 1ms\nexpect lag(broker) == 0 or not up(n1)")).script.claims
     assert claim.detail.endswith("the form is lag(GROUP[, TOPIC/N])")
 
 

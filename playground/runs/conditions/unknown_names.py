@@ -1,0 +1,71 @@
+"""Finds the names in a script's expectations that nothing in its cluster will ever have, as in `lag(broker) < 100`.
+
+The parser knows nodes and services. Things such as a consumer group come about only during the run, but their names
+come from the settings or from the script's own commands, so a wrong one can be refused before the run.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator, Sequence
+
+from msgspec.structs import replace
+
+from playground.io.errors import closest
+from playground.io.escaping import brief
+from playground.runs.conditions.evaluation import calls_in
+from playground.session.language import Step, write_step
+from playground.session.language.conditions import Both, Call, Condition, ValueComparison, Word
+from playground.session.language.steps import Expect, ExpectFor, WaitUntil, requests
+from playground.session.language.table import question_for
+from playground.session.language.write import write_term
+from playground.session.plugin.registry import system_of
+from playground.session.spec import Spec
+
+
+def words_of_requests(steps: Sequence[Step]) -> set[str]:
+    """Every word that a request among these steps may give to something as its name."""
+    texts = (write_step(step) for step in steps if any(requests(step)))
+    return {word for text in texts for word in re.findall(r'[^\s"/]+', text)}
+
+
+def unknown_names(step: Step, spec: Spec, given: Collection[str]) -> Iterator[str]:
+    """A clause for each such name, with what to write instead. `given` are the script's `words_of_requests`."""
+    if not isinstance(step, Expect | ExpectFor | WaitUntil):
+        return
+    if spec.gateways:  # Real clients and programs choose names of their own.
+        return
+    for call in _needed(step.condition):
+        question = question_for(call.function, [each.text for each in call.arguments if isinstance(each, Word)])
+        first = call.arguments[0] if call.arguments else None
+        if question is None or not isinstance(first, Word):
+            continue
+        what = re.split(r"\W", question.form.partition("(")[2])[0]
+        name, slash, number = first.text.partition("/")
+        known = declared_names(spec, what)
+        if known is None or name in known or name in given:
+            continue
+        mistake = f'there is no {what.lower()} "{brief(name)}"'
+        if meant := closest(name, known) or next(iter(known), ""):
+            mended = replace(call, arguments=(Word(meant + slash + number), *call.arguments[1:]))
+            mistake += f"; did you mean {write_term(mended)}?"
+        yield mistake
+
+
+def _needed(condition: Condition) -> Iterator[Call]:
+    """The questions that must have an answer. Under `not`, `or` and `!=`, a script may count on there being none."""
+    match condition:
+        case Both(parts):
+            for part in parts:
+                yield from _needed(part)
+        case Call():
+            yield condition
+        case ValueComparison(operator) if operator != "!=":
+            yield from calls_in(condition)
+
+
+def declared_names(spec: Spec, what: str) -> tuple[str, ...] | None:
+    """The names of this kind that the settings give; None if no service can tell."""
+    answers = (system_of(each.kind).inspection.declared(each, spec.work(each.name), what) for each in spec.services)
+    found = [names for names in answers if names is not None]
+    return tuple(dict.fromkeys(name for names in found for name in names)) if found else None
