@@ -101,7 +101,7 @@ class Trial:
         self.observed = None
         """What a page needs. It cannot come from a replay, because a recording lacks what the test's tasks do."""
         if observed:
-            from playground.debug.reports.page import RunTrace
+            from playground.debug.reports.trace import RunTrace
 
             self.observed = RunTrace(Recording(self.scenario.spec, scenario.seed, (), 0), self._begin)
         else:

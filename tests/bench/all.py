@@ -43,6 +43,7 @@ BENCHES = (
     "travel.py",
     "grading.py",
     "memory.py",
+    "long_page.py",
     "beside_real.py",
     "sweep.py",
     "election_time.py",

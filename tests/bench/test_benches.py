@@ -28,6 +28,7 @@ SMALL = {
     "screen.py": (["--frames", "3", "--only", "frames", "--map"], "at the default speed"),
     "sweep.py": (["--seeds", "10", "--rows", "overhead"], "ms a seed"),
     "memory.py": (["--seconds", "1", "--systems", "raft"], "Memory after"),
+    "long_page.py": (["--seconds", "2"], "the page / the run"),
     "beside_real.py": (["etcd-leader-killed", "--seeds", "1"], "figures agree"),
     "travel.py": (["--turns", "2000", "--minutes", "0.1", "--moments", "1"], "any moment, median"),
     "grading.py": (["--lab", "echo-lab"], "100 of 100 points"),

@@ -8,7 +8,8 @@ from typing import NamedTuple
 
 from nodes import faults
 from nodes.agenda import is_of_kind
-from playground.debug.causes.graph import DOWN, PAUSED, Flight, Graph, Point
+from playground.debug.causes.graph import Flight, Graph, Point
+from playground.debug.causes.roles import DOWN, PAUSED
 from playground.session.events.faults import fault_line
 from playground.session.events.happening import Sort
 

@@ -10,7 +10,8 @@ from typing import Any
 
 import msgspec
 
-from playground.debug.causes.graph import DOWN, PAUSED, Flight, Graph, Point, clocks
+from playground.debug.causes.graph import Flight, Graph, Point, clocks
+from playground.debug.causes.roles import DOWN, PAUSED
 from playground.io.amounts import time_ticks
 from playground.io.escaping import visible
 from playground.io.svg import Svg, element, picture

@@ -29,6 +29,7 @@ from algorithms.machine import (
 from nodes.agenda import Arrival
 from nodes.faults import Fault, LinkFault
 from nodes.observation import Crashed, Injected, Observation, Turn, Watch
+from playground.debug.causes.roles import Roles
 from playground.debug.causes.sentences import contents_words, outcome_words, request_words
 from playground.debug.travel.keyframes import Keyframe
 from playground.io.job import checkpoint
@@ -43,8 +44,6 @@ from playground.session.spec import ServiceSpec
 
 TURNS_PER_STATE = 1_000
 """A machine's state is kept after this many of its turns, so that `evidence` need not repeat its whole life."""
-
-DOWN, PAUSED = "down", "paused"
 
 instant = attrgetter("at")
 
@@ -181,8 +180,7 @@ class Graph:
         self.faults: list[Point] = []
         self.flights: dict[int, Flight] = {}
         """By number, in the order in which they left."""
-        self.states: dict[tuple[str, str], list[tuple[int, str]]] = {}
-        """By node and service: each change of its role, `DOWN` and `PAUSED` included, with its time."""
+        self.roles = Roles(recording.spec)
         self.resets: dict[tuple[str, str], dict[str, None]] = {}
         """By service and first word of a timer: the kinds of message that have reset or cancelled it."""
         self._kinds = {each.name: each.kind for each in recording.spec.services}
@@ -302,7 +300,8 @@ class Graph:
                 if type(each) is SetTimer:
                     life.timers[each.name] = point
             elif type(each) is Note and self._is_booted:
-                self._look(turn.node, turn.service)  # A view in every turn would double the time.
+                # A view in every turn would double the time.
+                self.roles.look(self.session.world, turn.node, turn.service)
 
     def _tap(self, packet: Arrival, what: Send | str) -> None:
         if isinstance(what, str):
@@ -326,21 +325,7 @@ class Graph:
 
     def look_at_all(self) -> None:
         """Note the present state of every machine."""
-        for node in self.nodes:
-            for service in self._systems:
-                self._look(node, service)
-
-    def _look(self, node: str, service: str) -> None:
-        world, changes = self.session.world, self.states.setdefault((node, service), [])
-        if world.machine(node, service) is None:
-            state = DOWN
-        elif world.node(node).paused:
-            state = PAUSED
-        else:
-            is_server = node not in self.recording.spec.clients
-            state = (is_server and self._systems[service].inspection.current_role(world, service, node)) or ""
-        if not changes or changes[-1][1] != state:
-            changes.append((world.now, state))
+        self.roles.look_at_all(self.session.world, self._systems)
 
     # ------------------------------------------------------------ looking
 
@@ -355,9 +340,7 @@ class Graph:
 
     def bands(self, node: str, service: str) -> Iterator[tuple[int, int, str]]:
         """From when until when the machine was in which state."""
-        changes = self.states.get((node, service), [])
-        ends = [*(at for at, _ in changes[1:]), self.recording.until]
-        return ((at, end, state) for (at, state), end in zip(changes, ends, strict=False))
+        return self.roles.bands(node, service, self.recording.until)
 
     def past(self, point: Point, since: int = 0) -> set[Point]:
         """The point, and those from the instant `since` on that happened before it in Lamport's sense."""

@@ -16,7 +16,8 @@ from playground.checks.histories.history import HistoryRecorder, Operation
 from playground.checks.histories.values import plain
 from playground.checks.verdict import Finding
 from playground.debug.causes.absence import Absence, fates, stopped_by
-from playground.debug.causes.graph import DOWN, Graph, Point
+from playground.debug.causes.graph import Graph, Point
+from playground.debug.causes.roles import DOWN
 from playground.io.escaping import brief
 from playground.io.wording import fields_of, json_text, listed, value_words
 from playground.session.plugin.registry import system_of

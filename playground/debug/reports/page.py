@@ -4,14 +4,12 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from functools import partial
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 import tomli_w
 from msgspec.structs import replace
 
-from nodes.observation import Observer, Watch
 from playground.checks.histories.history import Operation
 from playground.checks.picture import operations_svg
 from playground.checks.verdict import CheckResult, Finding
@@ -20,9 +18,11 @@ from playground.debug.causes.graph import Graph
 from playground.debug.causes.why import of_violation
 from playground.debug.event_report import first_violation, trouble_behind, unmet_calls
 from playground.debug.reports.latency_plot import LatencyPlot, fault_lanes
-from playground.debug.stored.saving import origin_of
+from playground.debug.reports.trace import Excerpt, RunTrace, traced
+from playground.debug.stored.saving import Notes, origin_of
 from playground.debug.travel.sharing import as_line, settings_tables
 from playground.io.pages import render
+from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run, played
 from playground.runs.reports.figure_table import run_rows, sweep_rows
@@ -38,11 +38,9 @@ from playground.runs.reports.sentences import (
 from playground.runs.reports.terminal import MARKS
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.events.explanation import explanation
-from playground.session.events.run_log import RunLog
 from playground.session.events.sentences import sentence
 from playground.session.language.conditions import Word
 from playground.session.recording import Recording
-from playground.session.session import Session
 
 NEAR, FAR = 25, 90
 """How many messages the diagram has on the less and on the more interesting side of its moment."""
@@ -51,26 +49,6 @@ EARLIER = 8
 SLICES = 100
 """The slices of the timeline, for counting operations."""
 MOST_COMMANDS = 2_000
-
-Observers = tuple[Observer | Watch, ...]
-
-
-class RunTrace:
-    """The graph and the event log of a run, whose session `begin` starts with the observers that it is given."""
-
-    def __init__(self, recording: Recording, begin: Callable[[Observers], Session]) -> None:
-        self.log = RunLog(recording.spec.services)
-        self.graph = Graph(recording, begin=lambda watch: begin((watch, self.log)))
-        self.log.commands, self.log.world = self.graph.session.interventions, self.graph.session.world
-
-    @classmethod
-    def again(cls, running: Run) -> RunTrace:
-        """The graph and the log of a run that nobody has observed, which is played again."""
-        recording = running.recording
-        begin = partial(Session, recording.spec, recording.seed, given=running.given, stops_at_boot=True)
-        found = cls(recording, begin)
-        found.graph.complete()
-        return found
 
 
 class Chapter(NamedTuple):
@@ -85,11 +63,19 @@ def chapter(
     running: Run, result: RunResult, observed: RunTrace | None = None, repeat: str = "", is_replayable: bool = True
 ) -> Chapter:
     """Describe a run. `repeat` replaces the usual command. A run that `is_replayable` gets a line to share."""
-    observed, recording = observed or RunTrace.again(running), running.recording
-    graph, (check, finding) = observed.graph, first_violation(result.checks) or (None, Finding(""))
+    recording = running.recording
+    check, finding = first_violation(result.checks) or (None, Finding(""))
     service, focus = _focus(running, result, check, finding)
-    answer = of_violation(graph, check) if check else None
     overview, spans = result.overview, running.fault_spans()[:MOST_COMMANDS]
+    notes = Notes(recording.spec, whole=False)
+    trace = observed or traced(running, notes, service, _moment(focus, spans, recording), check is not None)
+    graph = trace.graph
+    is_explained = check is not None and graph.since <= _moment(finding, (), recording) <= graph.recording.until
+    answer = of_violation(graph, check) if check and is_explained else None
+    line = ""
+    if is_replayable:
+        origin = origin_of(recording, result, whole=False) if observed else notes.origin(running, result)
+        line = as_line(recording, origin)
     active = {flight.sender.node for flight in graph.flights.values() if flight.sender.service == service}
     idle = [client for client in recording.spec.clients if client not in active]
     diagram = _diagram(graph, service, focus, idle)
@@ -117,10 +103,10 @@ def chapter(
         short_reasons=answer.story if answer else (),
         events=[
             (each.at, sentence(each), each.source)
-            for each in (explanation(observed.log.lines, focus or finding, check.service or service) if check else ())
+            for each in (explanation(trace.log.lines, focus or finding, check.service or service) if check else ())
         ],
         service=service,
-        lanes={node: list(graph.bands(node, service)) for node in diagram.rows},
+        lanes={node: list(trace.roles.bands(node, service, recording.until)) for node in diagram.rows},
         faults=fault_lanes(spans, recording.until),
         served=_served(running.histories[service], recording.until),
         whole=Diagram(graph, 0, recording.until),
@@ -131,7 +117,8 @@ def chapter(
         most_commands=MOST_COMMANDS,
         settings=tomli_w.dumps(settings_tables(recording.spec)),
         repeat=repeat or result.repeat,
-        line=as_line(recording, origin_of(recording, result, whole=False)) if is_replayable else "",
+        line=line,
+        excerpt=(max(0, graph.since), graph.recording.until) if isinstance(trace, Excerpt) else None,
     )
     return Chapter(result.scenario, result.outcome, html)
 
@@ -150,6 +137,13 @@ def _focus(running: Run, result: RunResult, check: CheckResult | None, finding: 
     return service, finding if check else None
 
 
+def _moment(finding: Finding | None, faults: Sequence[FaultSpan], recording: Recording) -> int:
+    """The instant of the finding, or else of the first fault (us)."""
+    if finding is None:
+        return min((fault.since for fault in faults), default=0)
+    return recording.until if finding.at is None else finding.at
+
+
 def _worded(check: CheckResult) -> tuple[list[str], str]:
     """A check's sentences as the run's report has them, and the drawing of its proof, if it has one."""
     if check.verdict == "pass" and not check.is_expected_failure:
@@ -166,7 +160,7 @@ def _diagram(graph: Graph, service: str, finding: Finding | None, idle: Sequence
     else:
         at = end if finding.at is None else finding.at
     before, after = (NEAR, FAR) if finding is None or finding.lasting else (FAR, NEAR)
-    times = [0, *(each.at for each in graph.flights.values() if each.sender.service == service), end]
+    times = [max(0, graph.since), *(each.at for each in graph.flights.values() if each.sender.service == service), end]
     place = bisect_right(times, at)
     only = " ".join((service, *(f"-{node}" for node in idle)))
     return Diagram(graph, times[max(0, place - before)], times[min(place + after, len(times) - 1)], only)

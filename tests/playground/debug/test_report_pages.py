@@ -7,9 +7,13 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
+from helpers.measured import script
 
 from playground.cli.main import _main
-from playground.debug.travel.sharing import from_line
+from playground.debug.reports import trace
+from playground.debug.reports.page import chapter
+from playground.debug.stored.saving import origin_of
+from playground.debug.travel.sharing import as_line, from_line
 from playground.session.digest import Digest
 from playground.session.session import replay
 
@@ -73,3 +77,40 @@ def test_several_runs_share_a_page_and_a_junit_file(
     assert [each.get("failures") for each in root] == ["1", "0"]
     assert [each.get("name") for each in root.findall("*/testcase[failure]")] == ["steps"]
     assert root.find("*/testcase/failure").get("message").startswith("violation: hostile.toml, line 6")
+
+
+# ---------------------------------------------------------------- long runs
+
+TWO_KILLS = 'set services=["raft"]\nset nodes=3\nat 1s kill n1 for 500ms\nat 3s kill n2 for 500ms\nwait 500ms\n'
+
+
+def timeline_of(page: str) -> list[str]:
+    return re.findall(r'title="((?:leader|follower|candidate|down) from [^"]*)"', page)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("ending", ["", "expect not leader(raft)"])
+def test_a_long_run_is_traced_only_around_its_moment_and_the_page_says_so(
+    monkeypatch: pytest.MonkeyPatch, ending: str
+) -> None:
+    running, result = script(TWO_KILLS + ending)
+    whole = chapter(running, result).html
+    monkeypatch.setattr(trace, "STRETCH", result.turns // 12)
+    excerpt = chapter(running, result).html
+
+    assert "are left out" not in whole
+    since, until = map(float, re.findall(r"only from ([\d.]+) s to\s+([\d.]+) s", excerpt)[0])
+    assert since < (4 if ending else 1) <= until
+    assert until - since < result.virtual_time / 2e6
+    assert timeline_of(excerpt) == timeline_of(whole) != []
+    assert as_line(running.recording, origin_of(running.recording, result, whole=False)) in excerpt
+
+
+@pytest.mark.slow
+def test_the_graph_of_a_long_run_has_a_bounded_number_of_turns(monkeypatch: pytest.MonkeyPatch) -> None:
+    running, result = script(TWO_KILLS)
+    monkeypatch.setattr(trace, "STRETCH", result.turns // 12)
+    for moment in (0, result.virtual_time // 2, result.virtual_time):
+        graph = trace.Excerpt(running, (), "raft", moment, is_logged=False).graph
+        assert graph.since <= moment <= graph.recording.until
+        assert trace.STRETCH <= len(graph.points) < 4 * trace.STRETCH
