@@ -145,8 +145,10 @@ class Remote:
 
 
 def _ending(session: Session, done: Done, outcome: Record) -> tuple[str, Any]:
-    if isinstance(outcome, Failed | Unknown):
-        return type(outcome).__name__.lower(), outcome.reason
+    if isinstance(outcome, Failed):
+        return "failed", outcome.reason
+    if isinstance(outcome, Unknown):
+        return "unknown", outcome.reason
     if isinstance(outcome, Ok):
         return "ok", outcome.value
     return "ok", session.system(done.text.partition(": ")[0]).requests.answer(outcome)

@@ -13,7 +13,7 @@ from typing import NamedTuple
 from algorithms.machine import counted
 from nodes.faults import Fault
 from playground.runs.advice.situation import Situation, capital, sentence
-from playground.runs.commands.add_and_remove_nodes import after_removal, removes_node
+from playground.runs.commands.add_and_remove_nodes import adds_node, after_removal, removes_node
 from playground.runs.commands.implied_targets import in_view, read
 from playground.runs.commands.no_effect import worth_telling
 from playground.runs.commands.shortfalls import Shortfall, Shortfalls, Strikes, kept_by
@@ -79,8 +79,9 @@ def answer_to(situation: Situation, line: str, do: Callable[[str], Done]) -> Ans
         done = parse(result.text)
         shortfalls.standing.add(done, session.world.names, session.world.now)
     typed = read(session, aimed) or done
-    is_by_cluster = is_left_to_cluster(session.spec, done) if isinstance(done, Ask) else False
-    if isinstance(done, Ask) and removes_node(given) and (session.spec.services[1:] or is_by_cluster):
+    if isinstance(done, Ask) and is_left_to_cluster(session.spec, done):
+        return Answer("\n".join(_resizing(situation, done, result, before, do)))
+    if isinstance(done, Ask) and removes_node(given) and session.spec.services[1:]:
         return Answer("\n".join((_request(situation, done), *_removal(situation, result, do))))
     if isinstance(done, Ask):
         return Answer("\n".join((_request(situation, done), *_about_request(situation, typed, done, before))))
@@ -182,6 +183,22 @@ def _request(situation: Situation, done: Ask) -> str:
     clause = command_clause(done, Naming([service]))
     is_able = not done.client or situation.condition(done.client) == "running"
     return f"{'Sent to' if is_able else 'Meant for'} {situation.title(service)}: {clause}."
+
+
+def _resizing(
+    situation: Situation, done: Ask, result: Done, before: dict[str, str], do: Callable[[str], Done]
+) -> Iterator[str]:
+    """For an `add node` or a `remove node` that no service takes. The cluster has carried it out itself."""
+    (node,) = names_in(result.nodes)
+    if not adds_node(done):
+        yield f"Removed {node}; its process keeps running."
+        yield from _removal(situation, result, do)
+    elif node in before:
+        yield f"{UNCHANGED}: {node} exists already."
+    else:
+        key = situation.keys.get("grow")
+        way = f" The key {key} adds a node and gives it a share." if key else ""
+        yield f"{node} is a new node, and runs every service. It gets no data and no vote by this command.{way}"
 
 
 def _removal(situation: Situation, removed: Done, do: Callable[[str], Done]) -> Iterator[str]:

@@ -11,11 +11,13 @@ from http.client import HTTPConnection
 
 import pytest
 
+from algorithms.hindsight import TurnedAway
 from playground.cli.main import app
 from playground.io.errors import BadInput
 from playground.serving.background import Served, serving
 from playground.serving.cluster import served_scenario
 from playground.serving.http_server import LARGEST_BODY, MOST_KNOWN, MOST_UNKNOWN
+from playground.serving.remote import _ending
 from playground.serving.running import announced
 from playground.session.spec import Spec, service_of
 
@@ -173,3 +175,7 @@ def test_a_client_that_has_only_stopped_sending_gets_its_reply(api: Api) -> None
         assert reply.readline().startswith(b"HTTP/1.1 100")
         api.served.do("kill n1")
         assert b"HTTP/1.1 200" in reply.read()
+
+
+def test_a_write_that_was_turned_away_has_the_released_word_for_a_failure():
+    assert _ending(None, None, TurnedAway("UnavailableException")) == ("failed", "UnavailableException")

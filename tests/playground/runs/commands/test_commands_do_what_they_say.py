@@ -7,8 +7,10 @@ import pytest
 from helpers.measured import SECOND, flowing, scenario_of, script
 
 from playground.io.errors import BadInput
+from playground.runs.advice.situation import Situation
 from playground.runs.conditions.evaluation import holds
 from playground.runs.conditions.inquiry import Inquiry
+from playground.runs.narration.console import carry_out
 from playground.runs.playing.run import Run
 from playground.session.language import parse_step
 from playground.session.recording import load, save
@@ -159,6 +161,13 @@ def test_without_a_ring_a_new_broker_gets_its_share_and_a_removed_one_gives_up_a
 def test_without_a_ring_a_new_node_can_be_given_a_vote():
     text = 'set services=["raft"]\nset nodes=3\nadd node\nmembers n1 n2 n3 n4\nwait 500ms\nexpect role(n4) == follower'
     assert script(text)[1].verdict == "pass"
+
+
+def test_without_a_ring_the_console_does_not_claim_that_a_service_has_changed_its_members():
+    session = Session(scenario_of('set services=["raft"]\nset nodes=3\nwait 1s').spec, 1)
+    situation = Situation(session, "raft", session.spec.nodes, ("raft",))
+    assert "no vote" in carry_out(situation, "add node", session.do)
+    assert "n2 is removed, but still votes" in carry_out(situation, "remove node n2", session.do)
 
 
 @pytest.mark.parametrize("text", ['set services=["keeper"]\nadd node', BROKER + "broker: remove node n1"])
