@@ -103,6 +103,10 @@ class Recording(Record, frozen=True):
         earlier = tuple(each for each in self.interventions if each.at <= at)
         return msgspec.structs.replace(self, interventions=earlier, until=at)
 
+    def first(self, count: int | None) -> Recording:
+        """The same run with only so many of its commands; with None, all."""
+        return msgspec.structs.replace(self, interventions=self.interventions[:count])
+
 
 class StoredRun(NamedTuple):
     """The content of a recording's file, or of a share line."""

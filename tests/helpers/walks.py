@@ -10,6 +10,8 @@ from algorithms.machine import Note
 from nodes.observation import Turn
 from playground.io.errors import BadInput
 from playground.runs.narration.following.action import ActionFollower
+from playground.runs.narration.story.monitor import Monitor
+from playground.runs.narration.story.watchers import watching
 from playground.session.default_cluster import showcase
 from playground.session.plugin.registry import system_of
 from playground.session.session import Session
@@ -27,15 +29,27 @@ def started(kind, seed=1, until=1_500_000, is_idle=False, **settings):
 
     Without a leader, the clients' retries make most of the instants at which a walk looks.
     """
+    session = _session(kind, seed, is_idle, settings)
+    session.run_until(until)
+    return session
+
+
+def monitored(kind, seed=1):
+    """A `started` session, and the monitor that has watched it from its start."""
+    session = _session(kind, seed, False, {})
+    monitor = Monitor(session.world, session.spec, watching(session, None))
+    session.run_until(1_500_000)
+    return session, monitor
+
+
+def _session(kind, seed, is_idle, settings):
     spec = showcase()
     service = next((each for each in spec.services if each.kind == kind), None) or service_of(kind)
     service = replace(service, settings=replace(service.settings, **settings))
     loads = (replace(spec.workload, service=spec.services[0].name), *spec.workloads)
     load = next((replace(each, service="") for each in loads if each.service == service.name), None)
     load = load or (spec.workload if "put" in system_of(kind).requests.verbs else None)
-    session = Session(replace(spec, services=(service,), workload=None if is_idle else load, workloads=()), seed)
-    session.run_until(until)
-    return session
+    return Session(replace(spec, services=(service,), workload=None if is_idle else load, workloads=()), seed)
 
 
 class Cited(NamedTuple):
@@ -50,9 +64,9 @@ class Walk:
     `check(walk, step)` is called for each step at the instant at which the screen would stop for it.
     """
 
-    def __init__(self, session, check=lambda walk, step: None):
+    def __init__(self, session, check=lambda walk, step: None, monitor=None):
         self.session, self.service = session, session.spec.services[0].name
-        self.follower = ActionFollower(session, self.service)
+        self.follower = ActionFollower(session, self.service, monitor=monitor)
         self.notes, self._check, self._checked = [], check, 0
         session.world.add_observer(self._keep_notes)
 

@@ -16,6 +16,7 @@ from helpers.screen.started import at_work, only_forwards
 from helpers.tiers import cases
 
 from playground.runs.narration.story.monitor import Monitor
+from playground.runs.narration.story.watchers import watching
 from playground.runs.scenarios.scenario import load, read_scenario
 from playground.session.default_cluster import showcase
 from playground.session.digest import Digest
@@ -25,7 +26,6 @@ from playground.status.values import Health, Line
 from tui import app
 from tui.live.pace import AUTOMATIC, CALM, Pace
 from tui.live.runs import fresh, go_to_work, moment, staged
-from tui.live.verdict import watching
 
 FRAME = 1 / 30
 THREE = ("ring", "raft", "broker")

@@ -106,6 +106,10 @@ class ConsoleControl:
         self._refocus()
         self._screen.call_next(self._voice.paint)  # The tour selects no tile while the console is open.
 
+    def close_if_open(self) -> None:
+        if self._screen.has_class("typing"):
+            self.close()
+
     def on_console_said(self, event: Console.Said) -> None:
         """Carry out the typed line."""
         self._voice.attempt(lambda: self.enter(event.text))

@@ -66,7 +66,7 @@ class Controls:
         self.travel = Travel(playback, selection, voice, self.jobs, self.menus)
         console.readers.append(self.travel.read)
         breakpoints = BreakpointControl(playback, selection, voice, self.menus, console)
-        self.following = FollowControl(playback, selection, voice, self.travel)
+        self.following = FollowControl(playback, selection, voice, self.travel, self.jobs, console)
         self.travel.verbs["follow"] = self.following.follow
         self.concluding = Concluding(screen, playback, voice)
         self.presenting = Presenting(playback, self.travel, voice, self.key_names)

@@ -8,10 +8,11 @@ from functools import partial
 from textual.actions import SkipAction
 
 from playground.io.errors import BadInput
-from playground.runs.commands.add_and_remove_nodes import removes_node
+from playground.runs.commands.add_and_remove_nodes import changes_nodes
 from playground.runs.commands.implied_targets import in_view, read, service_named
 from playground.session.language import Ask, parse
-from playground.session.language.requests import whole_shutdown
+from tui.control.console import ConsoleControl
+from tui.control.jobs import Jobs
 from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.control.travel import Travel
@@ -20,14 +21,25 @@ from tui.dashboard.narrative import last_action
 from tui.input.key_commands import CannotNow
 from tui.live.following import FIRST_VALUE, Following, Present
 from tui.live.replaying import last_change, reacting
+from tui.live.step_count import count_steps
 from tui.live.story import Remembered
 
 
 class FollowControl:
     """Its actions come before the view's and a lesson's, and pass the key on while nothing is followed."""
 
-    def __init__(self, playback: Playback, selection: Selection, voice: Voice, travel: Travel) -> None:
+    def __init__(
+        self,
+        playback: Playback,
+        selection: Selection,
+        voice: Voice,
+        travel: Travel,
+        jobs: Jobs,
+        console: ConsoleControl,
+    ) -> None:
         self._playback, self._selection, self._voice, self._travel = playback, selection, voice, travel
+        self._jobs = jobs
+        self._console = console
         self._value = FIRST_VALUE - 1
         self._aimed: Following | None = None
         self._at_leader: Following | None = None
@@ -55,19 +67,18 @@ class FollowControl:
         playback.refuse_if_held()
         run.settle()
         service = service_named(command) or self._selection.service
-        # These two are worded as requests to one service, but take a whole node out of all services.
-        is_request = isinstance(command, Ask) and not (whole_shutdown(command) or removes_node(command))
-        before, following = run.following, Following(run.session, service="" if is_request else service)
+        is_request = isinstance(command, Ask) and not changes_nodes(command)
+        following = Following(run.session, service="" if is_request else service, monitor=run.monitor)
         try:
             service = self._send(text) if is_request else self._act(text, service)
         except BaseException:
             following.close()
             raise
-        if before is not None:
-            before.close()
+        run.stop_following()
         run.following = following
         self._begin(following, service)
-        return f"{run.now / 1e6:.3f} s  following {run.session.interventions[-1].text}"
+        self._console.close_if_open()  # It would take the keys of the walk.
+        return f"{run.now / 1e6:.3f} s  following {run.session.interventions[-1].text if is_request else text}"
 
     def _send(self, text: str) -> str:
         """Returns the service that the request goes to."""
@@ -115,10 +126,15 @@ class FollowControl:
             self._aimed, self._selection.node = following, servers[0]
 
     def action_pause(self) -> None:
-        """Show the next step of this instant. After the last step, stop following, and let time go on."""
+        """Show the next step, without the wait for it if time runs. After the last step, stop following."""
         run = self._playback.run
-        if run.following is None or not run.paused or run.is_held:
+        if run.following is None or run.is_held:
             raise SkipAction
+        if not run.paused:
+            if not run.following.sets_the_pace or run.rushing_to is not None:
+                raise SkipAction
+            run.following.hurry()
+            return
         if run.following.has_unseen:
             run.following.show_next()
             self._voice.paint()
@@ -147,12 +163,10 @@ class FollowControl:
         run = self._playback.run
         following = run.following
         assert following is not None, "Something is followed."
-        assert following.follower is not None, "A step is shown."
-        steps = following.follower.steps[: following.shown]
-        wanted = len(steps) - (steps[-1].at == run.now)  # Between two steps, it is the one on the screen.
+        wanted = following.step_before(run.now)
         if not wanted:
             raise CannotNow("This is the first step.")
-        self._go_to_step(following, wanted, steps[wanted - 1].at)
+        self._go_to_step(following, wanted, following.steps[wanted - 1].at)
 
     def _go_to_step(self, following: Following, number: int, at: int) -> None:
         following.most_shown = number
@@ -215,12 +229,15 @@ class FollowControl:
         run = self._playback.run
         commands = (number for number, each in enumerate(run.branches.current.interventions) if each.at == began)
         run.run_to(max(0, began - 1))
-        following = run.following = Following(run.session, next(commands, None), services[0], began)
+        number = next(commands, None)
+        following = run.following = Following(run.session, number, services[0], began, run.monitor)
         following.present = present
         following.next_services = tuple(services[1:])
         following.most_shown = 1
         run.rush_to(began)
         following.most_shown = None
+        following.count = count_steps(run, number, services[0], began)
+        self._jobs.repaint_after(following.count)
         run.paused = bool(following.shown)
         self._voice.say("")
         self._playback.go_or_stand()

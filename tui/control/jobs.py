@@ -57,3 +57,14 @@ class Jobs:
 
         timer = self._screen.set_interval(INTERVAL, look)
         return doing
+
+    def repaint_after(self, job: Job[T]) -> None:
+        """Paint the screen once the job has ended. While time stands, no frame would show its result."""
+        from tui.dialogs.progress import INTERVAL
+
+        def look() -> None:
+            if job.has_ended():
+                timer.stop()
+                self._voice.paint()
+
+        timer = self._screen.set_interval(INTERVAL, look)

@@ -98,7 +98,7 @@ class Board:
         machines = machines_of(run.session)
         topology = topology_on_screen(run.session, machines)
         specs = {each.name: each for each in spec.services}
-        followed = view.earlier_step or (run.following.followed if run.following is not None else None)
+        followed = run.following.followed if run.following is not None else None
         if followed is not None and view.hides_plans:
             followed = replace(followed, ahead=())
 

@@ -60,7 +60,8 @@ def _hints(picture: Picture, followed: Followed) -> list[str]:
         return [f"{keys['pause']}: on to {run.monitor.title(run.following.next_services[0])}", *back]
     if followed.is_over:
         return [f"{keys['pause']}: {'back to the present' if returns else 'go on'}", *back]
-    onward = [f"{keys['pause']}: next step"] if run.paused else []
+    is_coming = run.paused or (run.following is not None and run.following.sets_the_pace)
+    onward = [f"{keys['pause']}: next step"] if is_coming else []
     node = picture.view.node
     verb = "restart" if node in picture.machines and not picture.machines[node].up else "kill"
     leave = f"{keys['out']}: {'back to the present' if returns else 'stop following'}"

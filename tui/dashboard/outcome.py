@@ -85,7 +85,8 @@ def _parts(canvas: Canvas, picture: Picture, service: str) -> list[Part]:
 def _response(canvas: Canvas, picture: Picture, service: str) -> Part:
     colors = canvas.colors
     followed = picture.followed
-    if followed is not None and followed.service == service and (step := followed.latest):
+    step = followed.latest if followed is not None and followed.service == service else None
+    if step is not None and not step.is_outcome:
         return Part([step.text], colors.vermilion if step.tone == "bad" else colors.bright, is_bold=True)
     response = picture.outcome(service).response
     wordings = response.wordings
@@ -103,9 +104,7 @@ def _clients(canvas: Canvas, picture: Picture, service: str) -> Part:
     colors = canvas.colors
     clients = picture.outcome(service).clients
     if harm := picture.harm(service):
-        damage = f"{harm[0].upper()}{harm[1:]}."
-        both = [f"{damage} {each}" for each in clients.wordings if clients.got is not Got.SERVED]
-        return Part([*both, damage], colors.vermilion)
+        return Part(clients.with_harm(harm), colors.vermilion)
     color = {Got.SERVED: colors.dim, Got.RECOVERED: colors.text, Got.SUFFERING: colors.gold}[clients.got]
     return Part(clients.wordings, color)
 

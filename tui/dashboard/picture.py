@@ -127,8 +127,6 @@ class Viewpoint(Struct):
     """The numbers of nodes for which a lesson sketches hash mod n, in place of the selected service's tile."""
     hidden: frozenset[Detail] = frozenset()
     """What a lesson's page leaves out."""
-    earlier_step: Followed | None = None
-    """What a lesson draws in place of what is followed now, after a step back."""
     hides_plans: bool = False
     """Whether the planned steps of a followed request are left out, because they would answer a lesson's question."""
 
@@ -177,8 +175,8 @@ class Picture(Struct, frozen=True):
         known = conclusion.harm.get(service, "") if conclusion is not None else ""
         if known and run.is_at_the_end:
             return known
-        watcher = run.watchers[list(run.monitor.services).index(service)]
-        return run.monitor.services[service].harm.words or known or ("a check has failed" if watcher.violations else "")
+        watched = run.monitor.services[service]
+        return watched.harm.words or known or watched.harm_words()
 
     def status(self, service: str) -> Status:
         """How the service is doing, in its own terms. A sentence that names a command names the key instead."""

@@ -5,13 +5,14 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from nodes.draws import typical
-from nodes.observation import Observation
+from playground.io.job import Job
+from playground.runs.narration.following.walk import Walk
 from playground.session.plugin.followed import Followed
 from playground.session.session import Session
 
 if TYPE_CHECKING:
     from playground.debug.travel.branches import Branch
-    from playground.runs.narration.following.base import BaseFollower
+    from playground.runs.narration.story.monitor import Monitor
 
 FIRST_VALUE = 5
 """The value of the first write. A smaller one would be taken for a term or an index."""
@@ -22,6 +23,10 @@ CROSSING = 0.9
 ATTENTION, DOUBLING = 1.4, 0.2
 """After this many real seconds without news, the speed doubles in each further `DOUBLING`, up to `FASTEST`."""
 FASTEST = 1.0
+WATCHING = 2.0
+"""The speed while nothing is left to see but the outcome."""
+HURRIED = 1_000_000
+"""How far a frame may run once the user has asked for the next step (us)."""
 
 
 class Present(NamedTuple):
@@ -34,23 +39,20 @@ class Present(NamedTuple):
     """The one that was selected."""
 
 
-class Following:
-    """Follows the session's request with this `number`, counted from 0; by default the next one that is sent.
-
-    With a `service`, it follows how that reacts to whatever is done from now on. With `since`, it does so from that
-    instant on, and then from the intervention with this `number`, if one is given.
-
-    Several steps can happen in one instant. They are shown one by one, while time stands.
-    """
+class Following(Walk):
+    """A walk on the screen. Several steps can happen in one instant. They are shown one by one, while time stands."""
 
     def __init__(
-        self, session: Session, number: int | None = None, service: str = "", since: int | None = None
+        self,
+        session: Session,
+        number: int | None = None,
+        service: str = "",
+        since: int | None = None,
+        monitor: Monitor | None = None,
     ) -> None:
-        self._session, self.service, self._since = session, service, since
-        upcoming = len(session.interventions if service else session.answers.requests)
-        self.number = upcoming if number is None else number
-        self._awaits_command = number is not None
-        self.follower: BaseFollower | None = None
+        super().__init__(session, number, service, since, monitor)
+        self.count: Job[int] | None = None
+        """Counts the steps of a replay."""
         self.present: Present | None = None
         """Where to return after the last step, in a replay."""
         self.next_services: tuple[str, ...] = ()
@@ -62,51 +64,22 @@ class Following:
         self._slow = min(FASTEST, max(1, typical(session.world.network.usual)) / 1e6 / CROSSING)
         self._waited = 0.0
         """Real seconds since the last news."""
+        self._is_hurried = False
         self._seen: set[tuple[int, str]] = set()
         """The labels of the messages that were under way, each with the number of steps before it."""
-        session.world.add_observer(self._await_beginning)
-        if service and since is None:
-            self._await_beginning()
 
-    def _await_beginning(self, observation: Observation | None = None) -> None:
-        if self.follower is None and self._has_begun():
-            self._session.world.remove_observer(self._await_beginning)
-            self.follower = self._new_follower()
-            if observation is not None:
-                self.follower.observe(observation)
-
-    def _has_begun(self) -> bool:
-        session = self._session
-        if not self.service:
-            return len(session.answers.requests) > self.number
-        has_command = len(session.interventions) > self.number or not self._awaits_command
-        return has_command and session.world.now >= (self._since or 0)
-
-    def _new_follower(self) -> BaseFollower:
-        from playground.runs.narration.following.action import ActionFollower  # Most runs follow nothing.
-        from playground.runs.narration.following.follower import Follower
-
-        session = self._session
-        if self.service:
-            return ActionFollower(session, self.service, self.number if self._awaits_command else None)
-        return Follower(session, list(session.answers.requests)[self.number])
-
-    def again(self, session: Session) -> Following:
+    def again(self, session: Session, monitor: Monitor | None = None) -> Following:
         """Follows the same in another copy of the run, which has not reached its beginning yet."""
         assert self.follower is not None, "Only what has begun is followed again."
         began, commands = self.follower.began, self._session.interventions[self.number : self.number + 1]
         has_number = not self.service or any(each.at == began for each in commands)
-        other = Following(session, self.number if has_number else None, self.service, began)
+        other = Following(session, self.number if has_number else None, self.service, began, monitor)
+        other.count = self.count
         other.present = self.present
         other.next_services = self.next_services
         other.most_shown = self.most_shown
         self.most_shown = None
         return other
-
-    def close(self) -> None:
-        self._session.world.remove_observer(self._await_beginning)
-        if self.follower is not None:
-            self.follower.close()
 
     @property
     def followed(self) -> Followed | None:
@@ -121,20 +94,18 @@ class Following:
     @property
     def is_over(self) -> bool:
         """Whether the last step is on the screen."""
-        return self.follower is not None and self.follower.is_over and not self.has_unseen
+        return self.has_ended and not self.has_unseen
 
     @property
     def sets_the_pace(self) -> bool:
-        """Whether the next step is near. A story that rests, as a hint for a dead node does, may wait for ever."""
-        return self.follower is not None and not self.follower.is_over and not self.follower.is_resting
+        """Whether another step is sure to come. A request that rests, as a hint does, may wait for ever."""
+        if self.follower is None or self.follower.is_over:
+            return False
+        return self.follower.awaits_outcome or not self.follower.is_resting
 
     def look(self) -> bool:
         """Call this after each instant. Returns whether a message has set out that the frame must not run past."""
-        self._await_beginning()
-        if self.follower is None:
-            return False
-        self.follower.look()
-        if self.follower.is_over:
+        if not super().look() or self.follower is None:
             return False
         labels = {(len(self.follower.steps), each.label) for each in self.follower.carriers()}
         if labels <= self._seen:
@@ -145,6 +116,7 @@ class Following:
     def show_next(self) -> None:
         """Show one more step. The loss of the write comes with the step that causes it, which takes its ticks away."""
         self.shown, self._waited, self.most_shown = self.shown + 1, 0.0, None
+        self._is_hurried = False
         if self.follower is not None and self.follower.is_lost and self.shown + 1 == len(self.follower.steps):
             self.shown += 1
 
@@ -152,6 +124,8 @@ class Following:
         """Show every step so far, since the user has caused them. A replay then has no next service."""
         self.next_services = ()
         self.most_shown = None
+        self._is_hurried = False
+        self.forget_count()
         self.show_passed()
 
     def show_passed(self) -> None:
@@ -162,13 +136,36 @@ class Following:
 
     def distance(self, seconds: float) -> int:
         """How far the world may run in a frame of this length (us)."""
+        if self._is_hurried:
+            return HURRIED
+        if self.follower is not None and self.follower.is_only_watching:
+            return round(seconds * WATCHING * 1e6)
         self._waited += seconds
         doublings = min(16.0, max(0.0, self._waited - ATTENTION) / DOUBLING)
         return max(1, round(seconds * min(FASTEST, self._slow * 2**doublings) * 1e6))
 
+    def hurry(self) -> None:
+        """Let no more real time than necessary pass until the next step."""
+        self._is_hurried = True
+
+    def step_before(self, now: int) -> int:
+        """The number of the step that a step back leads to, counted from 1; 0 if there is none."""
+        if not self.shown:
+            return 0
+        return self.shown - (self.steps[self.shown - 1].at == now)  # Between two steps, it is the one on the screen.
+
+    def forget_count(self) -> None:
+        """The steps are no longer those that are being counted."""
+        if self.count is not None:
+            self.count.cancel()
+        self.count = None
+
     def words(self) -> str:
-        """For the header: `following a write: step 4`."""
+        """For the header: `following a write: step 4`, or `replay: step 3 of 7`."""
         where = "the end" if self.is_over else f"step {self.shown}"
+        total = self.count.result() if self.count is not None and self.count.has_ended() else 0
+        if total >= self.shown and not self.is_over:
+            where += f" of {total}"
         if self.present is not None:
             return f"replay: {where}"
         return f"following a {'request' if self.follower is None else self.follower.noun}: {where}"

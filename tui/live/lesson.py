@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from copy import copy
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from functools import partial
-from typing import NamedTuple
 
+from playground.runs.narration.following.walk import replay
 from playground.runs.narration.story.monitor import Monitor
+from playground.runs.narration.story.watchers import watching
 from playground.session.language import Command, write
-from playground.session.plugin.followed import Followed
 from playground.session.plugin.running import Done
 from playground.session.session import Session, play_again
 from playground.session.spec import Spec
@@ -22,7 +22,7 @@ from tui.live.following import Following
 from tui.live.live import MOMENT, LiveRun
 from tui.live.pace import UNLIMITED, Pace
 from tui.live.story import Story
-from tui.live.verdict import Verdict, watching
+from tui.live.verdict import Verdict
 
 LEISURE = 4.0
 """Real seconds for which a lesson's commands run at the reader's pace."""
@@ -34,37 +34,26 @@ SKIPPED_FRAME = 0.1
 """Real seconds of a frame that is not shown, on the way to the next step of a walk."""
 
 
-class SeenStep(NamedTuple):
-    """What was drawn of a walk when it stopped at the instant `at`."""
-
-    at: int
-    followed: Followed
-
-
 @dataclass
 class Walk:
     """The walk through the run of the page with this index. The page stays on the screen until the walk is left.
 
     The player turns the page when the run ends, as it does without a walk, so a record does not depend on the steps.
+    It has no outcome, since the lesson's text says what the run meant.
     """
 
     following: Following
     page: int
-    seen: list[SeenStep] = field(default_factory=list)
+    began: int
+    commands: int
+    """How many commands had been given when it `began`."""
     back: int = 0
     """How many steps the reader has gone back."""
 
-    def note_steps(self, now: int) -> None:
-        """Keep what is drawn of each new step. Its remarks and messages cannot be read from a later instant."""
-        follower = self.following.follower
-        if follower is not None:
-            new = range(len(self.seen) + 1, self.following.shown + 1)
-            self.seen += [SeenStep(now, follower.followed(number)) for number in new]
-
     @property
-    def earlier(self) -> SeenStep | None:
-        """The step that the reader has gone back to, if any."""
-        return self.seen[-1 - self.back] if self.back else None
+    def step(self) -> int:
+        """The number of the step on the screen, counted from 1; 0 before the first."""
+        return self.following.shown - self.back
 
 
 class Taught:
@@ -152,7 +141,7 @@ class LessonRun(LiveRun):
             return
         self.stop_following()
         self.following = following = Following(self.session, service=service)
-        self.taught.walk = Walk(following, page)
+        self.taught.walk = Walk(following, page, self.now, len(self.session.interventions))
         player.advance()
         following.look()
         if following.has_unseen:
@@ -173,8 +162,6 @@ class LessonRun(LiveRun):
             self.taught.walk = None
         elif self.is_page_held and not self.paused:
             self.stop_following()
-        else:
-            walk.note_steps(self.now)
 
     def stop_following(self) -> None:
         """This also ends the page's walk."""
@@ -215,8 +202,8 @@ class LessonRun(LiveRun):
     def pace_words(self) -> str:
         """Says so if time waits for the reader."""
         player = self.taught.player
-        if self.walk is not None and self.walk.seen:
-            return player.say("walk-step", len(self.walk.seen) - self.walk.back)
+        if self.walk is not None and self.walk.step:
+            return player.say("walk-step", self.walk.step)
         if self.taught.holds():
             return player.say("time-stands" if player.stage is Stage.TRYING else "time-waits")
         return super().pace_words()
@@ -242,15 +229,29 @@ class LessonRun(LiveRun):
                 self.pace, self._leisure = self.pace.faster(), QUICKENING
         super().advance(seconds)
 
-    def as_of(self, at: int) -> LessonRun:
-        """A stand-in for an earlier instant, which is good for taking frames and nothing else."""
+    def as_of(self, at: int, commands: int | None = None) -> LessonRun:
+        """A stand-in for an earlier instant, which is good for taking frames and nothing else.
+
+        It has only the first `commands`, if that is given.
+        """
         past, session = copy(self), self.session
         past.log = ScreenLog.of(session.spec)
         past.session = Session(session.spec, session.seed, (past.log,))
         past.log.world, past.watchers = past.session.world, watching(past.session, None)
         past.monitor = Monitor(past.session.world, session.spec, past.watchers)
         past.session.kept = session.kept
-        play_again(past.session, session.recording(), at)
+        past.following = None
+        play_again(past.session, session.recording().first(commands), at)
+        return past
+
+    def as_of_step(self, walk: Walk) -> LessonRun:
+        """A stand-in for the step that the reader has gone back to. As on the dashboard, the walk is told again."""
+        past = self.as_of(walk.began, walk.commands)
+        past.following = Following(past.session, service=walk.following.service)
+        at = walk.following.steps[walk.step - 1].at
+        replay(past.session, self.session.recording(), [past.following], at, stops_at_end=False)
+        past.following.most_shown = walk.step
+        past.following.show_passed()
         return past
 
     def close(self) -> None:

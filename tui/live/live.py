@@ -21,6 +21,7 @@ from playground.debug.travel.chronicle import Chronicle
 from playground.debug.travel.keyframes import Contents, Draft, Keyframe, parts_of, progress_of
 from playground.runs.narration.story.monitor import Monitor
 from playground.runs.narration.story.steps import NextStep
+from playground.runs.narration.story.watchers import watching
 from playground.session.events.happening import Happening
 from playground.session.language import Command, write
 from playground.session.plugin.running import Done
@@ -35,7 +36,7 @@ from tui.live.pacer import Pacer
 from tui.live.stops import Stops
 from tui.live.story import Remembered, Scripted, Story
 from tui.live.stride import Stride
-from tui.live.verdict import Verdict, verdict_of, watching
+from tui.live.verdict import Verdict, verdict_of
 from tui.systems.display import Display
 
 if TYPE_CHECKING:
@@ -422,6 +423,7 @@ class LiveRun:
         """The request or the reaction goes on unwatched."""
         if self.following is not None:
             self.following.close()
+            self.following.forget_count()
         self.following = None
 
     def _raise_horizon(self, horizon: int) -> None:

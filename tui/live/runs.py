@@ -184,7 +184,7 @@ def moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRun:
     other.patience, other.watched, other.actor = run.patience, run.watched, run.actor
     other.awaited = run.awaited if branch is left and at >= run.now else {}
     other.finale = run.finale
-    other.following = following.again(other.session) if following is not None and began <= at else None
+    other.following = following.again(other.session, other.monitor) if following is not None and began <= at else None
     if keyframe is not None and other.now > keyframe.at and abs(run.now - at) < NEAR:
         other.keep()
     other.rush_to(at)

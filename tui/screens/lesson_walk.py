@@ -40,8 +40,7 @@ class WalkControl:
     def action_step_back(self) -> None:
         """Show the step before, with the cluster as it was then."""
         run, walk = self._walking()
-        walk.note_steps(run.now)
-        if walk.back + 1 < len(walk.seen):
+        if walk.step > 1:
             walk.back, run.paused = walk.back + 1, True
         else:
             self._controls.voice.warn(run.taught.player.say("first-step"))

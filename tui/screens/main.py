@@ -183,7 +183,7 @@ class MainScreen(SteadyScreen[None]):
         labels = {action: BY_ACTION[action].label if is_of_use.get(action, True) else "" for action in FOOTER}
         labels["zoom"] = self._zoom_label()
         if run.standing:
-            labels["pause"] = "Resume" if run.following is None else "Next"
+            labels["pause"] = "Resume" if run.following is None or run.following.is_over else "Next"
         if not world.node(selection.node).up:
             labels["kill"] = "Restart"
         return labels

@@ -23,7 +23,7 @@ from tui.dashboard import layout
 from tui.dashboard.picture import Spotlight, Viewpoint
 from tui.dashboard.regions import with_events
 from tui.input.key_commands import ACTION_OF_FORM
-from tui.live.lesson import LessonRun, SeenStep, Walk
+from tui.live.lesson import LessonRun, Walk
 from tui.live.live import LiveRun
 from tui.views import lesson_layout
 from tui.views.dashboard import DashboardView
@@ -70,6 +70,8 @@ class LessonView:
         self._state = (0, Stage.READING)
         self._sheet = Sheet((), ())
         self._commands = 0
+        self._earlier_step = 0
+        """The step of a walk that the reader has gone back to; 0 if none."""
         board.widgets[TUTOR], board.place = self.tutor, self._place
         board.viewpoint.zoom = layout.TILE
         board.viewpoint.is_lesson = True
@@ -89,8 +91,8 @@ class LessonView:
         run = self.run
         if run.closed:
             return
-        walk = run.walk if run.walk is not None and run.walk.seen else None
-        self._show_earlier_step(None if walk is None else walk.earlier)
+        walk = run.walk if run.walk is not None and run.walk.step else None
+        self._show_earlier_step(walk)
         if walk is None or not (run.is_page_held or self._state[1] is Stage.RUNNING):
             self._show_present(show_board, everything)
         if walk is not None:
@@ -121,16 +123,17 @@ class LessonView:
         view = self._board.viewpoint
         view.modulo, view.hidden = (), view.hidden | {"captions"}  # The caption would repeat the step.
         show_board(everything)
-        followed = (walk.earlier or walk.seen[-1]).followed
+        steps = tuple(walk.following.steps[: walk.step])
         if self._is_small and self.is_open:
-            self.tutor.show(Sheet((), _step(followed.steps, self.player.say) + _bets(self._sheet.task)), None, True)
+            self.tutor.show(Sheet((), _step(steps, self.player.say) + _bets(self._sheet.task)), None, True)
         else:
             self.tutor.show(self._sheet, None if self.is_open else _gist(self._sheet.task), False)
 
-    def _show_earlier_step(self, step: SeenStep | None) -> None:
-        view = self._board.viewpoint
-        if (step and step.followed) is not view.earlier_step:
-            view.earlier_step, self._board.past = (step.followed, self.run.as_of(step.at)) if step else (None, None)
+    def _show_earlier_step(self, walk: Walk | None) -> None:
+        step = walk.step if walk is not None and walk.back else 0
+        if step != self._earlier_step:
+            self._earlier_step = step
+            self._board.past = self.run.as_of_step(walk) if walk is not None and step else None
 
     def _hide_details(self) -> None:
         """Leave out what the page hides, and what would answer its question. After the last page, nothing is hidden."""

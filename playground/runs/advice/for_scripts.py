@@ -19,6 +19,7 @@ from playground.runs.advice.meaning import about_load, from_the_table, keeps_mea
 from playground.runs.advice.situation import Situation
 from playground.runs.conditions.impossible import asks_nothing
 from playground.runs.conditions.unknown_names import declared_names
+from playground.runs.steps.follow import without_follow
 from playground.session.language import Names, parse_step
 from playground.session.language.table import language, question_for
 from playground.session.session import Session
@@ -30,6 +31,7 @@ EXAMPLES = (
         ("expect leader(raft)", "expect health(ring) == ok", "expect outage(raft) < 1s"),
     ),
     (r"wait \D|until|await", ("wait until leader(raft) within 5s", "wait until health() == ok within 10s")),
+    (r"follow", ("follow kill leader", "follow put x 1")),
     (r"repeat|loop|for\b", ("every 2s for 10s kill random for 1s", "rolling restart")),
 )
 """By how a line begins. Other lines get the examples of their topic, or else `FIRST_LINES`."""
@@ -60,7 +62,7 @@ def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
 
     def works(line: str) -> bool:
         with suppress(BadInput):
-            return not asks_nothing(parse_step(line, names=names), names)
+            return not asks_nothing(parse_step(without_follow(line)[0], names=names), names)
         return False
 
     refusal = problem_of(mistake)

@@ -72,6 +72,13 @@ def removes_node(command: Command | None) -> bool:
     return isinstance(command, Ask) and command.service is None and verb_of(command.request) == REMOVE_NODE
 
 
+def changes_nodes(command: Command | None) -> bool:
+    """Whether the command is worded as a request, but adds, removes or shuts down a node of all services."""
+    if not isinstance(command, Ask):
+        return False
+    return bool(whole_shutdown(command)) or removes_node(command) or (command.service is None and adds_node(command))
+
+
 def after_removal(session: Session, done: Done) -> list[str]:
     """The commands that take the node from the other services, after one of them has been asked to remove it."""
     first = session.spec.services[0].name

@@ -247,6 +247,7 @@ class Run(CheckedSession):
         allowed = (*_stated_allowances(self.scenario), *excused)
         checks = tuple(expected(check, expect.fails, allowed) for check in found)
         remarks = (Shortfall(line=0, at=0, kind="setting", text=remark) for remark in self.scenario.remarks)
+        shown = (block for block in self._script.shown if GAP not in block.label)
         return RunResult(
             scenario=self.scenario.name,
             title=self.scenario.title,
@@ -264,7 +265,7 @@ class Run(CheckedSession):
             typed=self.scenario.typed,
             given=self.given,
             sections=tuple(filter(None, map(self._section, self._services))),
-            shown=(*(block for block in self._script.shown if GAP not in block.label), *self._compared(figures)),
+            shown=(*shown, *self._walks(), *self._compared(figures)),
             files=self.session.remarks(),
             not_done=self._script.not_done(),
             warnings=(*self.session.remarks(warnings=True), *client_warnings(self.session)),
@@ -282,6 +283,14 @@ class Run(CheckedSession):
             short_timeouts=short_timeouts(self.scenario.spec),
             cluster_line=cluster_line(self.scenario.spec, self.scenario.cluster),
         )
+
+    def _walks(self) -> Iterable[ReportBlock]:
+        if not self._script.followed:
+            return ()
+        from playground.runs.narration.following.in_report import walks_in  # Most scripts follow nothing.
+
+        recording = self.recording_before_settling if self._last_step else self.recording
+        return walks_in(self.session, recording, list(self._script.followed.values()))
 
     def _by_design(self, checks: list[CheckResult], figures: dict[str, ServiceFigures]) -> tuple[DesignFinding, ...]:
         """Random faults excuse nothing, since they are chosen from those that the systems should survive."""

@@ -35,7 +35,7 @@ from playground.runs.reports.sentences import (
     why_lines,
 )
 from playground.runs.reports.strips import Strips, names_of_strips
-from playground.runs.steps.show import ReportBlock
+from playground.runs.steps.show import ReportBlock, WalkBlock
 from playground.session.events.notation import Notations
 
 if TYPE_CHECKING:
@@ -274,6 +274,11 @@ def _print_passing(checks: list[CheckResult], console: Console) -> None:
 
 def _print_shown(shown: ReportBlock, verbose: bool, console: Console) -> None:
     """A table with its label and time, followed by its lines. A single value is one sentence."""
+    if isinstance(shown, WalkBlock):
+        _print_line(Text(f"{visible(shown.label)}, step by step:", "bold"), console)
+        for line in shown.lines:
+            _print_line(visible(line), console, 4)
+        return
     if not shown.columns:
         for value in shown.answers:
             _print_line(visible(_measurement(shown.label, value, seconds(shown.at))), console)

@@ -25,6 +25,7 @@ from playground.runs.conditions.impossible import asks_nothing
 from playground.runs.conditions.unit_mistakes import misread
 from playground.runs.conditions.unknown_names import unknown_names, words_of_requests
 from playground.runs.scenarios.compared_designs import Alternatives, first_design, read_alternatives, undecided
+from playground.runs.steps.follow import followed_lines, with_time_to_follow, without_follow
 from playground.runs.steps.line import Line
 from playground.session.default_cluster import FOR_SCRIPTS, named_cluster
 from playground.session.language import Names, Step, introduced, names_of, parse_step, write_duration
@@ -95,7 +96,7 @@ def is_script(source: str, path: str) -> bool:
         return True
     texts = [text for _, text in without_comments(source.split("\n")) if not _HEADER.fullmatch(text)]
     if path.lower().endswith(".toml"):
-        return bool(texts) and _is_step(texts[0])
+        return bool(texts) and _is_step(without_follow(texts[0])[0])
     return not (texts and re.match(r"\s*([\[{]|[\w.-]+\s*=)", texts[0]))
 
 
@@ -127,7 +128,8 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
     all_settings = (*header.settings.values(), *further)
     if all_settings:  # They depend on each other, as a ring's n and w do, so they are checked together.
         spec = varied(spec, all_settings, place if further else _lines_of(header.settings, where))
-    lines = with_waits(tuple(read_steps(steps, spec, place)), spec)
+    written = tuple(read_steps(steps, spec, place))
+    lines = with_waits(tuple(with_time_to_follow(written, spec)), spec)
     _refuse_unknown_names(lines, spec, place)
     settle = header.settle
     if has_real_start(spec, all_settings):
@@ -232,9 +234,11 @@ def read_steps(texts: Iterable[NumberedText], spec: Spec, where: str, names: Nam
     """
     __tracebackhide__ = True
     names, mistakes = names or names_of(spec), list[str]()
-    for number, text in texts:
+    for number, written in texts:
+        text, is_followed = without_follow(written) if spec.script_rules else (written, False)
         try:
             steps, names = _steps_in(text, spec, where, number, names)
+            lines = followed_lines(number, steps, is_followed, where)
         except BadInput as mistake:
             if not spec.script_rules:
                 raise
@@ -245,7 +249,7 @@ def read_steps(texts: Iterable[NumberedText], spec: Spec, where: str, names: Nam
                 break
             reasons = (_why_hopeless(step, spec) for step in steps if spec.script_rules)
             mistakes += [f"{where}, line {number}: {reason}" for reason in reasons if reason][:1]
-            yield from (Line(number, step) for step in steps)
+            yield from lines
         if len(mistakes) == MOST_MISTAKES:
             break
     if mistakes:

@@ -8,6 +8,7 @@
     loops_and_triggers   the steps "every" and "when ... changes", and the playing of random faults
     rolling_restart      the step "rolling restart"
     show                 the step "show"
+    follow               the word "follow" before a command
     claims               records each step's result, and words those that have failed
     request_outcomes     whether the requests of the steps have ended as they should
 

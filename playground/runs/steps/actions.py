@@ -49,6 +49,8 @@ def act(
             yield from until_elected(script.session, bind(action.command, names))
             script.actions_done += 1
             script.since = script.now
+            if line.is_followed:
+                script.note_followed(line, action)
         try:
             done, undo = _carry_out(script, action, names, line or origin)
         except BadInput as error:

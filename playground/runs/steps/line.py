@@ -13,6 +13,8 @@ class Line(Record, frozen=True):
     step: Step
     kind: str = ""
     """The kind of fault, if it is one of a system's own. The commands do not tell that."""
+    is_followed: bool = False
+    """Whether the report tells what its commands cause, step by step."""
 
 
 class Claim(Record, frozen=True):

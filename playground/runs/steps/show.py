@@ -37,6 +37,10 @@ class ReportBlock(Record, frozen=True, tag="Shown"):
         return [line.removeprefix(f"{self.label}: ") for line in self.lines]
 
 
+class WalkBlock(ReportBlock, frozen=True, tag="Walk"):
+    """The numbered steps of a followed command, as its `lines`."""
+
+
 class Showing:
     """Evaluates the `show` steps of one session. Each table of holdings is compared with the previous one."""
 

@@ -11,11 +11,14 @@ from playground.runs.commands.shortfalls import Shortfalls
 from playground.runs.commands.standing_faults import StandingFaults
 from playground.runs.conditions.evaluation import Bound, explain, holds, named
 from playground.runs.conditions.inquiry import Inquiry
+from playground.runs.steps.follow import FollowedCommand
 from playground.runs.steps.line import Claim, Line
 from playground.runs.steps.request_outcomes import StepRequest
 from playground.runs.steps.show import ReportBlock
+from playground.session.language import write_step
 from playground.session.language.conditions import Condition
 from playground.session.language.resolve import bind_node
+from playground.session.language.steps import StepAction
 from playground.session.language.values import Group, Who
 
 if TYPE_CHECKING:
@@ -82,6 +85,8 @@ class ScriptState:
         """Whether the condition of each `sometimes` step has held so far, by the step's text."""
         self.shown: list[ReportBlock] = []
         """The results of `show` steps."""
+        self.followed: dict[int, FollowedCommand] = {}
+        """The steps with `follow` that have begun, by line."""
         self.shortfalls = Shortfalls(session, self.standing)
         """What the steps of a chaos script have left undone."""
         self.left_out = 0
@@ -90,6 +95,12 @@ class ScriptState:
     @property
     def now(self) -> int:
         return self.session.world.now
+
+    def note_followed(self, line: Line, action: StepAction) -> None:
+        """This command of a followed step is about to be given."""
+        number = len(self.session.interventions)
+        first = FollowedCommand(write_step(line.step), action.command, at=self.now, number=number, until=self.now)
+        self.followed.setdefault(line.number, first).until = self.now + action.lasts
 
     # ------------------------------------------------------------ threads
 

@@ -18,6 +18,8 @@ class Step(Record, frozen=True):
     nodes: tuple[str, ...] = ()
     rule: str = ""
     """The id of the algorithm's rule by which they act, if a note cites one."""
+    is_outcome: bool = False
+    """Whether it is the last step of a reaction, which says what came of the action."""
 
 
 class Remark(Record, frozen=True):

@@ -67,6 +67,8 @@ class Trail:
         self.steps: list[Step] = []
         self.turning = ""
         """The node whose turn is being told. Its effects have not been carried out yet."""
+        self.is_repeating = False
+        """Whether the service goes through steps that were told for another node. Only bad news is then told."""
         self._told: set[Hashable] = set()
         self._writes: dict[str, int] = {}
         self._gathering: dict[Hashable, _Gathering] = {}
@@ -76,12 +78,12 @@ class Trail:
     def tell(self, text: str, *nodes: str, tone: Tone = "plain", rule: str = "") -> None:
         """Add a step. The screen stops time at each one, so a repetition should use `tell_once`."""
         self.end_gathering()
-        self.steps.append(Step(self.world.now, text, tone, nodes, rule))
+        if tone == "bad" or not self.is_repeating:
+            self.steps.append(Step(self.world.now, text, tone, nodes, rule))
 
     def tell_once(self, subject: Hashable, text: str, *nodes: str, tone: Tone = "plain", rule: str = "") -> None:
-        """Add a step, unless one with this `subject` was told before."""
-        if subject not in self._told:
-            self._told.add(subject)
+        """Add a step if its `subject` comes up for the first time."""
+        if self.is_first(subject):
             self.tell(text, *nodes, tone=tone, rule=rule)
 
     def gather(
@@ -130,20 +132,28 @@ class Trail:
             self._tell_oldest()
 
     def begin_anew(self) -> None:
-        """After a fault, no node is added to a step from before it."""
+        """After an action, no node is added to an earlier step, and what was a repetition is news again."""
         self.end_gathering()
         self._gathered.clear()
+        self._told.clear()
 
     def _tell_oldest(self) -> None:
         subject = next(iter(self._gathering))
         gathered = self._gathering.pop(subject)
         self._told.add(subject)
-        self._gathered[subject] = len(self.steps), gathered
-        self.steps.append(gathered.step(self.world.now))
+        if gathered.tone == "bad" or not self.is_repeating:
+            self._gathered[subject] = len(self.steps), gathered
+            self.steps.append(gathered.step(self.world.now))
 
-    def has_told(self, subject: Hashable) -> bool:
-        """Whether `tell_once` or `gather` has told a step with this subject."""
-        return subject in self._told
+    def has_told(self, subject: Hashable, *details: Hashable) -> bool:
+        """Whether `is_first`, `tell_once` or `gather` has had this subject; in a reaction, since the last action."""
+        return _topic(subject, details) in self._told
+
+    def is_first(self, subject: Hashable, *details: Hashable) -> bool:
+        """Whether this subject comes up for the first time, so that it is no repetition. Asking counts as a time."""
+        is_first = not self.has_told(subject, *details)
+        self._told.add(_topic(subject, details))
+        return is_first
 
     def is_under_way(self, kind: type[Record], source: str = "", target: str = "") -> bool:
         """Whether a working node has yet to take a message of this type. What the present turn sends does not count."""
@@ -222,6 +232,11 @@ class Trail:
         return is_waiting and found.disk.file(self.service).synced < self._writes.get(node, 0)
 
 
+def _topic(subject: Hashable, details: tuple[Hashable, ...]) -> Hashable:
+    """A subject with details is the same as the tuple of them all, which is how `gather` gets it."""
+    return (subject, *details) if details else subject
+
+
 class Tracer:
     """Tells one request. Only `take` must be overridden; the attributes fill the fields of `Followed`."""
 
@@ -286,9 +301,11 @@ class Reaction(Tracer):
     """
 
     is_write = False
+    safety = "No check has failed."
+    """For the outcome: what it means that the service's watcher has found nothing."""
 
     def notice_action(self) -> None:
-        """A command or a fault has taken effect, so what was left out as a repetition may be news again."""
+        """A command or a fault has taken effect. The trail has forgotten what it had told by then."""
 
     def is_stuck(self) -> bool:
         """Whether `unfinished` is to be said at once, because the steps have shown that a fault is in the way."""
@@ -297,6 +314,10 @@ class Reaction(Tracer):
     def conclusion(self) -> str:
         """A last sentence on how things stand. It may be empty only if the steps since the last action say it all."""
         return ""
+
+    def before_outcome(self) -> str:
+        """In a walk that ends with the outcome, this replaces the `conclusion`: what the outcome does not explain."""
+        return "" if self.unfinished() else self.conclusion()
 
 
 class Following:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable
+from collections.abc import Iterable
 
 from algorithms.machine import Record
 from playground.session.plugin.followed import Tone
@@ -11,26 +11,12 @@ from playground.status.words import lasting
 
 
 class SparingReaction(Reaction):
-    """Tells the first step of each kind after an action, and marks only the messages of the steps that it tells."""
+    """Marks only the messages of the steps that it tells. `Trail.is_first` picks the step that stands for its kind."""
 
     def __init__(self, trail: Trail) -> None:
         super().__init__(trail)
-        self._subjects: set[Hashable] = set()
         self._marked: dict[tuple[str, str], list[Record]] = {}
         """By source and target."""
-
-    def notice_action(self) -> None:
-        self._subjects.clear()
-
-    def has_had(self, *subject: Hashable) -> bool:
-        """Whether this subject has come up since the last action."""
-        return subject in self._subjects
-
-    def is_first(self, *subject: Hashable) -> bool:
-        """Whether this subject comes up for the first time since the last action. Asking counts as such a time."""
-        is_first = subject not in self._subjects
-        self._subjects.add(subject)
-        return is_first
 
     def tell(
         self,

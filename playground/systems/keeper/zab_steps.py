@@ -187,7 +187,7 @@ class ZabSteps(QuorumReaction):
     def _tell_diff(self, turn: Turn, state: State, note: Note) -> None:
         leader, epoch, follower = turn.node, state.current_epoch, values(note)["follower"]
         subject = (zab.Diff, epoch, follower in self._latecomers)
-        if self.has_told(subject) and follower not in self._latecomers:
+        if self.trail.has_told(subject) and follower not in self._latecomers:
             return  # It gets what the others of its election have got.
         if any(values(each)["follower"] == follower for each in notes(turn, rules.SNAP, rules.TRUNC)):
             return  # That step names the DIFF.

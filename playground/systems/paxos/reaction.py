@@ -197,7 +197,7 @@ class PaxosReaction(QuorumReaction):
                 reason = f"{listed(nodes)} had promised no higher ballot than {ballot}"
                 return f"Phase 2b: {reason}, so {'they accept' if nodes[1:] else 'it accepts'} slot {slot} (Accepted)."
 
-            if not self.has_told((Accepted, ballot)):
+            if not self.trail.has_told((Accepted, ballot)):
                 self.merge(turn, (Accepted, ballot), sentence, awaits=self._is_accept_under_way)
         elif leading is not None and is_leader and state.commit_index >= slot:
             quorum = listed(sorted(leading.accepts.get(slot, ())), 5) or "a quorum"

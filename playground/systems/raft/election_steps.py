@@ -43,12 +43,10 @@ class ElectionSteps:
         """Who has stood for each term that nobody has won."""
         self._winner = ("", 0)
         """The last leader that won, with its term, until it commits."""
-        self._actions = 0
         self.begin_anew()
 
     def begin_anew(self) -> None:
         """After an action, whatever was left out as a repetition is told again."""
-        self._actions += 1
         self._acted_at = self._trail.world.now
         self._hopeless: set[Hashable] = set()
         self._pre_votes = 0
@@ -67,7 +65,7 @@ class ElectionSteps:
             rule = rule_of(note)
             if rule in (rules.CAMPAIGN, rules.VOTE) and not self._trail.can_write(turn.node):
                 text = f"{turn.node} cannot write its vote to its disk, and may send nothing until it has."
-                self._trail.tell_once(("disk", turn.node, self._actions), text, turn.node, tone="waiting")
+                self._trail.tell_once(("disk", turn.node), text, turn.node, tone="waiting")
             elif rule == rules.PRE_VOTE and state.role == "pre_candidate":
                 self._tell_pre_vote(state, note)
             elif rule == rules.CAMPAIGN:
@@ -117,7 +115,15 @@ class ElectionSteps:
         elif self._admit(state, Attempt(term, is_pre_vote=True)):
             question = "it first asks the others with PreVote whether they would elect it"
             cause = _timeout([state.name], self._is_just_after_action())
+            self._tell_split_vote(term - 1)
             self._trail.tell(f"{cause}, so {question}.", state.name, rule=note.rule)
+
+    def _tell_split_vote(self, term: int) -> None:
+        """A term has failed once a server asks for the next one. Without PreVote, the candidacy's own step says so."""
+        rivals = [name for name in self._trail.world.names if name in self._candidates.get(term, ())]
+        if len(rivals) > 1 and not self._trail.is_under_way(RequestVoteResponse):
+            text = f"Term {term} was a split vote: {listed(rivals, 6)} stood at once, and none of them got a majority."
+            self._trail.tell_once(("split vote", term), text, *rivals, tone="waiting")
 
     def _is_just_after_action(self) -> bool:
         """A timer that a command has fired can wait a moment in a busy node's queue."""
@@ -166,7 +172,7 @@ class ElectionSteps:
             term = self._servers.state(node).current_term
             text = f"{node} sees the later term {term} in {event.source}'s {carrier}, so it {retreats}."
         tone: Tone = "bad" if note.rule == rules.TWO_LEADERS.id else "plain"
-        self._trail.tell_once((node, note.words, self._actions), text, node, tone=tone, rule=note.rule)
+        self._trail.tell_once((node, note.words), text, node, tone=tone, rule=note.rule)
 
     # ------------------------------------------------------------ voters
 
@@ -244,7 +250,7 @@ class ElectionSteps:
     def _tell_following(self, turn: Turn, note: Note) -> None:
         """Servers that hear of the new leader after the step about it are left out: they do the same."""
         leader, term = values(note)["leader"], values(note)["term"]
-        subject = (note.words, self._actions)
+        subject = note.words
         if self._trail.has_told(subject) and self._trail.steps[-1].at < self._trail.world.now:
             return
 
@@ -283,7 +289,7 @@ class ElectionSteps:
 
     def _tell_stale_leader(self, node: str, note: Note) -> None:
         old, old_term = values(note)["leader"], values(note)["old_term"]
-        sender, subject = self._servers.find(old), ("stale", old, old_term, self._actions)
+        sender, subject = self._servers.find(old), ("stale", old, old_term)
         if sender is None or sender.leading is None or sender.current_term != old_term:
             return
         reason = f"it is from term {old_term}, and {node} is in term {values(note)['term']} already"

@@ -29,6 +29,8 @@ TOLD_AS_NOTED = (
 class RaftReaction(Reaction):
     """Joins the steps of elections and of log repair, and says when both are over."""
 
+    safety = "The checks have found no lost write."
+
     def __init__(self, trail: Trail) -> None:
         super().__init__(trail)
         self._servers = Servers(trail)
@@ -112,7 +114,8 @@ class RaftReaction(Reaction):
             return "No server is running, so there can be no leader."
         return shortage(reached, voters, "voters", len(voters) // 2 + 1) + claim
 
-    def conclusion(self) -> str:
+    def before_outcome(self) -> str:
+        """A leader that has not heard of its successor, or the end of a repair."""
         servers, leader = self._servers, self._servers.leader()
         if leader is None:
             return ""
@@ -126,8 +129,15 @@ class RaftReaction(Reaction):
             index = min(progress[each].match_index for each in repaired)
             confirm = they(repaired, "has confirmed that its log matches", "have confirmed that their logs match", 6)
             return f"{confirm} {name}'s up to index {index}, and {name} notes that as matchIndex."
-        if self._election.has_told_win:
-            return ""
+        return ""
+
+    def conclusion(self) -> str:
+        leader = self._servers.leader()
+        news = self.before_outcome()
+        if leader is None or news or self._election.has_told_win:
+            return news
+        name, term = leader.name, leader.current_term
+        reached = self._servers.within_reach(leader)
         everyone = members(leader.configuration)
         missing = [each for each in everyone if each not in reached]
         if not missing:

@@ -89,10 +89,17 @@ class RepairSteps:
 
     # ------------------------------------------------------------ the follower rejects
 
+    def _is_routine(self, leader: str, follower: str) -> bool:
+        """Over lossy links, every follower misses an entry sooner or later. The first one stands for the others."""
+        link = self._trail.world.network.links_from[leader].get(follower)
+        return link is not None and bool(link.loss) and not self._trail.is_first("repair after a loss")
+
     def _tell_rejection(self, node: str, note: Note) -> None:
         told, term = values(note), self._servers.state(node).current_term
         leader, index = told["leader"], told["index"]
         if (repair := self._current(node, leader, term)) is None:
+            if self._is_routine(leader, node):
+                return
             repair = self._repairs[node] = Repair(leader, term, goal=index)
         elif repair.phase == "retried" and index < self._next_indexes[node]:
             repair.phase, repair.tries = "rejected", repair.tries + 1

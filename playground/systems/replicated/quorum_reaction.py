@@ -19,14 +19,12 @@ class QuorumReaction(Reaction):
 
     def __init__(self, trail: Trail) -> None:
         super().__init__(trail)
-        self._actions = 0
         self.attempts = 0
         """The ballots or elections since the last action."""
         self._actors: dict[Hashable, list[str]] = {}
         """The nodes that have taken each step since the last action."""
 
     def notice_action(self) -> None:
-        self._actions += 1
         self.attempts = 0
         self._actors = {}
 
@@ -42,10 +40,6 @@ class QuorumReaction(Reaction):
             self.trail.tell(
                 f"There have been {self.most_attempts} {plural}, and more follow: those are left out.", tone="waiting"
             )
-
-    def has_told(self, subject: Hashable) -> bool:
-        """Whether `merge` has told this step since the last action."""
-        return self.trail.has_told((subject, self._actions))
 
     def actors(self, subject: Hashable) -> Sequence[str]:
         """The nodes that have taken this step since the last action."""
@@ -72,7 +66,7 @@ class QuorumReaction(Reaction):
         actors.append(actor)
         if blocked := self._blocked(turn):
             text = f"{turn.node} cannot write to its disk, which it must do before it sends {blocked}."
-            self.trail.tell_once(("disk", turn.node, self._actions), text, turn.node, tone="waiting")
+            self.trail.tell_once(("disk", turn.node), text, turn.node, tone="waiting")
             return
 
         def is_complete() -> bool:
@@ -82,7 +76,7 @@ class QuorumReaction(Reaction):
             return sentence([each for each in nodes if each in actors])
 
         for node in (turn.node, actor):  # The picture marks both.
-            self.trail.gather((subject, self._actions), node, about_actors, is_complete, tone, rule)
+            self.trail.gather(subject, node, about_actors, is_complete, tone, rule)
 
     def merge_note(
         self, turn: Turn, note: Note, awaits: Callable[[], bool] = lambda: False, tone: Tone = "plain"

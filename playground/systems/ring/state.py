@@ -181,6 +181,12 @@ class RingState(ServiceState):
         return _replica_sets(placement(self.ring.members, self.settings), min(self.settings.n, len(self.ring.members)))
 
     @property
+    def needs_stand_ins(self) -> bool:
+        """Whether some side takes writes for keys of which it has fewer than W replicas."""
+        w = self.settings.w
+        return any(len(group & {*side}) < w for side in self.sides if len(side) >= w for group in self._groups)
+
+    @property
     def has_offline_keys(self) -> bool:
         """Whether some keys have no replica that runs."""
         return not all(any(map(self.servers.runs, group)) for group in self._groups)

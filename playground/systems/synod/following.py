@@ -120,7 +120,7 @@ class SynodSteps(QuorumReaction):
         proposer = self._working().get(ballot.proposer)
         phase = "prepare" if kind is Prepare else "accept"
         is_awaited = proposer is not None and (proposer.proposer.ballot, proposer.proposer.phase) == (ballot, phase)
-        if self.has_told((kind, answer)) and not is_awaited:
+        if self.trail.has_told((kind, answer)) and not is_awaited:
             return  # It does what others have done, and comes too late to matter.
         self.merge(
             turn,

@@ -5,13 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from contextlib import closing
 
-from nodes.observation import Observation
-from playground.runs.narration.following.action import ActionFollower
-from playground.runs.narration.following.base import BaseFollower
-from playground.runs.narration.following.follower import Follower
+from playground.runs.narration.following.walk import Walk
 from playground.session.language import Ask
 from playground.session.plugin.followed import Step
-from playground.session.session import Session
 from playground.teaching.lessons.attempt import Attempt
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.lesson import Demonstration, Lesson
@@ -40,47 +36,21 @@ def services_on(lesson: Lesson, number: int) -> list[str]:
     return [each.name for each in lesson.setup_of(number).spec.services]
 
 
-class _Following:
-    """Follows a service's reaction from now on, or the next request once it is sent."""
-
-    def __init__(self, session: Session, service: str) -> None:
-        self._session, self._earlier = session, len(session.answers.requests)
-        self.follower: BaseFollower | None = ActionFollower(session, service) if service else None
-        session.world.add_observer(self._await_request)
-
-    def _await_request(self, observation: Observation | None = None) -> None:
-        requests = self._session.answers.requests
-        if self.follower is None and len(requests) > self._earlier:
-            self.follower = Follower(self._session, list(requests)[self._earlier])
-            if observation is not None:
-                self.follower.observe(observation)
-
-    def look(self) -> None:
-        self._await_request()
-        if self.follower is not None:
-            self.follower.look()
-
-    def close(self) -> None:
-        self._session.world.remove_observer(self._await_request)
-        if self.follower is not None:
-            self.follower.close()
-
-
 def advance_and_walk(player: LessonPlayer) -> list[Step]:
     """Go on. If that starts a run with a walk, play it to its end, and return the steps that the screen shows."""
     service, session = walked_service(player.lesson, player.number), player.scene.session
     if service is None or player.stage is Stage.OVER:
         player.advance()
         return []
-    with closing(_Following(session, service)) as following:
+    with closing(Walk(session, service=service)) as walk:
         player.advance()
-        following.look()
+        walk.look()
         while player.stage is Stage.RUNNING and (due := player.wants_at) is not None:
             next_at = session.world.next_at()
             session.run_until(due if next_at is None else min(due, next_at))
             player.catch_up()
-            following.look()
-        return following.follower.steps if following.follower is not None else []
+            walk.look()
+        return walk.steps
 
 
 def steps_on(lesson: Lesson, number: int) -> list[Step]:

@@ -132,6 +132,47 @@ async def test_a_followed_kill_stops_at_each_step_and_a_key_goes_back_to_the_clu
 
 
 @pytest.mark.slow
+async def test_a_typed_walk_gets_the_keys_and_ends_on_the_words_of_the_tile_without_offering_a_next_step():
+    app = raft()
+    async with app.run_test(size=(80, 24)) as pilot:
+        await press(pilot, "colon")
+        answer(app, "follow kill leader")
+        await press(pilot, "space")
+        assert not app.main.run.paused, "The console has not taken the key."
+        await press(pilot, "space")
+        assert not app.main.run.paused, "Between two steps, the key skips the wait."
+        await walk(app, pilot, "The fault goes on")
+        outcome = app.main.run.monitor.services["raft"].outcome()
+        assert newest(app).text.startswith(f"{outcome.response.wordings[0]} {outcome.clients.wordings[0]}")
+        assert "next" not in shown(app).lower()
+        assert "is still down" in " ".join(shown(app).replace("│", " ").split())
+
+
+@pytest.mark.slow
+async def test_a_replay_says_how_many_steps_it_has():
+    app = raft()
+    async with app.run_test(size=(120, 36)) as pilot:
+        await press(pilot, "x")
+        await let_pass(app, pilot, 1_200_000)
+        await press(pilot, "R")
+        total = app.main.run.following.count.result()
+        headers = await walk(app, pilot, "The fault goes on")
+        told = [each.rpartition("replay: ")[2].strip() for each in headers]
+        assert told == [*(f"step {number} of {total}" for number in range(1, total)), "the end"]
+
+
+@pytest.mark.slow
+async def test_a_followed_change_of_nodes_is_told_for_the_selected_system_under_the_typed_words():
+    app = without_frames(newcomer())
+    async with app.run_test(size=(120, 36)):
+        for service, line in (("broker", "remove node n3"), ("raft", "add node n6")):
+            app.main.selection.look_at(service)
+            assert answer(app, f"follow {line}").endswith(f"following {line}")
+            followed = app.main.run.following.follower.followed()
+            assert (followed.service, followed.title) == (service, line)
+
+
+@pytest.mark.slow
 async def test_a_followed_action_shows_the_system_whose_role_it_names():
     app = without_frames(newcomer())
     async with app.run_test(size=(120, 36)):
@@ -156,7 +197,7 @@ async def test_r_replays_the_last_fault_step_by_step_and_returns_to_the_present(
         assert newest(app).nodes == (leader,)
         assert "esc: back to the present" in shown(app)
         if way_out == "space":
-            await walk(app, pilot, "commits")
+            await walk(app, pilot, "The fault goes on")
         await press(pilot, way_out)
         while app.main.run.following is not None and app.main.run.now < present:
             app.main.run.advance(0.05)
@@ -234,10 +275,8 @@ async def test_a_replay_that_waits_for_a_dead_majority_ends_at_the_present():
         present = app.main.run.now
         await press(pilot, "R")
         await walk(app, pilot, "No leader can be elected")
+        await walk(app, pilot, "The fault goes on")
         await press(pilot, "space")
-        app.main.run.advance(0.05)
-        app.main.run.work(60.0)
-        app.main.playback.go_or_stand()
         assert (app.main.run.now, app.main.run.following) == (present, None)
 
 

@@ -2,13 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable
+from collections.abc import Hashable, Sequence
+
+from msgspec.structs import replace
 
 from algorithms.machine import Note
+from nodes.faults import Fault, Restart, ShutDown
 from nodes.observation import Crashed, Injected, Lost, Observation, Turn
+from playground.runs.commands.add_and_remove_nodes import changes_nodes
 from playground.runs.narration.following.base import PATIENCE, BaseFollower, following_of
+from playground.runs.narration.story.monitor import Monitor
+from playground.session.language import Ask, parse, write
 from playground.session.plugin.followed import Followed
 from playground.session.plugin.following import Reaction, Trail, notes
+from playground.session.recording import Intervention
 from playground.session.session import Session
 
 MOST_NOTES = 12
@@ -20,16 +27,17 @@ class NoteReaction(Reaction):
 
     def __init__(self, trail: Trail) -> None:
         super().__init__(trail)
-        self._rules: set[Hashable] = set()
+        self._notes = 0
+        """How many it has told since the last action."""
         self._latest = trail.world.now
 
     def notice_action(self) -> None:
-        self._rules.clear()
+        self._notes = 0
 
     def take(self, turn: Turn) -> None:
         for note in notes(turn):
-            if self._kind(note) not in self._rules and len(self._rules) < MOST_NOTES:
-                self._rules.add(self._kind(note))
+            if self._notes < MOST_NOTES and self.trail.is_first(self._kind(note)):
+                self._notes += 1
                 self._latest = turn.at
                 self.trail.gather_note(turn.node, note, until=lambda: True)
 
@@ -39,29 +47,36 @@ class NoteReaction(Reaction):
     def unfinished(self) -> str:
         """Nothing says when such a service has finished, so it has once it writes no new kind of note."""
         is_recent = self.trail.world.now - self._latest < PATIENCE // 2
-        return f"{self.trail.service} is still at work." if self._rules and is_recent else ""
+        return f"{self.trail.service} is still at work." if self._notes and is_recent else ""
 
     def conclusion(self) -> str:
-        return "" if self._rules else f"No machine of {self.trail.service} has noted a reaction."
+        return "" if self._notes else f"No machine of {self.trail.service} has noted a reaction."
 
 
 class ActionFollower(BaseFollower):
     """Collects the steps by which a service reacts. Attach it before the action. A later action reopens the walk."""
 
-    def __init__(self, session: Session, service: str, first_command: int | None = None) -> None:
-        """`first_command` is the action's place among the session's interventions; by default it is the next one."""
+    def __init__(
+        self, session: Session, service: str, first_command: int | None = None, monitor: Monitor | None = None
+    ) -> None:
+        """`first_command` is the action's place among the session's interventions; by default it is the next one.
+
+        With the session's `monitor`, the walk ends with the outcome.
+        """
         trail = Trail(session.world, service)
         self._reaction = following_of(session.system(service)).reaction(trail) or NoteReaction(trail)
-        super().__init__(session, trail, self._reaction)
+        super().__init__(session, trail, self._reaction, monitor)
         self._first_command = self._commands = len(session.interventions) if first_command is None else first_command
         self._acted_at = self.began
-        self._waits: set[str] = set()
-        """What it has said since the last action that it waits for."""
         self._rests_after = 0
         """The number of steps when the walk last came to rest."""
         self._has_told_cut = False
         self._has_reacted = False
         """Whether the service has taken a step since the last action."""
+        self._shut_down = ""
+        """The node that the last action has shut down, until it is restarted."""
+        self._has_told_restart = False
+        """Whether the steps have shown a node's shutdown and restart, and no other fault since."""
 
     @property
     def noun(self) -> str:
@@ -87,13 +102,31 @@ class ActionFollower(BaseFollower):
         self.is_over = self._has_reacted = self._has_told_cut = False
         self._commands, self._acted_at, self._awaited = len(self._session.interventions), self._trail.world.now, ""
         self._lost.clear()
-        self._waits.clear()
 
     def _notice_commands(self) -> None:
         """A command that injects no fault, such as a request, shows only among the interventions."""
         if self._commands < len(self._session.interventions):
             self._reopen()
             self._reaction.notice_action()
+
+    def _notice_faults(self, faults: Sequence[Fault]) -> None:
+        """Of a rolling restart, only the first node's steps are told. Each further node gets one."""
+        trail = self._trail
+        match faults:
+            case [ShutDown(node)] if not self._shut_down:
+                self._shut_down = node
+                trail.is_repeating = False
+                if self._has_told_restart:
+                    text = f"{node} shuts down next. Of its shutdown and its restart, only bad news is told."
+                    trail.tell(text, node, tone="waiting")
+                    trail.is_repeating = True
+            case [Restart(node)] if node == self._shut_down:
+                self._shut_down = ""
+                self._has_told_restart = True
+            case _:
+                self._shut_down = ""
+                self._has_told_restart = False
+                trail.is_repeating = False
 
     def _take(self, turn: Turn) -> None:
         if self._trail.machine(turn.node) is not None:
@@ -121,28 +154,41 @@ class ActionFollower(BaseFollower):
         if self.is_over:
             return
         trail.tell_gathered()
+        self.is_only_watching = False
         if trail.is_gathering:
             return
-        quiet_since = max([self._acted_at, *(each.at for each in trail.steps[-1:])])
-        has_waited = trail.world.now - quiet_since >= PATIENCE
+        has_waited = trail.world.now - self._quiet_since() >= PATIENCE
         unfinished = reaction.unfinished()
-        if unfinished:
-            if has_waited or (reaction.is_stuck() and not self.carriers()):
-                self._rest(unfinished)
-        elif has_waited or (self._has_reacted and not self.carriers()):
+        is_finished = not unfinished and (has_waited or (self._has_reacted and not self.carriers()))
+        if unfinished and (has_waited or (reaction.is_stuck() and not self.carriers())):
+            self._rest(unfinished)
+        if self._ending is not None:
+            self.is_only_watching = is_finished or self.is_resting
+            if self._ending.is_due(self._acted_at, self._quiet_since(), is_finished, self.is_resting):
+                self.tell_outcome()
+        elif is_finished:
             if conclusion := reaction.conclusion():
                 trail.tell(conclusion)
-            self.is_over, self._awaited = True, ""
-            self._ended = trail.world.now, len(self._session.interventions)
+            self._end()
+
+    def _quiet_since(self) -> int:
+        return max([self._acted_at, *(each.at for each in self.steps[-1:])])
 
     def _rest(self, unfinished: str) -> None:
-        if unfinished not in self._waits:
-            self._waits.add(unfinished)
-            self._trail.tell(unfinished, tone="waiting")
+        self._trail.tell_once(unfinished, unfinished, tone="waiting")
         self._awaited, self._rests_after = unfinished, len(self.steps)
 
     def followed(self, steps: int | None = None) -> Followed:
         """The walk now, with only its first `steps` steps if that is given, and no packet of a later step."""
         first = self._session.interventions[self._first_command : self._first_command + 1]
-        title = first[0].text if first and first[0].at == self.began else self._trail.service
+        title = _title(first[0]) if first and first[0].at == self.began else self._trail.service
         return self._followed(title, self._reaction.remarks(), steps)
+
+
+def _title(first: Intervention) -> str:
+    """A node is added or removed by a request to one service, but all of them react."""
+    if first.is_request and isinstance(ask := parse(first.text), Ask):
+        whole = replace(ask, service=None, client=None)
+        if changes_nodes(whole):
+            return write(whole)
+    return first.text

@@ -11,10 +11,12 @@ from importlib import import_module
 from msgspec.structs import replace
 
 from algorithms.machine import Received, Started
-from nodes.faults import Fault, When
+from nodes.faults import Fault, Kill, When
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn, Watch
 from playground.runs.commands.no_effect import is_void, worth_telling
+from playground.runs.narration.following.ending import Ending
 from playground.runs.narration.story.actions import action_lines, fired
+from playground.runs.narration.story.monitor import Monitor
 from playground.session.plugin.followed import Carrier, Followed, Remark, Step
 from playground.session.plugin.following import Following, Reaction, Tracer, Trail
 from playground.session.plugin.system import System
@@ -46,11 +48,16 @@ def following_of(system: System) -> Following:
 class BaseFollower:
     """Collects steps while the session runs. Call `look` after each instant, or use `run_until`, and `close` it."""
 
-    def __init__(self, session: Session, trail: Trail, tracer: Tracer) -> None:
+    def __init__(self, session: Session, trail: Trail, tracer: Tracer, monitor: Monitor | None = None) -> None:
         self.began = session.world.now
         self.is_over = self.is_lost = False
+        self.is_only_watching = False
+        """Whether the reaction has finished or come to rest, so that the next step may well be the outcome."""
         self._session, self._trail, self._tracer = session, trail, tracer
+        self._ending = Ending(session, monitor.services[trail.service]) if monitor is not None else None
         self._faults: dict[Fault, bool] = {}
+        self._exits: list[Fault] = []
+        """The `_faults` by which a node ends its own shutdown. Nobody has given them as commands."""
         self._effects: list[Observation] = []
         """What has come between the `_faults`. It waits, since the faults of one command belong into one sentence."""
         self._trigger: When | None = None
@@ -79,6 +86,11 @@ class BaseFollower:
         return bool(self._awaited)
 
     @property
+    def awaits_outcome(self) -> bool:
+        """Whether a last step with the outcome is still to come, however long the story rests."""
+        return not self.is_over and self._ending is not None and isinstance(self._tracer, Reaction)
+
+    @property
     def noun(self) -> str:
         """What is followed, in one word."""
         raise NotImplementedError
@@ -100,6 +112,24 @@ class BaseFollower:
             self._session.run_until(end if self.is_over or next_at is None else min(end, next_at))
             self.look()
 
+    def tell_outcome(self) -> None:
+        """End a walk that `awaits_outcome` with the outcome as it is now."""
+        trail = self._trail
+        reaction = self._tracer
+        assert self._ending is not None, "Only a monitor knows the outcome."
+        assert isinstance(reaction, Reaction), "Only a reaction has an outcome."
+        trail.end_gathering()
+        trail.is_repeating = False
+        if text := reaction.before_outcome():
+            trail.tell(text)
+        trail.steps.append(self._ending.step(reaction.safety))
+        self._end()
+
+    def _end(self) -> None:
+        self.is_over = True
+        self._awaited = ""
+        self._ended = self._trail.world.now, len(self._session.interventions)
+
     # ------------------------------------------------------------ observations
 
     def observe(self, observation: Observation) -> None:
@@ -107,6 +137,8 @@ class BaseFollower:
         if type(observation) is Injected:
             self._faults.setdefault(observation.fault, is_void(observation.fault, self._session.world))
             self._trigger = self._session.world.firing
+            if self._session.world.is_exiting:
+                self._exits.append(observation.fault)
         elif self._faults and _comes_with_faults(observation):
             self._effects.append(observation)
         else:
@@ -142,18 +174,29 @@ class BaseFollower:
 
     def _tell_faults(self) -> None:
         if self._faults and isinstance(self._tracer, Reaction):
+            self._trail.begin_anew()
             self._tracer.notice_action()
         faults, self._faults = worth_telling(self._faults), {}
         world, clients = self._session.world, self._session.spec.clients
         servers = [name for name in world.names if name not in clients] if faults else []
+        exits = self._exits
+        self._exits = []
+        faults = [each for each in faults if each not in exits]
+        if faults:
+            self._notice_faults(faults)
         for line in action_lines(world.now, faults, servers):
             self._trail.tell(fired(line, self._trigger).text, *line.nodes, tone="waiting")
+        for node in (each.node for each in exits if type(each) is Kill):
+            self._trail.tell(f"{node} has shut down.", node, tone="waiting")
         while self._effects:
             self._tell(self._effects.pop(0))
 
+    def _notice_faults(self, faults: Sequence[Fault]) -> None:
+        """These faults are about to be told."""
+
     def _tell_loss(self, lost: Lost) -> None:
         """Copies of a message that are lost one after the other share a step, and a link's losses are told once."""
-        if lost.service != self._trail.service:
+        if lost.service != self._trail.service or self._trail.is_repeating:
             return
         label, steps = self._tracer.carried(lost.source, lost.target, lost.message), self._trail.steps
         if label is None or lost.source == lost.target or (lost.source, lost.target) in self._lost:

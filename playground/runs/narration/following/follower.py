@@ -11,6 +11,7 @@ from algorithms.machine import Asked, Failed, Ok, Received, Record, Send, SetTim
 from nodes.observation import Observation, Turn
 from playground.io.errors import BadInput
 from playground.runs.narration.following.base import PATIENCE, BaseFollower, following_of, posthumous
+from playground.runs.narration.story.monitor import Monitor
 from playground.session.events.sentences import in_all
 from playground.session.language import Ask, write
 from playground.session.language.requests import verb_of
@@ -85,7 +86,8 @@ def sample(session: Session, service: str, is_write: bool, number: int) -> str:
 class Follower(BaseFollower):
     """Collects the steps of one request. Attach it before the world runs on after the request."""
 
-    def __init__(self, session: Session, request_id: int) -> None:
+    def __init__(self, session: Session, request_id: int, monitor: Monitor | None = None) -> None:
+        """With the session's `monitor`, a request that is an action, such as a handover, ends with the outcome."""
         ask = session.answers.requests[request_id]
         assert ask.client is not None, "A request that was sent names its client."
         assert ask.service is not None, "A request that was sent names its service."
@@ -93,7 +95,7 @@ class Follower(BaseFollower):
         self._ask, self._system = ask, session.system(ask.service)
         self._title = write(Ask(ask.request, reach=ask.reach))
         trail = Trail(session.world, ask.service, ask.client, request_id, ask.request)
-        super().__init__(session, trail, MessageTracer(trail, self._system, verb_of(ask.request)))
+        super().__init__(session, trail, MessageTracer(trail, self._system, verb_of(ask.request)), monitor)
         self._has_begun = False
         self._answer = Remark(ask.client, "waiting", "waiting")
         self._answer_step: Step | None = None
@@ -145,8 +147,18 @@ class Follower(BaseFollower):
             if waited >= PATIENCE and unfinished not in ("", self._awaited):
                 self._awaited = unfinished  # Its time is rounded, since a replay looks at other instants.
                 trail.steps.append(Step(session.world.now - waited % 100_000, unfinished, "waiting", ()))
-            self.is_over = not (unfinished or trail.is_gathering or self.carriers())
+            is_finished = not (unfinished or trail.is_gathering or self.carriers())
+            if self._ending is None or not self.awaits_outcome:
+                self.is_over = is_finished
+            else:
+                self.is_only_watching = is_finished
+                if self._ending.is_due(self.began, trail.steps[-1].at, is_finished, self.is_resting):
+                    self.tell_outcome()
         self._ended = session.world.now, len(session.interventions)
+
+    @property
+    def awaits_outcome(self) -> bool:
+        return super().awaits_outcome and self._ending is not None and self._ending.answers(self.began)
 
     def _look_for_loss(self) -> None:
         """No step keeps its tick for a write that is gone."""

@@ -73,13 +73,9 @@ class Monitor:
         self._faults: list[Fault] = []
         self._trigger: When | None = None
         """The faults of the story's last line, and what has fired them."""
-        harms = {
-            each.name: getattr(watcher, "harm", None) for each, watcher in zip(spec.services, watchers, strict=False)
-        }
+        by_name = {each.name: watcher for each, watcher in zip(spec.services, watchers, strict=False)}
         self.services = {
-            each.name: ServiceMonitor(
-                self, Timeline.of(world, each.name), spec.work(each.name), harms.get(each.name) or Harm()
-            )
+            each.name: ServiceMonitor(self, Timeline.of(world, each.name), spec.work(each.name), by_name.get(each.name))
             for each in spec.services
         }
         self.attach()
@@ -200,7 +196,7 @@ class Monitor:
 class ServiceMonitor:
     """Combines a service's state with what its clients get."""
 
-    def __init__(self, monitor: Monitor, timeline: Timeline, workload: WorkloadSpec | None, harm: Harm) -> None:
+    def __init__(self, monitor: Monitor, timeline: Timeline, workload: WorkloadSpec | None, watcher: object) -> None:
         servers = timeline.servers
         self._world, self._name, self._clients = servers.world, servers.service, servers.clients
         self.timeline, self.system = timeline, system_of(timeline.spec.kind)
@@ -210,7 +206,9 @@ class ServiceMonitor:
         self.past = HistoryRecorder(self.meter)
         self.since_action = SinceAction(self.meter)
         self._monitor = monitor
-        self.harm, self.losses = harm, Losses(harm, self.narrator)
+        self._watcher = watcher
+        self.harm: Harm = getattr(watcher, "harm", None) or Harm()
+        self.losses = Losses(self.harm, self.narrator)
         self.latest = Status(Health.DOWN, "starting", "The servers are starting.", is_starting=True)
         """The status at the last look, which costs nothing to read."""
         self._cues = frozenset(rule.id for rule in self.narrator.cues)
@@ -361,6 +359,15 @@ class ServiceMonitor:
         if (is_guess or is_unexplained) and (fault := self.timeline.servers.weak_links()):
             response = stuck(f"The network has {fault}.")
         return Outcome(response, clients)
+
+    @property
+    def is_checked(self) -> bool:
+        """Whether a watcher checks any rule of the service."""
+        return bool(getattr(self._watcher, "rules", 0))
+
+    def harm_words(self) -> str:
+        """What the service has lost or falsified so far, in a few words; empty for nothing."""
+        return self.harm.words or ("a check has failed" if getattr(self._watcher, "violations", ()) else "")
 
     def state(self) -> ServiceState:
         """The service's state at this instant."""

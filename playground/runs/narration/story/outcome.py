@@ -38,6 +38,14 @@ class Clients(NamedTuple):
     got: Got
     wordings: tuple[str, ...]
 
+    def with_harm(self, harm: str) -> tuple[str, ...]:
+        """The wordings, led by what was lost or falsified, if anything was. Good news is then left out."""
+        if not harm:
+            return self.wordings
+        damage = f"{harm[0].upper()}{harm[1:]}."
+        both = (f"{damage} {each}" for each in self.wordings if self.got is not Got.SERVED)
+        return (*both, damage)
+
 
 class Outcome(Record, frozen=True):
     """A tile's answer to the latest action."""

@@ -27,11 +27,12 @@ from playground.systems.broker.reaction.wording import several, users_first
 from playground.systems.broker.story.copies import named
 
 ELECTIONS = {
-    rules.ELECT: "A record commits only once the whole ISR has it, so the controller picks from there: {choices}.",
-    rules.ELECT_FOR_OFFLINE: "A replica in the ISR can lead again, so the controller picks it: {choices}.",
-    rules.ELECT_ELIGIBLE: "No replica in the ISR can lead, so the controller picks an eligible one (ELR): {choices}.",
+    rules.ELECT: "The controller picks a new leader from the ISR, which has every committed record: {choices}.",
+    rules.ELECT_FOR_OFFLINE: "A replica in the ISR can lead again, so the controller makes it the leader: {choices}.",
+    rules.ELECT_ELIGIBLE: "No replica in the ISR can lead, so the controller picks an eligible leader (ELR): "
+    "{choices}.",
     rules.ELECT_LAST_KNOWN: "No replica is in sync or eligible, so the controller picks the last leader: {choices}.",
-    rules.ELECT_UNCLEAN: "No replica in the ISR can lead, so an unclean election picks one that may lack records: "
+    rules.ELECT_UNCLEAN: "No replica in the ISR can lead, so an unclean election picks a leader that may lack records: "
     "{choices}.",
     rules.OFFLINE: "No replica in the ISR can lead, so the controller leaves {partitions} without a leader.",
     None: "The preferred leader is in the ISR, so the controller hands the lead back to it: {choices}.",
@@ -78,14 +79,14 @@ class ControllerSteps:
         has_timed_out = type(turn.event) is TimerFired
         if has_timed_out and any(notes(turn, raft.PRE_VOTE, raft.CAMPAIGN)):
             votes = list(sends(turn, MetadataQuorum))
-            if votes and controller_with_majority(self._trail) is None and walk.is_first("campaign"):
+            if votes and controller_with_majority(self._trail) is None and self._trail.is_first("campaign"):
                 text = f"{node} hears no active controller, so it asks the other voters of the metadata log for votes."
                 walk.tell(text, node, sent=votes, tone="waiting")
-        if has_timed_out and any(notes(turn, rules.RESIGN)) and walk.is_first("resign", node):
+        if has_timed_out and any(notes(turn, rules.RESIGN)) and self._trail.is_first("resign", node):
             text = f"{node} no longer hears a majority of the voters, so it steps down as the active controller."
             walk.tell(text, node, tone="waiting", rule=rules.RESIGN.id)
         for note in notes(turn, rules.ACTIVATE):
-            if walk.is_first("active", node):
+            if self._trail.is_first("active", node):
                 text = (
                     f"A majority has voted for {node} (Raft), so it is the active controller of epoch "
                     f"{values(note)['epoch']}, and starts every broker's session anew."
@@ -94,7 +95,7 @@ class ControllerSteps:
 
     def _tell_silence(self, state: State) -> None:
         silences, timeout = overdue(state), state.settings.broker_session_timeout
-        if timeout // 2 < max(silences.values(), default=0) <= timeout and self._walk.is_first("silence", state.name):
+        if timeout // 2 < max(silences.values(), default=0) <= timeout and self._trail.is_first("silence", state.name):
             silence = self._walk.timeout(state.name, min(silences.values()))
             text = (
                 f"Controller {state.name} has had no BrokerHeartbeat from {listed(sorted(silences))} for {silence}, "
@@ -114,7 +115,7 @@ class ControllerSteps:
             elif now.is_shutting_down and not old.is_shutting_down:
                 text = f"{name} asks in its BrokerHeartbeat to shut down, so the controller moves its work to others."
                 self._walk.tell(text, name, state.name, rule=rules.MOVE_LEADERSHIPS.id)
-            elif now.is_fenced and old.is_active and self._walk.is_first("fenced", name):
+            elif now.is_fenced and old.is_active and self._trail.is_first("fenced", name):
                 fenced.append(name)
             elif old.is_fenced and not now.is_fenced:
                 self._gather(rules.UNFENCE, name, _unfenced, lambda _, known: not known.is_fenced)
@@ -136,7 +137,7 @@ class ControllerSteps:
             near = [each for each in states.values() if self._trail.can_talk(name, each.name)]
             return all(each.name in known and is_done(each, known[each.name]) for each in near)
 
-        if self._walk.is_first(rule, name):
+        if self._trail.is_first(rule, name):
             self._trail.gather(rule, name, sentence, is_complete, rule=rule.id)
 
     def _tell_fencing(self, state: State, before: Image, fenced: list[str]) -> None:
@@ -151,7 +152,12 @@ class ControllerSteps:
         )
         if shrunk:
             text += f", and takes {them} out of the in-sync replicas (ISR) of {counted(shrunk, 'partition')}"
-        self._walk.tell(f"{text}.", state.name, *fenced, tone="waiting", rule=rules.FENCE.id)
+        self._walk.tell(f"{text}.{self._why_silent(fenced)}", state.name, *fenced, tone="waiting", rule=rules.FENCE.id)
+
+    def _why_silent(self, names: Sequence[str]) -> str:
+        """A broker with a full disk runs and has its links, so its silence needs a reason."""
+        full = [name for name in names if self._trail.is_working(name) and self._trail.world.node(name).disk.full]
+        return f" {they(full, 'is', 'are')} silent because of a full disk." if full else ""
 
     # ------------------------------------------------------------ leaders
 
@@ -162,7 +168,7 @@ class ControllerSteps:
             if old.leader != now.leader:
                 elected.setdefault(self._rule_of(old, now), []).append(now)
         for rule, records in elected.items():
-            if not self._walk.is_first("election", rule, *fenced):
+            if not self._trail.is_first("election", rule, *fenced):
                 continue
             records.sort(key=lambda each: users_first(each.partition))
             choices = listed([f"{each.leader} for {named(each.partition)}" for each in records], 3)

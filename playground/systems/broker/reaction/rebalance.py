@@ -93,7 +93,7 @@ class RebalanceSteps:
 
     def _is_first(self, group: str, *subject: object) -> bool:
         number = self._rounds.get(group, 0)
-        return number < MOST_ROUNDS and self._walk.is_first(group, number, *subject)
+        return number < MOST_ROUNDS and self._trail.is_first(group, number, *subject)
 
     def _tell_note(self, turn: Turn, group: str, note: Note, carrier: type[Record]) -> None:
         rule, client = rule_of(note), values(note).get("client", turn.node)
@@ -217,7 +217,7 @@ class RebalanceSteps:
 
     def _tell_other_coordinator(self, node: str, group: str, target: str, request: Record) -> None:
         before, self.addressed[node] = self.addressed.get(node, target), target
-        if before != target and self._walk.is_first("found", target):
+        if before != target and self._trail.is_first("found", target):
             text = (
                 f"FindCoordinator names {target} for group {shown(group)}, so {node} turns to it instead of {before}."
             )

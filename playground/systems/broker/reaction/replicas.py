@@ -57,15 +57,17 @@ class ReplicaSteps:
         node, walk = state.name, self._walk
         for note in sorted(notes(turn), key=_users_first):
             rule = rule_of(note)
-            if rule in TOLD_AS_NOTED and walk.is_first(rule, node):
+            if rule in TOLD_AS_NOTED and self._trail.is_first(rule, node):
                 walk.tell(worded(note, node), node, rule=note.rule)
             elif rule == rules.LEAD:
                 self._tell_lead(node, note)
             elif rule == rules.CEASE_TO_LEAD:
                 self._tell_deposed(node, note)
-            elif rule in (rules.TRUNCATE, rules.TRUNCATE_COMMITTED) and walk.is_first(rule, node):
+            elif rule in (rules.TRUNCATE, rules.TRUNCATE_COMMITTED) and self._trail.is_first(rule, node):
                 self._tell_truncation(node, note)
-            elif rule in (rules.SHRINK_ISR, rules.EXPAND_ISR) and self._leads(node, note) and walk.is_first(rule):
+            elif (
+                rule in (rules.SHRINK_ISR, rules.EXPAND_ISR) and self._leads(node, note) and self._trail.is_first(rule)
+            ):
                 self._tell_alteration(turn, state, note)
         self._tell_fetch(turn, node)
 
@@ -97,7 +99,7 @@ class ReplicaSteps:
 
     def _tell_deposed(self, node: str, note: Note) -> None:
         given = values(note)
-        if self._deposed.pop(given["partition"], "") == node and self._walk.is_first("deposed", node):
+        if self._deposed.pop(given["partition"], "") == node and self._trail.is_first("deposed", node):
             self._draw(given["partition"])
             text = (
                 f"{node} reads in the metadata log that {given['leader']} has {named(given['partition'])} in leader "
@@ -108,6 +110,8 @@ class ReplicaSteps:
     def _tell_truncation(self, node: str, note: Note) -> None:
         given, is_loss = values(note), rule_of(note) == rules.TRUNCATE_COMMITTED
         why = TRUNCATIONS[note.rule].format(**given["reason"].values)
+        if given["reason"].values.get("epoch", 0) < 0:  # Kafka's UNDEFINED_EPOCH.
+            why = "the leader's log has none of the leader epochs of these records"
         cut = f"{node} truncates {named(given['partition'])} from offset {given['before']} back to {given['offset']}"
         self._draw(given["partition"])
         text = f"{cut}{', which is below its high watermark' * is_loss}, because {why}."
@@ -142,7 +146,7 @@ class ReplicaSteps:
                 self._deposed[now.partition] = old.leader
             for name in now.replicas:
                 was_in, is_in = name in old.in_sync_replicas, name in now.in_sync_replicas
-                if was_in and not is_in and image.is_active(name) and self._walk.is_first("dropped"):
+                if was_in and not is_in and image.is_active(name) and self._trail.is_first("dropped"):
                     text = f"The controller takes {name} out of the ISR of {named(now.partition)}, as its leader asks."
                     self._walk.tell(text, state.name, name, tone="waiting")
                 elif is_in and not was_in and name != now.leader:
@@ -150,7 +154,7 @@ class ReplicaSteps:
             needed = min(state.min_in_sync(now.partition.topic), len(now.replicas))
             if now.leader and len(now.in_sync_replicas) < needed <= len(old.in_sync_replicas):
                 small.append(now.partition)
-        if small and self._walk.is_first("too few"):
+        if small and self._trail.is_first("too few"):
             text = f"The ISR of {several(small)} is now below min.insync.replicas, so writes with acks=all are refused."
             self._walk.tell(text, state.name, tone="bad")
         self._tell_return(state)
@@ -160,7 +164,7 @@ class ReplicaSteps:
         records = state.image.partitions.values()
         outside = {name for each in records for name in each.replicas if name not in each.in_sync_replicas}
         back = sorted(self._added - outside)
-        if back and not outside_the_isr(self._trail) and self._walk.is_first("in sync"):
+        if back and not outside_the_isr(self._trail) and self._trail.is_first("in sync"):
             self._added.clear()
             their = "their" if back[1:] else "its"
             text = (

@@ -61,7 +61,7 @@ def of_brokers(trail: Trail, failed_over: PartitionRecord | None) -> Iterator[st
     if lost := [name for name in image.active_brokers() if name in silent or not trail.can_talk(controller.name, name)]:
         yield f"Controller {controller.name} fences {listed(lost)} only after a whole session without a heartbeat."
     if fenced := [each.name for each in near if _is_starting(each, image)]:
-        yield f"{they(fenced, 'is', 'are')} within the controller's reach, but still fenced."
+        yield _why_fenced(trail, fenced)
     if stopping := [each.name for each in near if each.is_shutting_down and not each.is_shut_down]:
         yield f"{they(stopping, 'has', 'have')} not finished shutting down."
     if failed_over is not None and (unaware := [each.name for each in near if _is_unaware(each, failed_over)]):
@@ -81,6 +81,12 @@ def of_brokers(trail: Trail, failed_over: PartitionRecord | None) -> Iterator[st
         yield f"There is no leader for {several(each.partition for each in offline)}, which must wait for {awaited}."
     if controller.active.deciding:
         yield f"Controller {controller.name} has not committed its last decision yet."
+
+
+def _why_fenced(trail: Trail, names: list[str]) -> str:
+    if full := [name for name in names if trail.world.node(name).disk.full]:
+        return f"{they(full, 'stays', 'stay')} fenced for as long as the disk is full."
+    return f"{they(names, 'is', 'are')} within the controller's reach, but still fenced."
 
 
 def _why_no_controller(trail: Trail, states: dict[str, State]) -> str:

@@ -14,6 +14,7 @@ from nodes.observation import Turn
 from playground.session.plugin.followed import Remark
 from playground.session.plugin.following import Trail
 from playground.session.plugin.sparing import SparingReaction
+from playground.status.timeline import Timeline
 from playground.status.words import they
 from playground.systems.broker import lookup
 from playground.systems.broker.reaction import waiting
@@ -21,10 +22,13 @@ from playground.systems.broker.reaction.controller import ControllerSteps
 from playground.systems.broker.reaction.rebalance import RebalanceSteps
 from playground.systems.broker.reaction.replicas import ReplicaSteps
 from playground.systems.broker.reaction.wording import several
+from playground.systems.broker.state.service import BrokerState
 
 
 class BrokerReaction(SparingReaction):
     """The reaction of the brokers and their consumers."""
+
+    safety = "The checks have found no lost write."
 
     def __init__(self, trail: Trail) -> None:
         super().__init__(trail)
@@ -33,7 +37,6 @@ class BrokerReaction(SparingReaction):
         self.notice_action()
 
     def notice_action(self) -> None:
-        super().notice_action()
         self._controller.begin_anew()
         self._rebalance.begin_anew()
 
@@ -79,11 +82,24 @@ class BrokerReaction(SparingReaction):
         of_brokers = waiting.of_brokers(self.trail, self._replicas.failed_over)
         return next(chain(of_brokers, waiting.of_groups(self.trail, self._rebalance.addressed)), "")
 
+    def before_outcome(self) -> str:
+        """The writes that are refused although their partitions have leaders."""
+        state = Timeline.of(self.trail.world, self.trail.service).state()
+        assert isinstance(state, BrokerState), "The service is a broker."
+        short = [each for each in state.too_few() if self.trail.is_working(each.leader)]
+        if not short:
+            return ""
+        partitions = several(each.partition for each in short)
+        lacking = they(state.out_of_sync(short), "is", "are")
+        return f"Writes with acks=all to {partitions} are refused (NOT_ENOUGH_REPLICAS): {lacking} out of sync."
+
     def conclusion(self) -> str:
         world, service = self.trail.world, self.trail.service
         image = lookup.newest_image(world, service)
         if image is None:
             return ""
+        if refused := self.before_outcome():
+            return refused
         if out := sorted(name for name in image.brokers if not image.is_active(name)):
             return f"Every partition has a leader, and {they(out, 'stays', 'stay')} out of every ISR for now."
         if short := [key for key, each in image.partitions.items() if len(each.in_sync_replicas) < len(each.replicas)]:

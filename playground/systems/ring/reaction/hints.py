@@ -26,10 +26,10 @@ class HintSteps:
 
     def take(self, turn: Turn, state: State) -> None:
         for note in notes(turn, rules.STAND_IN, rules.HINT):
-            if not self._walk.has_had("hint") and self._is_first_hint(note) and self._walk.is_first("hint"):
+            if not self._trail.has_told("hint") and self._is_first_hint(note) and self._trail.is_first("hint"):
                 self._tell_hint(turn, state, note)
         for note in notes(turn, rules.HINTS_EXPIRED, rules.HINTS_PASSED_ON):
-            if self._walk.is_first(note.rule):
+            if self._trail.is_first(note.rule):
                 self._walk.tell(said(note, [state.name]), state.name, tone="waiting", rule=note.rule)
         if turn.event == TimerFired("hints"):
             self._tell_handoff(turn, state)
@@ -46,7 +46,9 @@ class HintSteps:
     def _tell_hint(self, turn: Turn, state: State, note: Note) -> None:
         node, key, owner = state.name, values(note)["key"], values(note)["owner"]
         keeper = values(note).get("stand_in", node)
-        if state.is_alive(owner):
+        if state.is_alive(owner) and self._is_full(owner):
+            why = f"{owner}'s disk is full, and it has not confirmed the write of {shown(key)} in time, so {node}"
+        elif state.is_alive(owner):
             why = f"{owner} has not confirmed the write of {shown(key)} in time, so {node}"
         else:
             why = f"{node} takes {owner}, a replica of {shown(key)}, for down, so it"
@@ -61,7 +63,7 @@ class HintSteps:
     def _tell_handoff(self, turn: Turn, state: State) -> None:
         node = state.name
         stores = [(target, each) for target, each in sends(turn, Store) if not each.hint_for]
-        if stores and self._trail.can_talk(node, target := stores[0][0]) and self._walk.is_first("handoff"):
+        if stores and self._can_hand_over(node, target := stores[0][0]) and self._trail.is_first("handoff"):
             hints = counted(len(state.hints.of(target)), "hint")
             text = f"{node} keeps {hints} for {target} and takes it for alive, so the hinted handoff begins (Store)."
             self._walk.key, self._walk.label = stores[0][1].key, shown(stores[0][1].key)
@@ -71,21 +73,27 @@ class HintSteps:
         erased = (each.cell for each in turn.effects if type(each) is Erase and each.cell.startswith(PREFIX))
         targets = (cell.removeprefix(PREFIX).partition("/")[0] for cell in erased)
         former = next((name for name in targets if name not in state.everyone), "")
-        if former and self._walk.is_first("former member"):
+        if former and self._trail.is_first("former member"):
             text = f"{former} is no longer a member, so {state.name}'s hints for it go to the new owners of their keys."
             self._walk.tell(text, state.name)
 
     def _tell_delivery(self) -> None:
-        if not self._owed() and self._walk.is_first("delivered"):
+        if not self._owed() and self._trail.is_first("delivered"):
             targets, self._served = [name for name in self._trail.world.names if name in self._served], set()
             confirmed = f"{they(targets, 'has', 'have', 6)} confirmed every hint from the nodes within reach (Stored)"
             text = f"{confirmed}, so these have deleted them."
             self._walk.tell(text, *targets, tone="good", rule=rules.HINTS_DELIVERED.id)
 
+    def _can_hand_over(self, node: str, target: str) -> bool:
+        return self._trail.can_talk(node, target) and not self._is_full(target)
+
+    def _is_full(self, node: str) -> bool:
+        return self._trail.is_working(node) and self._trail.world.node(node).disk.full
+
     def _owed(self) -> list[str]:
         """The nodes for which a node within their reach has hints."""
         states = servers(self._trail.world, self._trail.service).values()
-        return [name for each in states for name in each.hints.targets() if self._trail.can_talk(each.name, name)]
+        return [name for each in states for name in each.hints.targets() if self._can_hand_over(each.name, name)]
 
     def unfinished(self, members: Mapping[str, State], everyone: Sequence[str]) -> str:
         """What happens without further help. It names nobody, since the load keeps changing who has hints."""
@@ -98,6 +106,9 @@ class HintSteps:
     def blocked(self, members: Mapping[str, State]) -> str:
         """The hints that stay until a fault ends."""
         targets = {name for each in members.values() for name in each.hints.targets()}
-        if waiting := [name for name in self._trail.world.names if name in targets]:
+        waiting = [name for name in self._trail.world.names if name in targets]
+        if waiting and all(map(self._is_full, waiting)):
+            return f"The hints for {listed(waiting)} are kept for as long as the disk is full."
+        if waiting:
             return f"The hints for {listed(waiting)} are kept until {'they' if waiting[1:] else 'it'} can be reached."
         return ""

@@ -36,6 +36,8 @@ class MoveSteps:
         """By node: its ring after its last turn."""
         self._known: set[Hashable] = set()
         """The `_content` of each ring that is no news."""
+        self._planned = 0
+        """How many copies the last ring has to move."""
         self._deleted: Counter[str] = Counter()
         """By node: the old copies that it has deleted since the last step about that."""
 
@@ -54,7 +56,7 @@ class MoveSteps:
             self._tell_ring(turn, state, before)
         for note in notes(turn, rules.LOST_RANGE, rules.EXPELLED):
             is_loss = note.words is not None and note.words.rule != rules.EXPELLED
-            if is_loss and self._walk.is_first(note.rule):
+            if is_loss and self._trail.is_first(note.rule):
                 self._walk.tell(said(note, [state.name]), state.name, tone="bad", rule=note.rule)
         for target, message in sends(turn, KeysFetched):
             self._tell_copy(state, target, message)
@@ -69,8 +71,8 @@ class MoveSteps:
         request = turn.event.message if type(turn.event) is Received else None
         prepares = list(sends(turn, Prepare))
         how = " (Prepare)" if prepares else ""
-        if isinstance(request, ChangeRequest) and prepares and walk.is_first("asked", request.change):
-            walk.is_first("proposal")
+        if isinstance(request, ChangeRequest) and prepares and self._trail.is_first("asked", request.change):
+            self._trail.is_first("proposal")
             text = f"{node} is asked to {_wording(request.change)}, so it proposes a new ring to the members{how}."
             walk.tell(text, node, sent=prepares)
         for note in notes(turn, rules.EVICT):
@@ -79,7 +81,7 @@ class MoveSteps:
             if peer != node:
                 why = f"{node} has taken {peer} for dead for {walk.timeout(node, state.settings.remove_dead_after)}"
                 text = f"{why}, and a majority agrees, so {node} proposes a ring without {peer}{how}."
-            if walk.is_first("operator", peer, peer == node):
+            if self._trail.is_first("operator", peer, peer == node):
                 walk.tell(text, node, peer, sent=prepares, rule=note.rule)
 
     # ------------------------------------------------------------ a new ring
@@ -117,6 +119,7 @@ class MoveSteps:
         names = {*self._states(), *ring.everyone}
         stores = [store_of(world, self._trail.service, name) for name in world.names if name in names]
         moved = movement(live_keys(stores, settings), ring.members, ring.coming, settings)
+        self._planned = moved.moved
         if not moved.moves:
             return "but no key is stored in the ranges that change hands"
         targets = {name for _, name in moved.moves}
@@ -129,9 +132,11 @@ class MoveSteps:
         exchange = taker.state.exchanges.get(message.exchange) if taker is not None and message.keys else None
         if exchange is None or not isinstance(exchange.purpose, Taking):
             return
-        if self._walk.is_first("copy", exchange.purpose.epoch):
+        if self._trail.is_first("copy", exchange.purpose.epoch):
             names = [shown(key) for key in message.keys]
             keys = listed(names) if len(names) <= MOST_KEYS else counted(len(names), "key")
+            if self._planned > len(names):
+                keys += " as a first batch"
             text = (
                 f"{target} asks for the keys of a range that it gains (FetchKeys), so {state.name} sends it {keys}, "
                 "and keeps its own copy for now."
@@ -147,7 +152,7 @@ class MoveSteps:
             return
         names = [name for name in self._trail.world.names if name in self._deleted]
         copies, self._deleted = copies_of(self._deleted.total()), Counter()
-        if self._walk.is_first("deleted", state.ring.epoch):
+        if self._trail.is_first("deleted", state.ring.epoch):
             deleted = f"{they(names, 'has', 'have')} deleted {copies} of other nodes' keys"
             text = f"{deleted}, now that every owner has confirmed them (KeysFetched)."
             self._walk.tell(text, *names, tone="good", rule=rules.STRAYS_ERASED.id)
@@ -161,7 +166,7 @@ class MoveSteps:
         if move is not None:
             return f"Ring epoch {ring.epoch} cannot end: {move.clause(servers)}."
         reached = max(len(servers.reached(name, ring.names)) for name in members)
-        is_proposed = self._walk.has_had("proposal") or any(each.proposal for each in members.values())
+        is_proposed = self._trail.has_told("proposal") or any(each.proposal for each in members.values())
         if is_proposed and 2 * reached <= len(ring.names):
             needed = f"A new ring needs a majority of the {len(ring.names)} members"
             return f"{needed}, and no node reaches more than {reached}, itself included."

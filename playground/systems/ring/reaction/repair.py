@@ -35,7 +35,7 @@ class RepairSteps:
         if not self._away & {node, peer} or (exchange is not None and exchange.purpose is not REPAIR):
             return
         fetches = [(target, each) for target, each in sends(turn, FetchKeys) if exchange and target == peer]
-        if fetches and self._walk.is_first("repair"):
+        if fetches and self._walk.trail.is_first("repair"):
             text = (
                 f"{node} compares its Merkle tree with {peer}'s, and finds keys that differ, so the two exchange them "
                 "(anti-entropy, FetchKeys)."

@@ -57,7 +57,7 @@ class SuspicionSteps:
             return
         node, (_, request) = state.name, requests[0]
         is_known = not state.is_alive(request.target) or {SUSPECTED, DEAD} & {*self._beliefs(state, request.target)}
-        if not is_known and not self._is_outdated(state, request.target, 1) and self._walk.is_first("probe"):
+        if not is_known and not self._is_outdated(state, request.target, 1) and self._trail.is_first("probe"):
             self._probe = node, request.sequence
             waited, helpers = self._walk.timeout(node, state.settings.probe_timeout), [name for name, _ in requests]
             text = (
@@ -70,21 +70,21 @@ class SuspicionSteps:
         ack, node = event.message, state.name
         if isinstance(ack, Ack) and (node, ack.sequence) == self._probe:
             self._probe = ("", 0)
-            if self._walk.has_had("probe") and not self._walk.has_had("suspected", ack.node):
+            if self._trail.has_told("probe") and not self._trail.has_told("suspected", ack.node):
                 way = "late" if event.source == ack.node else f"through {event.source}"
                 self._walk.tell(f"{ack.node}'s Ack arrives {way}, so {node} takes it for alive.", node, ack.node)
 
     def _tell_suspicion(self, state: State, peer: str) -> None:
         node = state.name
         is_known = {SUSPECTED, DEAD} & {*self._beliefs(state, peer)}
-        if not is_known and not self._is_outdated(state, peer, 3) and self._walk.is_first("suspicion"):
-            self._walk.is_first("suspected", peer)
+        if not is_known and not self._is_outdated(state, peer, 3) and self._trail.is_first("suspicion"):
+            self._trail.is_first("suspected", peer)
             text = f"{node}'s probe of {peer} ends without an Ack, so it suspects {peer}, and spreads that by gossip."
             self._walk.tell(text, node, peer, tone="waiting", rule=rules.SUSPECTED.id)
 
     def _gather_death(self, state: State, peer: str) -> None:
         """The nodes that one side of a partition declares dead share a step."""
-        if peer not in state.everyone or DEAD in self._beliefs(state, peer) or not self._walk.is_first("dead", peer):
+        if peer not in state.everyone or DEAD in self._beliefs(state, peer) or not self._trail.is_first("dead", peer):
             return
         side = [name for name in state.everyone if self._trail.can_talk(state.name, name)]
         time = self._walk.timeout(state.name, state.settings.suspicion_time)
@@ -96,16 +96,18 @@ class SuspicionSteps:
             return f"{declarers} had no sign of life in {time} of suspicion, so {are} declared dead."
 
         def is_complete() -> bool:
-            return all(name in side or self._walk.has_had("dead", name) for name in state.everyone)
+            return all(name in side or self._trail.has_told("dead", name) for name in state.everyone)
 
-        self._trail.gather(("dead", *side), peer, sentence, is_complete, "waiting", rules.DEAD.id)
+        self._trail.gather(("deaths", *side), peer, sentence, is_complete, "waiting", rules.DEAD.id)
 
     def _tell_return(self, state: State, peer: str, event: Received, was_dead: bool) -> None:
         """Each node that a step has doubted is cleared by name. Of other nodes that are back, the first one is."""
         node, walk = state.name, self._walk
-        is_named = walk.has_had("dead", peer) if was_dead else walk.has_had("suspected", peer)
-        is_back = was_dead or not walk.has_had("suspicion")
-        if not (walk.is_first("alive", peer, was_dead) if is_named else is_back and walk.is_first("return")):
+        is_named = self._trail.has_told("dead", peer) if was_dead else self._trail.has_told("suspected", peer)
+        is_back = was_dead or not self._trail.has_told("suspicion")
+        if not (
+            self._trail.is_first("alive", peer, was_dead) if is_named else is_back and self._trail.is_first("return")
+        ):
             return
         if event.source == peer and isinstance(event.message, Ping | Ack):
             sign = f"gets {'a Ping' if isinstance(event.message, Ping) else 'an Ack'} from {peer}"

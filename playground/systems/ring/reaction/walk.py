@@ -14,17 +14,21 @@ from playground.session.plugin.followed import Remark
 from playground.session.plugin.following import Trail
 from playground.session.plugin.sparing import SparingReaction
 from playground.status.servers import Servers
-from playground.status.words import lasting, listed
+from playground.status.timeline import Timeline
+from playground.status.words import lasting, listed, they
 from playground.systems.ring import lookup
 from playground.systems.ring.eviction import Countdown, HeldBack, eviction_of
 from playground.systems.ring.reaction.hints import HintSteps
 from playground.systems.ring.reaction.moves import MoveSteps
 from playground.systems.ring.reaction.repair import RepairSteps
 from playground.systems.ring.reaction.suspicion import SuspicionSteps
+from playground.systems.ring.state import RingState
 
 
 class RingReaction(SparingReaction):
     """A ring store's reaction."""
+
+    safety = "The checks have found no lost write."
 
     def __init__(self, trail: Trail) -> None:
         super().__init__(trail)
@@ -33,7 +37,6 @@ class RingReaction(SparingReaction):
         self.notice_action()
 
     def notice_action(self) -> None:
-        super().notice_action()
         self._suspicion.acted_at = self.trail.world.now
         self._moves.begin_anew()
         if ring := lookup.table(self.trail.world, self.trail.service):
@@ -86,6 +89,23 @@ class RingReaction(SparingReaction):
             return None
         side = [working[name] for name in servers.sides(newest.ring.everyone)[0]]
         return eviction_of(self.trail.world, self.trail.service, newest.ring, side)
+
+    def before_outcome(self) -> str:
+        """Whether the ring takes writes without its missing members, and at what price."""
+        state = Timeline.of(self.trail.world, self.trail.service).state()
+        assert isinstance(state, RingState), "The service is a ring."
+        settings = state.settings
+        if not state.present or state.shortage or not (settings.sloppy_quorum and settings.hinted_handoff):
+            return ""  # The outcome says which writes fail.
+        if not state.needs_stand_ins:
+            return ""
+        where = f"On a side with at least W={settings.w} nodes, the ring" if state.is_split else "The ring"
+        takes = f"{where} still takes every write, since other nodes stand in for missing replicas (sloppy quorum)."
+        if state.is_split:
+            return f"{takes} The price: a read misses what the other side has written, and versions can conflict."
+        return (
+            f"{takes} The price: a read can miss an acknowledged write that only {they(state.missing, 'has', 'have')}."
+        )
 
     def conclusion(self) -> str:
         ring = lookup.table(self.trail.world, self.trail.service)

@@ -139,8 +139,10 @@ def _silence(walk, node, brokers, time):
 
 @CLAIMS.of(
     r"No BrokerHeartbeat has come from (.+) for 700 ms, so the controller fences \w+(?:, and .+ of (\d+) \w+)?\."
+    r"(?: (.+) (?:is|are) silent because of a full disk\.)?"
 )
-def _fences(walk, brokers, count):
+def _fences(walk, brokers, count, full):
+    assert all(walk.world.node(name).disk.full for name in names(full or ""))
     for name in names(brokers):
         assert walk.image.brokers[name].is_fenced
         assert not walk.before.brokers[name].is_fenced
@@ -174,8 +176,9 @@ def _shuts_down(walk, node):
     assert all(each.leader != node for each in walk.image.partitions.values())
 
 
-@CLAIMS.of(r"(.+), so (?:the controller|an unclean election) (?:picks|hands) ([^:]+): (.+)\.")
+@CLAIMS.of(r"(?:(.+), so (?:the controller|an unclean election)|The controller) (?:picks|hands|makes) ([^:]+): (.+)\.")
 def _elects(walk, why, how, choices):
+    why = why or ""
     for leader, name in re.findall(r"(\w+) for (\S+/\d+)", choices):
         old, new = (image.partitions[partitions(name)[0]] for image in (walk.before, walk.image))
         assert old.leader != new.leader == leader
@@ -220,6 +223,7 @@ def _deposed(walk, node, leader, name, epoch):
 def _truncates(walk, node, name, before, offset, why):
     assert walk.state(node).replicas[partitions(name)[0]].log.end_offset == int(offset) < int(before)
     said = tuple(map(int, re.findall(r"-?\d+", why)))
+    assert all(number >= 0 for number in said), "An undefined epoch is put into words."
     if "Fetch" in why:
         ends = [it.diverging for _, each in walk.got(node, FetchResponse) for it in each.partitions if it.diverging]
         assert said in [(each.epoch, each.end_offset) for each in ends]
@@ -423,6 +427,19 @@ def _concludes(walk, out, short, calm):
     assert not calm or walk.group.state in ("Stable", "Empty")
 
 
+@CLAIMS.of(r"Writes with acks=all to (.+) are refused \(NOT_ENOUGH_REPLICAS\): (.+) (?:is|are) out of sync\.")
+def _refuses(walk, which, lacking):
+    records = walk.image.partitions.values()
+    short = [each for each in records if len(each.in_sync_replicas) < 2 and walk.talk(each.leader, each.leader)]
+    assert is_named(which, [each.partition for each in short])
+    assert names(lacking) <= {name for each in short for name in each.replicas if name not in each.in_sync_replicas}
+
+
+@CLAIMS.of(r"(.+) stays? fenced for as long as the disk is full\.")
+def _fenced_while_full(walk, brokers):
+    assert all(walk.world.node(name).disk.full for name in names(brokers))
+
+
 @CLAIMS.of(r"No other member gets (.+) until (\w+) gives that up, or its session ends\.")
 def _withheld(walk, which, client):
     assert all(
@@ -525,5 +542,5 @@ def test_a_walk_that_takes_an_unclean_election_for_a_clean_one_is_caught(monkeyp
 
     steps()
     monkeypatch.setattr(ControllerSteps, "_rule_of", lambda *_: rules.ELECT)
-    with pytest.raises(AssertionError, match=r"untrue .* picks from there"):
+    with pytest.raises(AssertionError, match=r"untrue .* picks a new leader from the ISR"):
         steps()

@@ -109,6 +109,17 @@ def _unconfirmed(walk, owner, key, node, action):
     _hint(walk, node, owner, key, action)
 
 
+@CLAIMS.of(r"(\w+)'s disk is full, and it has not confirmed the write of (\w+) in time, so (\w+) (keeps .+|asks .+)")
+def _full(walk, owner, key, node, action):
+    assert walk.world.node(owner).disk.full
+    _unconfirmed(walk, owner, key, node, action)
+
+
+@CLAIMS.of(r"The hints for (.+) are kept for as long as the disk is full\.")
+def _kept_while_full(walk, targets):
+    assert all(walk.world.node(name).disk.full for name in names(targets))
+
+
 @CLAIMS.of(r"(\w+) takes (\w+), a replica of (\w+), for down, so it (keeps .+|asks .+)")
 def _down(walk, node, owner, key, action):
     assert not walk.state(node).is_alive(owner)
@@ -223,7 +234,10 @@ def _undone(walk, announcer, epoch, _, expelled):
     assert names(expelled) <= {*state.ring.expelled} if expelled else state.ring.members == before.members
 
 
-@CLAIMS.of(r"(\w+) asks for the keys of a range that it gains \(FetchKeys\), so (\w+) sends it (.+), and keeps .+")
+@CLAIMS.of(
+    r"(\w+) asks for the keys of a range that it gains \(FetchKeys\), so (\w+) sends it (.+?)(?: as a first batch)?, "
+    r"and keeps .+"
+)
 def _copies(walk, taker, giver, keys):
     assert taker in [source for source, each in walk.got(giver, FetchKeys) if each.wanted]
     sent = next(each.keys for to, each in walk.sent(giver, KeysFetched) if to == taker)

@@ -1,0 +1,118 @@
+"""The last step of a walk through a reaction: the outcome that the service's tile gives, and when it is time for it.
+
+The steps of a mechanism end before its effects do. Clients need a moment to find a new leader, and a lossy link shows
+its cost only over many requests. So a walk watches on until the outcome has settled, or clearly will not.
+"""
+
+from __future__ import annotations
+
+from algorithms.units import SECOND
+from playground.runs.commands.shortfalls import trouble_of
+from playground.runs.narration.story.monitor import ServiceMonitor
+from playground.runs.narration.story.outcome import Got, Outcome
+from playground.session.plugin.followed import Step, Tone
+from playground.session.production import longest_reaction
+from playground.session.session import Session
+from playground.status.response import Stage
+from playground.status.words import listed
+
+GRID = 50_000
+"""An outcome is costly, so it is looked at once in so much time."""
+SHORTEST = SECOND
+"""The least time from an action to its outcome. Before that, "no client had to wait" would be a guess."""
+SHORTEST_WHILE_HINDERED = 3 * SECOND
+"""The same beside a fault that strikes only now and then, such as a lossy link."""
+PATIENCE = 3 * SECOND
+"""How long after its last step a walk still waits for another one, or for the clients to recover."""
+PATIENCE_WHILE_STUCK = SECOND
+LONGEST = 10 * SECOND
+"""Under some faults, such as a link that loses most messages, the steps never end."""
+LONGEST_AT_WORK = 60 * SECOND
+"""The same while the service makes headway, as when it moves many keys."""
+MOST_NAMES = 5
+
+
+class Ending:
+    """Decides when a walk has watched for long enough, and words its last step. All times are microseconds."""
+
+    def __init__(self, session: Session, watched: ServiceMonitor) -> None:
+        self._world = session.world
+        self._watched = watched
+        self._servers = watched.timeline.servers
+        self._slowest = longest_reaction(session.spec) if session.spec.production else 0
+        """With real timeouts, a service may take this long to take its next step."""
+        self._next_look = 0
+
+    def answers(self, at: int) -> bool:
+        """Whether the outcome is about a command of this instant or a later one. A usual request has none."""
+        return self._watched.since_action.at >= at
+
+    def is_due(self, acted_at: int, last_step_at: int, is_finished: bool, is_resting: bool) -> bool:
+        """The reaction `is_finished` if it has nothing left to do, and `is_resting` if it has said what it awaits."""
+        now = self._world.now
+        if now < max(self._next_look, acted_at + SHORTEST):
+            return False
+        self._next_look = now - now % GRID + GRID
+        watched_for = now - acted_at
+        is_hindered = self._servers.are_hindered(self._world.names)
+        if is_hindered and watched_for < SHORTEST_WHILE_HINDERED:
+            return False
+        outcome = self._watched.outcome()
+        stage = outcome.response.stage
+        if stage is Stage.WORKING and not is_hindered:
+            return watched_for >= LONGEST_AT_WORK + self._slowest
+        if watched_for >= LONGEST + self._slowest:
+            return True
+        if is_finished and stage is Stage.DONE and not outcome.needs_help:
+            return True
+        patience = PATIENCE_WHILE_STUCK if stage is Stage.STUCK else PATIENCE
+        if not (is_finished and stage is Stage.STUCK):
+            patience = max(patience, self._slowest)
+        return (is_finished or is_resting) and now - last_step_at >= patience
+
+    def step(self, safety: str) -> Step:
+        """What the service did, what its clients got, and which faults go on. `safety` says that nothing was lost."""
+        watched = self._watched
+        outcome = watched.outcome()
+        harm = watched.harm_words()
+        sentences = [outcome.response.wordings[0], *outcome.clients.with_harm(harm)[:1]]
+        if watched.is_checked and not harm:
+            sentences.append(safety)
+        sentences.append(self._faults_in_force())
+        return Step(self._world.now, " ".join(sentences), _tone(outcome, harm), is_outcome=True)
+
+    def _faults_in_force(self) -> str:
+        world = self._world
+        troubled: dict[str, list[str]] = {}
+        for name in world.names:
+            node = world.node(name)
+            if self._servers.service in node.factories and (trouble := trouble_of(node)):
+                troubled.setdefault(trouble, []).append(name)
+        clauses = [_clause(names, trouble) for trouble, names in troubled.items()]
+        links = list(world.network.links())
+        if any(link.blocked for link in links):
+            clauses.append("links are still cut")
+        disturbed = [link for link in links if link.is_disturbed and not link.blocked]
+        if any(link.loss for link in disturbed):
+            clauses.append("messages are still being lost")
+        elif disturbed:
+            clauses.append("links are still disturbed")
+        if not clauses:
+            return "No fault is in force."
+        return f"The fault goes on: {listed(clauses, len(clauses))}."
+
+
+def _clause(names: list[str], trouble: str) -> str:
+    """`trouble` is worded for one node, as in "is still down"."""
+    if len(names) == 1:
+        return f"{names[0]} {trouble}"
+    plural = {"is": "are", "has": "have"}
+    return " ".join((listed(names, MOST_NAMES), *(plural.get(word, word) for word in trouble.split())))
+
+
+def _tone(outcome: Outcome, harm: str) -> Tone:
+    if harm or (outcome.response.stage is Stage.STUCK and outcome.clients.got is Got.SUFFERING):
+        return "bad"
+    if outcome.needs_help or outcome.response.stage is Stage.WORKING:
+        return "waiting"
+    return "good"

@@ -1,0 +1,19 @@
+"""Attaches the watchers of a session's services, which report a broken invariant or a lost write at once."""
+
+from __future__ import annotations
+
+from nodes.observation import Watch
+from playground.session.plugin.registry import system_of
+from playground.session.plugin.system import Watcher
+from playground.session.session import Session
+
+
+def watching(session: Session, watchers: list[Watcher] | None) -> list[Watcher]:
+    """Let these watchers observe the session, or else new ones: one for each service."""
+    world, spec = session.world, session.spec
+    watchers = watchers or [
+        system_of(each.kind).checking.watcher_in(world, each, spec.clients) for each in spec.services
+    ]
+    for service, watcher in zip(spec.services, watchers, strict=True):
+        world.add_observer(Watch(watcher.observe, None if hasattr(watcher, "sees_all") else service.name))
+    return watchers
