@@ -208,7 +208,7 @@ async def test_a_page_breaks_between_paragraphs():
 
 async def test_a_goal_names_the_key_that_it_needs_and_the_one_that_starts_a_lost_page_again():
     async with reading(written(AIM.replace("hint First.", "lost n1 had to stay up. {not up(n1)}"))) as reader:
-        assert "Commands: kill NODES (key x)" in reader.sees
+        assert "Commands: kill NODES (select a node, then key x)" in reader.sees
         await reader.press("1", "x")
         assert "can no longer be reached: n1 had to stay up. R starts the page again." in reader.sees
         await reader.press("R", "2", "x")

@@ -180,6 +180,7 @@ class LessonControl:
             case Stage.TRYING:
                 return (
                     mend
+                    | (onward if player.was_reached else {})
                     | {"console": "console", "lesson_hint": "hint", "lesson_solution": "solution"}
                     | (mend or {"repeat": "repeat"})
                 )
@@ -246,7 +247,7 @@ class LessonControl:
     def _give_up(self, action: str) -> None:
         self.view.is_reading = True
         self._show_goal()
-        if not self.player.is_stuck or self._is_sure("sure-solution", action):
+        if not self.player.is_stuck or self.player.was_reached or self._is_sure("sure-solution", action):
             self.run.paused = False
             self.player.give_up()
 

@@ -57,9 +57,9 @@ class BrokenLinks:
                 meaning = "a link with a fault, such as delay or loss"
                 words = clip(self._disturbed[source, target], LONGEST_LABEL)
             elif self._cuts[source, target]:
-                sign = arrow_of(end, start)
-                meaning = "a link that passes messages in this direction only"
-                words = "only"
+                sign = arrow_of(start, end)
+                meaning = "a link that is cut in this direction only"
+                words = "cut"
             else:
                 sign = "╳"
                 meaning = "no message crosses here"

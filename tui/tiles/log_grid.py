@@ -68,6 +68,9 @@ class LogGrid:
         self._followed_at = logs.index_of(place) if place else 0
         self._longest = min(max(USUAL_COMMAND, room // 4), room // 2 - 5)  # Two commands are shown in any case.
         self._conflicts, self._width = cache(logs.conflicts), cache(self._measure)
+        self._is_tight = False
+        """Whether bare cells on which all logs agree do without room for the sign of a conflict."""
+        self._tighten_if_all_fit()
         self._first_command = self._choose_commands() if has_commands else logs.last + 1
         """The entries from this index on show their commands."""
         self._cells = self._choose(self._first_command)
@@ -78,6 +81,18 @@ class LogGrid:
         return max((cell.x + cell.width + 1 for cell in self._cells), default=0)
 
     # ------------------------------------------------------------ which indexes are shown
+
+    def _tighten_if_all_fit(self) -> None:
+        """A log that lacks only a few columns is better shown whole."""
+        last = self._logs.last
+        whole = range(1, last + 1)
+        if not 0 < 2 * last <= self._room or self._span(whole, last + 1) <= self._room:
+            return
+        self._is_tight = True
+        self._width.cache_clear()
+        if self._span(whole, last + 1) > self._room:
+            self._is_tight = False
+            self._width.cache_clear()
 
     def _choose_commands(self) -> int:
         """The first index with a command. Commands give way to a conflict, and to the start of a log that can fit."""
@@ -136,7 +151,8 @@ class LogGrid:
         entries = self._logs.entries(index)
         terms = max((len(self._term(entry)) for entry in entries.values()), default=1)
         if not has_command:
-            return max(len(self._logs.label(index)), len(CONFLICT) + terms)
+            is_settled = self._is_tight and len(entries) == len(self._logs.copies) and not self._conflicts(index)
+            return max(len(self._logs.label(index)), terms if is_settled else len(CONFLICT) + terms)
         texts = (self._with_command(name, index, entry) for name, entry in entries.items())
         longest = max(map(cell_len, texts), default=1) + len("[]") + bool(self._conflicts(index))
         return max(len(self._logs.label(index)), longest)

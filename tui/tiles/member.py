@@ -14,7 +14,7 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
-from tui.frame.moment import timer_of
+from tui.frame.moment import Bar, timer_of
 from tui.frame.scene import Scene
 
 WALL = "a partition: no message between servers crosses it"
@@ -48,7 +48,7 @@ class Member(NamedTuple):
 
     `sign` marks a role, and `meaning` explains it in the legend. A `loud` caption is news; an `ill` one is trouble.
 
-    `timer` is the share of its election timer that is left. It is drawn in place of the caption. With room to spare,
+    `timer` is the share of its timer's bar that is left. It is drawn in place of the caption. With room to spare,
     the `badge` stands beside the name, and the `remark` or the `tally` below the caption. Otherwise a remark replaces
     the caption.
     """
@@ -120,11 +120,17 @@ def candidate(canvas: Canvas, name: str, caption: str, tally: Tally | None = Non
 
 
 def with_timers(scene: Scene, members: Sequence[Member]) -> list[Member]:
-    """The members with their election timers as they are now. Nothing else of a member moves in every frame."""
+    """The members with their election timers as they are now. Nothing else of a member moves in every frame.
+
+    All bars have one scale, the longest timeout, so a timer that has drawn a shorter one begins with a shorter bar.
+    """
+    longest = getattr(scene.spec.settings, "election_timeout_longest", 0)
 
     def timed(member: Member) -> Member:
         timer = timer_of(scene.world.now, scene.world.node(member.name), scene.spec.name, "election")
-        return member if timer is None else member._replace(timer=timer.fraction)
+        if timer is None:
+            return member
+        return member._replace(timer=Bar(timer.name, timer.left, max(timer.whole, longest)).fraction)
 
     return [each if each.timer is None else timed(each) for each in members]
 

@@ -36,6 +36,8 @@ class ZabLogs(Logs):
     machine = KeeperMachine
     appends = "logs the {noun} as {place}"
     sent_with = " as a PROPOSAL"
+    confirmed_with = " with an ACK"
+    announcement = "It sends COMMIT to its followers."
 
     def __init__(self, trail: Trail) -> None:
         super().__init__(trail)

@@ -23,6 +23,10 @@ class Logs(ABC):
     """The class of a server's machine."""
     sent_with = ""
     """Ends the sentence in which the leader sends the entry, as " with AppendEntries" does."""
+    confirmed_with = ""
+    """The same for a follower's confirmation."""
+    announcement = ""
+    """A sentence on how the followers hear of a commit, if the protocol has a message for that alone."""
     appends = "appends the {noun} to its log as {place}"
 
     def __init__(self, trail: Trail) -> None:
@@ -169,7 +173,7 @@ class QuorumWrite:
         elif not self.is_committed and not self._trail.can_write(node):
             self._trail.tell(f"{node} gets {name}, but its disk does not take it.", node, tone="waiting")
         elif not self.is_committed:
-            text = f"{node} gets {name}, and writes it to its disk before it confirms."
+            text = f"{node} gets {name}, and writes it to its disk before it confirms{self._logs.confirmed_with}."
             self._trail.tell_once(("copy", self.leader, place), text, node)
 
     def _dropped(self, turn: Turn, place: int) -> None:
@@ -231,7 +235,11 @@ class QuorumWrite:
             count = f"{node}'s own disk has it: {count}"
         if deciding != place:
             name = f"{logs.name(deciding)}, and with it {name},"
-        text = f"{count}. So {node} commits {name} and {self._effect}.{' Now the write is safe.' if is_safe else ''}"
+        text = f"{count}. So {node} commits {name} and {self._effect}."
+        if logs.announcement and any(each != node for each in confirmed):
+            text += f" {logs.announcement}"
+        if is_safe:
+            text += " Now the write is safe."
         self._trail.tell(text, node, *confirmed, tone=tone)
 
     def _look_at_applied(self, node: str) -> None:

@@ -92,7 +92,7 @@ class _Dialogue:
                 self.print(self.sitting.hand_in(player))
                 self.told = sheet(player).body
             case [] | ["n" | "next"]:
-                player.step("wait 1s") if player.stage is Stage.TRYING else self._advance()
+                self._go_on()
             case ["hint" | "i"]:
                 player.hint()
             case ["solution"]:
@@ -115,6 +115,16 @@ class _Dialogue:
                 self.print(self.say("plain-help"))
             case _:
                 self._answer_or_act(line)
+
+    def _go_on(self) -> None:
+        player = self.player
+        if player.was_reached and not player.scene.commands:
+            player.give_up()  # The next page needs the cluster as the goal leaves it.
+            self.visit = player.visits
+        elif player.stage is Stage.TRYING:
+            player.step("wait 1s")
+        else:
+            self._advance()
 
     def _advance(self) -> None:
         if steps := advance_and_walk(self.player):

@@ -116,6 +116,12 @@ class LessonPlayer:
         return self.stage in (Stage.TRYING, Stage.CODING)
 
     @property
+    def was_reached(self) -> bool:
+        """Whether the open goal was reached on an earlier visit. Its points then stay, whatever the reader does."""
+        mark = self.attempt.marks.get(self.number)
+        return self.is_stuck and mark is not None and mark.reached
+
+    @property
     def are_changes_current(self) -> bool:
         """Whether `changes` can still be said. The cluster may have moved on since they were found."""
         return self.changes_are == "ended" or self._changes_at == self._moment

@@ -31,7 +31,7 @@ from playground.teaching.lessons.player import TYPED, LessonPlayer, Stage
 from playground.teaching.lessons.prediction import NO_IDEA, Bet, option_of, rounded
 from playground.teaching.lessons.scene import faults_in
 from playground.teaching.lessons.vocabulary import code, forms_in, preview
-from playground.teaching.lessons.wording import demands, number_of, out_of_sight, why_lost
+from playground.teaching.lessons.wording import demands, is_about_a_number, number_of, out_of_sight, why_lost
 
 MOST_OPERATIONS = 8
 """In one drawing."""
@@ -166,6 +166,8 @@ def _goal(player: LessonPlayer, keys: Mapping[str, str]) -> Iterator[Passage]:
     if goal is None:
         return
     yield Passage("good", goal.text, say("done")) if scene.is_reached else Passage("ask", goal.text, say("your-turn"))
+    if player.was_reached:
+        yield Passage("good", "", say("reached-before"))
     if player.is_stuck and (reason := why_lost(goal, scene, say)):
         yield Passage("bad", say("start-again", reason), say("lost"))  # Ticks would only suggest that it is close.
         yield from _hints(goal, player)
@@ -194,7 +196,8 @@ def checklist(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
     is_untried = goal.exercise is not None and (scene.code is None or player.stage is Stage.RUNNING)
     for text, needs in demands(goal, say).items():
         holds = not is_untried and all(map(scene.fulfils, needs))
-        number = "" if is_untried or (scene.is_reached and not holds) else number_of(needs[0], scene)
+        has_number = is_about_a_number(needs[0]) and not is_untried and (holds or not scene.is_reached)
+        number = number_of(needs[0], scene) if has_number else ""
         tone: Tone = "met" if holds or scene.is_reached else "unmet"
         down = out_of_sight(needs[0].condition, scene) if tone == "unmet" else ""
         words = say("now", text, number) if number else say("unseen", text, down) if down else text
@@ -204,8 +207,15 @@ def checklist(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
 def needed(goal: Goal, say: Phrases, keys: Mapping[str, str] = NO_KEYS) -> Iterator[Passage]:
     """The commands that reach a goal, with their keys. Code needs none."""
     forms = forms_in(goal.solution) if goal.exercise is None else ()
-    if listed := [say("with-key", f"`{form}`", keys[form]) if form in keys else f"`{form}`" for form in forms]:
+    if listed := [_with_key(form, keys, say) for form in forms]:
         yield Passage("muted", say("needed", ", ".join(listed)))
+
+
+def _with_key(form: str, keys: Mapping[str, str], say: Phrases) -> str:
+    """The key for a command about one node acts on the selected one, which need not be the one that the text means."""
+    if form not in keys:
+        return f"`{form}`"
+    return say("with-node-key" if form.count("NODE") == 1 else "with-key", f"`{form}`", keys[form])
 
 
 def solution(goal: Goal) -> Passage:

@@ -78,6 +78,12 @@ def _state(term: Term, scene: Scene, say: Phrases) -> str:
     return say("has-no-value", write_term(term)) if value is None else say("is", write_term(term), rounded(value))
 
 
+def is_about_a_number(need: Need) -> bool:
+    """Whether its number explains its words. "No other log has them" compares two numbers, and names neither."""
+    condition = need.condition
+    return not need.text or (isinstance(condition, ValueComparison) and isinstance(condition.right, Constant))
+
+
 def number_of(need: Need, scene: Scene) -> str:
     """The current value of the number that a need wants reached; empty if it is not about one."""
     if not isinstance(need.condition, ValueComparison) or not isinstance(need.condition.left, Call | Sum):

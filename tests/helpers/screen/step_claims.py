@@ -157,6 +157,8 @@ STEPS = {
     "It is not safe yet": lambda w: not w.has_succeeded,
     "With client sessions, only one copy takes effect": lambda w: w.has(w.subject),
     "<n> (gets {entry}, and writes it to its disk before it confirms|logs the retry too, as {entry})": has,
+    "<n> gets {entry}, and writes it to its disk before it confirms with an ACK": has,
+    "It sends COMMIT to its followers": lambda w: w.f.service == "keeper" and w.has_majority,
     "<n> gets {entry}, but its disk does not take it": lambda w, name: w.lacks(name),
     "<n> confirms (that ({entry}|<*>) is on its disk|the (write|hint))": lambda w, name, _: w.has(name) or w.hint(name),
     "(With <n> itself, that|That) makes <#> of <#>, and <#> are needed": lambda w, _, count, total, needed: (

@@ -1,0 +1,124 @@
+"""What a lesson says is what its run and its picture show."""
+
+import re
+from contextlib import closing
+
+import pytest
+from helpers.lesson_texts import AIM, ELECT
+from helpers.screen.piloting import shown
+from helpers.screen.readers import SIZES, reading, written
+
+from playground.teaching.lessons import LessonPlayer, Stage, load
+from playground.teaching.lessons.attempt import Attempt
+from playground.teaching.lessons.library import Course
+from playground.teaching.lessons.plain import converse
+from playground.teaching.lessons.progress import Sitting
+from playground.teaching.lessons.sheet import checklist
+from playground.teaching.lessons.walk import steps_on
+
+
+@pytest.fixture(autouse=True)
+def _own_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def page_with(name, words):
+    """The lesson, and the index of its first page with these words."""
+    taught = load(name)
+    return taught, next(number for number, page in enumerate(taught.pages) if words in page.text)
+
+
+def player_at(taught, number):
+    return closing(LessonPlayer(taught, Attempt(taught.name, taught.edition, number, number)))
+
+
+def sitting_at(name, words):
+    taught, number = page_with(name, words)
+    sitting = Sitting(Course(None, "en"), name)
+    sitting.attempt = Attempt(name, taught.edition, number, number)
+    return sitting
+
+
+def test_the_next_index_of_a_dead_follower_is_the_one_that_the_text_explains():
+    taught, number = page_with("raft-log-replication", "raises it when it sends")
+    with player_at(taught, number) as player:
+        progress = player.scene.session.world.machine("n1", "raft").state.leading.progress["n3"]
+    assert f"n3's nextIndex is {progress.next_index} and not {progress.match_index + 1}" in taught.pages[number].text
+
+
+def test_the_walk_through_figure_7_jumps_back_as_the_stated_rule_does():
+    taught, number = page_with("raft-log-after-a-crash", "nextIndex jumps back")
+    leader = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6]
+    after_term_4 = max(index for index, term in enumerate(leader, 1) if term == 4) + 1
+    assert f"For n6, that is index {after_term_4}" in taught.pages[number].text
+    assert any(f"to {after_term_4} for n6" in step.text for step in steps_on(taught, number))
+
+
+@pytest.mark.slow
+async def test_figure_7_is_whole_on_the_smallest_screen():
+    async with reading(sitting_at("raft-log-after-a-crash", "Figure 7"), SIZES[0]) as reader:
+        header = next(row for row in shown(reader.pilot.app).splitlines() if "index" in row)
+        assert header.split("│")[1].split()[1:] == [str(index) for index in range(1, 13)]
+
+
+@pytest.mark.slow
+async def test_a_longer_election_timeout_has_a_longer_bar():
+    async with reading(sitting_at("raft-election", "random length"), SIZES[0]) as reader:
+        world = reader.screen.run.session.world
+        timeouts = [world.timer(name, "raft", "election").due for name in ("n1", "n3", "n2")]  # As they are drawn.
+        bars = [len(each) for each in re.findall("━+", reader.screen.view.parts["tile-0"].plain)]
+    assert all(abs(bar - 10 * timeout / 300_000) < 1 for bar, timeout in zip(bars, timeouts, strict=True))
+
+
+@pytest.mark.slow
+async def test_a_goal_that_was_reached_keeps_its_points_and_is_passed_without_a_warning():
+    async with reading(written(f"{ELECT}Now you.\n{AIM}The end.\n")) as reader:
+        control = reader.screen.lesson
+        control.reaction_time = 0.0
+        await reader.press("n")
+        await reader.type("kill n2")
+        points = control.player.attempt.score(control.player.lesson).points
+        await reader.press("n", "b")
+        assert "You have reached this goal before" in reader.sees
+        await reader.press("n")
+        assert control.player.stage is Stage.READING
+        assert control.player.attempt.score(control.player.lesson).points == points > 0
+
+
+def test_plain_mode_goes_on_from_a_goal_that_was_reached():
+    sitting = written(f"{ELECT}Now you.\n{AIM}The end.\n")
+    converse(sitting, ["", "kill n2", "", "back", "", ""], lambda _: None)
+    assert sitting.attempt.page == 2
+
+
+def test_the_ring_lesson_points_at_a_key_that_moves_and_selects_the_node_that_is_to_leave():
+    taught, number = page_with("modulo-and-ring", "A node joins")
+    assert f"sends it {taught.pages[number].focus.key}" in " ".join(step.text for step in steps_on(taught, number))
+    with player_at(taught, number + 1) as player:
+        assert player.scene.node(player.page.focus.node) == "n1"
+
+
+def test_a_checklist_gives_a_number_only_where_its_line_is_about_one():
+    with player_at(*page_with("raft-log-after-a-crash", "has repaired all six logs")) as player:
+        lines = [each.text for each in checklist(player.goal, player)]
+    assert lines[:2] == ["n1 has at least two uncommitted entries (now 0)", "No other log has them"]
+
+
+@pytest.mark.slow
+async def test_the_arrow_of_a_one_way_cut_points_the_way_that_is_cut():
+    async with reading(sitting_at("zab", "Now the link to n1 fails too"), SIZES[1]) as reader:
+        assert re.search("n3 .*→ cut.* n2", shown(reader.pilot.app))
+
+
+def test_the_broadcast_of_zab_names_its_three_messages_in_order():
+    told = " ".join(step.text for step in steps_on(*page_with("zab", "as a PROPOSAL")))
+    assert re.search("PROPOSAL.*ACK.*COMMIT", told)
+
+
+@pytest.mark.slow
+def test_the_lesson_on_groups_walks_through_a_slow_member_and_a_static_one():
+    for words, step in (
+        ("its first poll has returned", "sends LeaveGroup"),
+        ("group.instance.id", "gives it its old place"),
+    ):
+        assert any(step in each.text for each in steps_on(*page_with("groups-and-rebalancing", words)))
