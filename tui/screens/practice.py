@@ -166,7 +166,7 @@ class Practice(Page):
         y = _paragraph(column, y, self.quiz.case.given, whole.colors.text)
         for text in [circle_key(picture)] if is_complete else picture_lines(picture):
             y = _paragraph(column, y, text, whole.colors.dim)
-        return max(height - 1, y)
+        return max(height, y)
 
     def _draw_answer(self, whole: Canvas, y: int) -> int:
         quiz = self.quiz
@@ -178,7 +178,7 @@ class Practice(Page):
         if quiz.was_right is None:
             whole.text(x, y, "_", colors.gold, bold=True)
             return _paragraph(whole, y + 1, self._mistake, colors.gold)
-        sign, color = ("✓", colors.mint) if quiz.was_right else ("✗", colors.vermilion)
+        sign, color = ("✓", colors.mint) if quiz.was_right else ("✕", colors.vermilion)
         y = _paragraph(whole, y + 1, f"{sign} {verdict(quiz.case, quiz.was_right)} {quiz.outlook}", color, bold=True)
         reason, rule = explanation(quiz.case)
         y = _paragraph(whole, y, reason, colors.text)

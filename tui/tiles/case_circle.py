@@ -33,8 +33,8 @@ def draw_circle(canvas: Canvas, picture: CirclePicture) -> bool:
 def circle_key(picture: CirclePicture) -> str:
     """What the labels mean."""
     token = picture.tokens[0]
-    new = ", + a new one" if picture.joining else ""
-    return f"{token.name}@{token.position} is a token at {token.position}{new}, and • a key."
+    new = ", and + a new token" if picture.joining else ""
+    return f"{token.name}@{token.position} is a token at {token.position}. • marks a key{new}."
 
 
 def _token(labels: Labels, oval: Oval, token: Point, sign: str) -> bool:

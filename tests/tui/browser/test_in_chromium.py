@@ -48,6 +48,21 @@ def finish_a_lesson(page):
     page.browser.until(lambda: page.browser.value("location.hash") == "#lesson=mine")
 
 
+def practise(page, streak):
+    """Answer one case, after finding that so many were right in a row."""
+    page.press("L")
+    page.until("This course")
+    page.press(*"practice paxos acceptor", "Enter")
+    page.until(f"{streak} of 3 right in a row")
+    promised, request = (page.until(rf"{before}(\d\.n\d)")[1] for before in (r"n\d +", r"(?:Accept|Prepare)\("))
+    promise = "empty" if "nothing" in page.text else "value"
+    agreement = "accept" if "Accept(" in page.text else promise
+    page.press(*("reject" if request < promised else agreement), "Enter")
+    page.until("Right: ")
+    page.press("Escape")
+    page.browser.until(lambda: "right in a row" not in page.text)
+
+
 def reload_with_a_shared_run(page):
     """The new address comes with the reload, which saves a start of Python."""
     run = recorded(named("raft-leader-crash"))
@@ -70,5 +85,7 @@ def download_the_record(page):
 def test_the_tour_a_lesson_a_reload_and_a_shared_run(page):
     take_the_tour(page)
     finish_a_lesson(page)
+    practise(page, streak=0)
     reload_with_a_shared_run(page)
     download_the_record(page)
+    practise(page, streak=1)

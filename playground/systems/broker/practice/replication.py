@@ -138,7 +138,8 @@ def _write(draws: Draws, pitfall: str) -> Case:
     # The controller elects the first follower that may lead. That one gets the shortest log, for the worst case.
     first, second = partition.followers
     end = draws.between(4, 9)
-    behind = end - draws.between(0, 2)
+    # A refused write loses nothing itself. Unless a follower lags then, "no, none" would be the best guess.
+    behind = end - draws.between(1 if write.rule == REFUSAL else 0, 2)
     if write.in_sync == 2:
         partition.fill(end, {first: behind, second: draws.between(behind, end)}, {})
         catching_up = (second,) * write.catching_up
