@@ -46,7 +46,7 @@ class LessonScreen(MainScreen):
     """One screen shows clusters of one spec. For another spec or another lesson it is replaced."""
 
     CSS_PATH: ClassVar = ["main.tcss", "lesson.tcss"]  # type: ignore[assignment]
-    BINDINGS: ClassVar[list[BindingType]] = [key.binding() for key in LESSON_KEYS]
+    BINDINGS: ClassVar[list[BindingType]] = [key.first_binding() if key.opens else key.binding() for key in LESSON_KEYS]
 
     reads_keys = True
 

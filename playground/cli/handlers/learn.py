@@ -30,6 +30,7 @@ from playground.teaching.lessons.text import list_text, table_text, text_of
 MODES = ("text", "check", "plain", "watch", "progress", "record", "new", "catalogue", "html")
 """Options that exclude each other."""
 LABS = "To write the servers yourself, from an echo to Raft, see the labs: playground lab"
+PRACTICE = "To apply the rules to fresh cases, as in an exam: playground practice"
 ONLY_WITH = {"json": ("check", "progress"), "csv": ("progress",), "seeds": ("check",), "name": ("record",)}
 
 
@@ -102,7 +103,7 @@ def _list(course: Course) -> None:
         standings = {}
         tell(f"playground: {error}")
     *lessons, upcoming = list_text(course, standings).split("\n")
-    say("\n".join([*lessons, *([LABS] if course.folder == HOME else []), upcoming]))
+    say("\n".join([*lessons, *([PRACTICE, LABS] if course.folder == HOME else []), upcoming]))
 
 
 def _progress(course: Course, names: tuple[str, ...], as_json: bool, csv: bool) -> None:

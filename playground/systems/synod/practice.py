@@ -218,7 +218,7 @@ def _value_pitfall(states: dict[str, AcceptorState], heard: tuple[str, ...]) -> 
 KINDS = (
     Kind(
         name="paxos-acceptor",
-        title="Paxos: what does the acceptor answer?",
+        title="Paxos: what does an acceptor answer?",
         pitfalls=ACCEPTOR_PITFALLS,
         attempt=_acceptor,
     ),

@@ -16,6 +16,7 @@ from playground.io.escaping import brief
 
 FILLERS = ("and", "only", "on", "to", "is", "it", "the")
 NONE = ("none", "nothing", "nobody")
+NEGATIONS = ("no", "not", "without")
 YES_OR_NO = {"yes": ("y", "true"), "no": ("n", "false")}
 
 LONGEST_WORD = 20
@@ -73,7 +74,9 @@ class OneOf(NamedTuple):
         meant = [option for option, others in self.options.items() if {option, *others} & {*words}]
         if not meant and len(words) == 1:
             meant = [option for option in self.options if option.startswith(words[0])]
-        if len(meant) != 1:
+        # "It does not accept" names the very option that it does not mean.
+        is_negated = "no" not in self.options and any(word in NEGATIONS for word in words)
+        if len(meant) != 1 or is_negated:
             raise no_answer(typed, self.form)
         return meant[0] == self.right
 

@@ -28,7 +28,7 @@ GROUP = Owners(("c1", "c3"), {"A0": "c1", "A1": "c1", "B0": "c3"})
     ("answer", "right", "wrong", "unreadable"),
     [
         (yes_or_no(False), ["n", "No.", " NO ", "no, it does not"], ["y", "Yes"], ["maybe", "yes no", "1"]),
-        (VALUE, ["Red", "r", "its own"], ["green"], ["blue", "red or green"]),
+        (VALUE, ["Red", "r", "its own"], ["green"], ["blue", "red or green", "not red"]),
         (NODES, ["n3 n1", "N1, N3", "n1 and n3", "3,1", "13", "{n1;n3}", "n1n3"], ["n1", "none", "all"], ["n9", ","]),
         (KEYS, ["u a", "A and U", "au"], ["a f u"], ["b", "1"]),
         (Number("an index", 4), ["4", "index 4", "up to 4."], ["5"], ["four", "4 5", "9" * 5000]),
