@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import inspect
 import re
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, cast
 
 import pytest
 
@@ -18,8 +18,8 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
     from contextlib import AbstractContextManager
 
+    from playground import Cluster
     from playground.serving.background import Served
-    from playground.testing.trial import CheckedCluster
 
 USUAL_SEEDS = 20
 MARKERS = (
@@ -71,13 +71,13 @@ def chaos_seed(request: pytest.FixtureRequest) -> int | None:
 
 
 @pytest.fixture
-def cluster(request: pytest.FixtureRequest, chaos_seed: int | None) -> CheckedCluster:
+def cluster(request: pytest.FixtureRequest, chaos_seed: int | None) -> Cluster:
     """A simulated cluster for an async test, which runs under Trio in virtual time. Its checks judge the test too."""
     if sentence := clash():
         pytest.fail(sentence, pytrace=False)
     from playground.testing.protocol import set_up
 
-    return set_up(request.node, chaos_seed)
+    return cast("Cluster", set_up(request.node, chaos_seed))
 
 
 @pytest.fixture
@@ -130,7 +130,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
-    """Run a simulated test, or an async test with a cluster unless pytest-trio has wrapped it."""
+    """Run a simulated test, a property with a cluster, or an async test with one unless pytest-trio has wrapped it."""
     __tracebackhide__ = True
     if (marker := _simulated(pyfuncitem)) is not None:
         if sentence := clash():
@@ -139,7 +139,8 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
 
         call_as_program(pyfuncitem, marker)
         return True
-    if not _is_ours(pyfuncitem) or not inspect.iscoroutinefunction(pyfuncitem.obj):
+    is_property = hasattr(pyfuncitem.obj, "hypothesis")
+    if not _is_ours(pyfuncitem) or not (is_property or inspect.iscoroutinefunction(pyfuncitem.obj)):
         return None
     from playground.testing.protocol import call
 

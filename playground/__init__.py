@@ -1,12 +1,12 @@
 """A deterministic simulator of distributed systems. This module exports the supported Python API.
 
-    from playground import Get, Ok, Put, open_cluster, run_simulated
+    from playground import open_cluster, run_simulated
 
     async def main():
         async with open_cluster(seed=7) as cluster:
-            await cluster.call("raft", Put("x", 1))
-            await cluster.do("kill leader(raft)")
-            assert await cluster.call("raft", Get("x")) == Ok(1)
+            await cluster.raft.put("x", 1)
+            async with cluster.killed(await cluster.raft.leader()):
+                assert await cluster.raft.get("x") == 1
 
     run_simulated(main)
 
@@ -31,6 +31,17 @@ STABLE = {
     "open_cluster": "playground.runs.playing.async_cluster:open_cluster",
     "run_simulated": "playground.runs.playing.async_cluster:run",
     "Cluster": "playground.runs.playing.async_cluster:Cluster",
+    "RaftClient": "playground.systems.raft.typed_client:RaftClient",
+    "RingClient": "playground.systems.ring.typed_client:RingClient",
+    "BrokerClient": "playground.systems.broker.typed_client:BrokerClient",
+    "Consumer": "playground.systems.broker.typed_consumer:Consumer",
+    "TopicRecord": "playground.systems.broker.typed_consumer:TopicRecord",
+    "KeeperClient": "playground.systems.keeper.typed_client:KeeperClient",
+    "Value": "algorithms.kv:Value",
+    "RequestError": "playground.runs.playing.service_client:RequestError",
+    "RequestFailed": "playground.runs.playing.service_client:RequestFailed",
+    "UnknownOutcome": "playground.runs.playing.service_client:UnknownOutcome",
+    "Figures": "playground.runs.playing.figures_in_seconds:Figures",
     "Spec": "playground.session.spec:Spec",
     "service_of": "playground.session.spec:service_of",
     "serve_cluster": "playground.serving.background:serving",
@@ -44,6 +55,9 @@ STABLE = {
     "Ok": "algorithms.machine:Ok",
     "Failed": "algorithms.machine:Failed",
     "Unknown": "algorithms.machine:Unknown",
+    "Found": "algorithms.ring.commands:Found",
+    "Produced": "algorithms.broker.commands:Produced",
+    "Polled": "algorithms.broker.commands:Polled",
     "Node": "algorithms.maelstrom:Node",
     "ErrorCode": "algorithms.maelstrom:ErrorCode",
     "always": "algorithms.maelstrom:always",
@@ -72,23 +86,37 @@ __all__ = [
     "Append",
     "Asked",
     "BadInput",
+    "BrokerClient",
     "CheckResult",
     "Cluster",
     "CompareAndSet",
+    "Consumer",
     "ErrorCode",
     "Failed",
+    "Figures",
     "Findings",
+    "Found",
     "Get",
+    "KeeperClient",
     "Node",
     "Ok",
+    "Polled",
+    "Produced",
     "Put",
+    "RaftClient",
+    "RequestError",
+    "RequestFailed",
+    "RingClient",
     "RunResult",
     "Scenario",
     "Served",
     "Session",
     "Spec",
     "System",
+    "TopicRecord",
     "Unknown",
+    "UnknownOutcome",
+    "Value",
     "World",
     "always",
     "check_history",
@@ -103,18 +131,25 @@ __all__ = [
 ]
 
 if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
-    from algorithms.kv import Append, CompareAndSet, Get, Put
+    from contextlib import AbstractAsyncContextManager
+
+    from algorithms.broker.commands import Polled, Produced
+    from algorithms.kv import Append, CompareAndSet, Get, Put, Value
     from algorithms.machine import Answer, Asked, Failed, Ok, Unknown
     from algorithms.maelstrom import ErrorCode, Node, always, in_the_end, sometimes
+    from algorithms.ring.commands import Found
+    from nodes.observation import Observer
     from nodes.world import World
     from playground.checks.findings import Findings
     from playground.checks.models import check as check_history
     from playground.checks.verdict import CheckResult
     from playground.io.errors import BadInput
-    from playground.runs.playing.async_cluster import Cluster, open_cluster
+    from playground.runs.playing.async_cluster import Cluster as _Cluster
     from playground.runs.playing.async_cluster import run as run_simulated
     from playground.runs.playing.evidence import run_scenario
+    from playground.runs.playing.figures_in_seconds import Figures
     from playground.runs.playing.result import RunResult
+    from playground.runs.playing.service_client import RequestError, RequestFailed, UnknownOutcome
     from playground.runs.scenarios.scenario import Scenario
     from playground.runs.scenarios.what_if import load_edited as load_scenario
     from playground.serving.background import Served
@@ -122,6 +157,27 @@ if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
     from playground.session.plugin.system import System
     from playground.session.session import Session
     from playground.session.spec import Spec, service_of
+    from playground.systems.broker.typed_client import BrokerClient
+    from playground.systems.broker.typed_consumer import Consumer, TopicRecord
+    from playground.systems.keeper.typed_client import KeeperClient
+    from playground.systems.raft.typed_client import RaftClient
+    from playground.systems.ring.typed_client import RingClient
+
+    # The cluster finds its clients through the systems' registry, because shared code imports no system. This module
+    # is above them all, so it can tell type checkers what the cluster will find.
+    class Cluster(_Cluster):
+        """A running cluster, as tests use it. Each client is on the calling task's client node."""
+
+        raft: RaftClient
+        ring: RingClient
+        broker: BrokerClient
+        keeper: KeeperClient
+
+    def open_cluster(
+        spec: Spec | None = None, seed: int | str = 1, observers: tuple[Observer, ...] = ()
+    ) -> AbstractAsyncContextManager[Cluster]:
+        """Start a cluster that uses Trio's time until the end of the block."""
+        ...
 
 else:
 

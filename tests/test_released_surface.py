@@ -24,6 +24,7 @@ from playground.cli.main import STOPPED, _main, app
 from playground.errors import BUG
 from playground.language import parse_step, write_step
 from playground.scenario import read_scenario
+from playground.session.plugin.catalogue import BUILT_IN
 from playground.systems.registry import GROUP, system_of
 from tui.config import Config, from_environment
 from tui.systems.registry import GROUP as PANES
@@ -170,7 +171,17 @@ def test_a_scenario_may_name_a_check_that_was_merged_or_removed(monkeypatch):
 def test_type_checkers_see_the_same_exports_as_programs():
     tree = ast.parse(Path(playground.__file__).read_text(encoding="utf-8"))
     (block,) = (each for each in tree.body if isinstance(each, ast.If))
-    typed = {name.asname or name.name: f"{each.module}:{name.name}" for each in block.body for name in each.names}
+    imports = (each for each in block.body if isinstance(each, ast.ImportFrom))
+    typed = {name.asname or name.name: f"{each.module}:{name.name}" for each in imports for name in each.names}
+    # The cluster is declared once more with its clients, and so is the function that returns it.
+    cluster, opener = (each for each in block.body if not isinstance(each, ast.ImportFrom))
+    clients = {each.target.id: getattr(playground, each.annotation.id) for each in cluster.body[1:]}
+    modules = {name: system_of(name).typed_client for name in BUILT_IN}
+    assert clients == {name: import_module(module).CLIENT for name, module in modules.items() if module}
+    assert [each.arg for each in opener.args.args] == list(inspect.signature(playground.open_cluster).parameters)
+    typed[cluster.name] = typed.pop(cluster.bases[0].id)
+    typed[opener.name] = playground.STABLE[opener.name]
+    del typed["AbstractAsyncContextManager"], typed["Observer"]
     assert typed == playground.STABLE | playground.PROVISIONAL
     assert sorted(playground.__all__) == sorted(typed)
     assert [name for name in typed if not getattr(playground, name).__doc__] == []

@@ -33,6 +33,7 @@ A new built-in system has the parts of a plug-in (`docs/guide/system-as-a-plug-i
 | `lookup.py` | functions that find its machines in a world; checks use these, never the state |
 | `following.py` | the steps of a followed request, and of its reaction to a fault |
 | `practice/` or `practice.py` | its questions for `playground practice`, if `PRACTICE` in the catalogue names it |
+| `typed_client.py` | its client for tests, as in `cluster.raft`; `playground/__init__.py` declares the attribute |
 | `language/`, `checks/`, `faults/` | commands and questions; checkers, models and planted bugs; faults and races |
 | `gateway.py`, or a folder named after the protocol | its wire protocol |
 """

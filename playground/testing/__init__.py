@@ -1,5 +1,6 @@
 """The pytest plugin: a cluster for each test, random faults under many seeds, and small failures.
 
 Start with `trial`, which is one run of one test and has no pytest hooks. `markers` turns a test's markers into a
-scenario, and `protocol` has pytest run it and shrinks a failure. `served` is behind the fixtures for real clients.
+scenario, and `protocol` has pytest run it and shrinks a failure. `properties` gives each of Hypothesis's examples a
+trial, and `tracebacks` leaves the user's frames of an error. `served` is behind the fixtures for real clients.
 """

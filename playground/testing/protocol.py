@@ -26,6 +26,7 @@ from playground.io.output_file import replace
 from playground.search.shrinking.halving import stretches
 from playground.session.language import parse_step
 from playground.session.language.steps import At
+from playground.testing import properties
 from playground.testing.markers import read_markers
 from playground.testing.trial import CheckedCluster, Schedule, Trial
 
@@ -55,14 +56,16 @@ def set_up(item: pytest.Function, seed: int | None) -> CheckedCluster:
         item.stash[TRIAL] = _trial(item, seed)
     except BadInput as error:
         raise pytest.fail.Exception(str(error), pytrace=False) from None
-    if item.get_closest_marker("trio") and HAS_RUN not in item.stash:
+    if properties.is_property(item):
+        properties.prepare(item)
+    elif item.get_closest_marker("trio") and HAS_RUN not in item.stash:
         item.add_marker(pytest.mark.trio(run=partial(_run_for_pytest_trio, item)), append=False)
     item.stash[HAS_RUN] = True
     return item.stash[TRIAL].cluster
 
 
 def _trial(item: pytest.Function, seed: int | None) -> Trial:
-    if HAS_RUN not in item.stash and not inspect.iscoroutinefunction(item.obj):
+    if HAS_RUN not in item.stash and not inspect.iscoroutinefunction(properties.body_of(item)):
         raise BadInput(f'{item.originalname} uses the fixture `cluster`, so it must be a plain "async def"')
     settings: dict[str, Any] = {}
     for marker in reversed(list(item.iter_markers("cluster"))):
@@ -88,7 +91,18 @@ def _without_seed(item: pytest.Function) -> str:
 def call(item: pytest.Function) -> None:
     __tracebackhide__ = True
     arguments = {name: item.funcargs[name] for name in inspect.signature(item.obj).parameters if name in item.funcargs}
-    item.stash[TRIAL].run(partial(item.obj, **arguments))
+    if not properties.is_property(item):
+        item.stash[TRIAL].run(partial(item.obj, **arguments))
+    elif ATTEMPT in item.stash:
+        properties.repeat_last_example(item, arguments, item.stash[TRIAL])
+    else:
+        properties.try_examples(item, arguments, partial(_next_trial, item))
+
+
+def _next_trial(item: pytest.Function) -> Trial:
+    """A trial like the item's present one, which it replaces. The last one is that of the example that is reported."""
+    item.stash[TRIAL] = item.stash[TRIAL].fresh()
+    return item.stash[TRIAL]
 
 
 def _run_for_pytest_trio(item: pytest.Item, test: Callable[[], Awaitable[object]], clock: object, **rest: Any) -> None:
@@ -186,6 +200,9 @@ class Inquest:
             return
         schedule = self._shrunk() if first.schedule and self._again(first.schedule) else None
         last = self._again(first.schedule if given and schedule is None else schedule, observed=True)
+        if last is None and properties.is_property(self._item):
+            yield "there is no page, because the example does not fail by itself; it may draw values while it runs"
+            return
         if last is None:
             yield "a second run did not fail in the same way: the test depends on something besides its seed"
             return

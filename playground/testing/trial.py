@@ -5,20 +5,17 @@ from __future__ import annotations
 import random
 import traceback
 from collections.abc import Awaitable, Callable, Sequence
-from types import TracebackType
-from typing import NamedTuple
+from functools import partial
 
 import trio
-from msgspec.structs import asdict, replace
+from msgspec.structs import replace
 
-from algorithms.units import SECOND
-from nodes.host import SteppingClock, Stuck
+from nodes.host import SteppingClock
 from nodes.host.batches import seeded_batches
 from nodes.observation import Observer, Watch
 from playground.checks.verdict import CheckResult, Finding
 from playground.debug.causes.graph import Graph
 from playground.runs.chaos.profiles import profile_of
-from playground.runs.conditions.inquiry import Inquiry
 from playground.runs.playing.async_cluster import Cluster
 from playground.runs.playing.result import LIVENESS, STEPS, RunResult
 from playground.runs.playing.run import LOOK, Run
@@ -28,6 +25,7 @@ from playground.runs.steps.script import Script
 from playground.session.language import parse_step, write_duration
 from playground.session.recording import Recording
 from playground.session.session import Session
+from playground.testing.tracebacks import without_our_frames
 
 Schedule = tuple[str, ...]
 """Faults as the steps of a scenario: `at 1.5s kill n2`."""
@@ -35,32 +33,6 @@ Schedule = tuple[str, ...]
 
 class ChecksFailed(AssertionError):
     """Raised when a test has come to its end, and a check of its cluster does not hold."""
-
-
-class _ReleasedFigures(NamedTuple):
-    requests: int
-    served: int
-    availability: float | None
-    longest_outage: float | None
-    latency_p50: float | None
-    latency_p99: float | None
-    lost_writes: int | None
-    stale_reads: int | None
-    recovery: dict[str, int]
-
-
-class Figures(_ReleasedFigures):
-    """A service's column of the report, as in `ServiceFigures`, but with times in seconds like all others in a test.
-
-    The later figures are attributes only, so that a test can go on unpacking the first nine.
-    """
-
-    failed: int = 0
-    waiting: int = 0
-    longest_full_outage: float | None = None
-    unread_for: float | None = None
-    peak_lag: int | None = None
-    at_least: tuple[str, ...] = ()
 
 
 class CheckedCluster(Cluster):
@@ -75,17 +47,6 @@ class CheckedCluster(Cluster):
         """Whether random faults are still being injected."""
         return not self.calmed.is_set()
 
-    def figures(self, service: str) -> Figures:
-        """What the service's clients have got so far, and its work of recovery. Raises BadInput for an unknown name."""
-        running = Run.around(self.session)
-        assert running is not None, "The fixture's cluster is part of a run."
-        values = asdict(running.figures(Inquiry(self.session).service(service))[service])
-        for time in ("longest_outage", "longest_full_outage", "latency_p50", "latency_p99", "unread_for"):
-            values[time] = values[time] and values[time] / SECOND
-        figures = Figures(*(values[name] for name in Figures._fields))
-        vars(figures).update({name: values[name] for name in Figures.__annotations__})
-        return figures
-
     async def outlast_chaos(self) -> None:
         """Wait until the chaos is over, every node is up and every link is healed."""
         await self.calmed.wait()
@@ -98,9 +59,13 @@ class Trial:
         self, scenario: Scenario, limit: int, schedule: Schedule | None = None, observed: bool = False
     ) -> None:
         self.scenario, self._limit = _drawn(scenario), limit
+        self.fresh = partial(Trial, scenario, limit, schedule, observed)
+        """Makes another trial with the same arguments."""
         self.observed = None
         """What a page needs. It cannot come from a replay, because a recording lacks what the test's tasks do."""
-        if observed:
+        # A graph cannot watch a head start, which is played before it has the session. Such a cluster runs no tasks
+        # with sockets, so its page is made from a replay.
+        if observed and not scenario.spec.head_start:
             from playground.debug.reports.trace import RunTrace
 
             self.observed = RunTrace(Recording(self.scenario.spec, scenario.seed, (), 0), self._begin)
@@ -133,10 +98,7 @@ class Trial:
         except BaseException as error:
             places = ((each.filename, each.lineno) for each in traceback.extract_tb(error.__traceback__))
             self._error, self.failure = error, (type(error), *places)
-            own = _from_own_code(error.__traceback__)
-            if own is not None or isinstance(error, Stuck):  # Stuck names the places that matter.
-                raise error.with_traceback(own) from error.__cause__
-            raise
+            raise without_our_frames(error) from error.__cause__
         finally:
             random.setstate(numbers)
         if failed := [each for each in self.running.result().checks if each.verdict != "pass"]:
@@ -180,8 +142,9 @@ class Trial:
         """The page of a trial that was observed. `repeat` is the command that repeats it."""
         from playground.debug.reports.page import chapter, page
 
-        assert self.observed is not None, "It was observed."
-        recording = self.observed.graph.recording = self.running.recording
+        recording = self.running.recording
+        if self.observed is not None:
+            self.observed.graph.recording = recording
         has_sockets = any(
             self.running.session.system(each.name).user_code.has_sockets for each in recording.spec.services
         )
@@ -208,14 +171,6 @@ class _Lookout(trio.abc.Instrument):
         if len(self._graph.faults) > self._faults:
             self._faults = len(self._graph.faults)
             self._graph.look_at_all()
-
-
-def _from_own_code(entry: TracebackType | None) -> TracebackType | None:
-    """A traceback without the frames that only lead to the test; None if it has no others."""
-    harness = ("playground", "nodes", "algorithms", "trio", "pytest_trio", "outcome", "contextlib")
-    while entry is not None and str(entry.tb_frame.f_globals.get("__name__")).partition(".")[0] in harness:
-        entry = entry.tb_next
-    return entry
 
 
 def _drawn(scenario: Scenario) -> Scenario:

@@ -2,9 +2,8 @@
 
     async def main():
         async with open_cluster(Spec(), seed=7) as cluster:
-            leader = await cluster.until("leader(raft)", within=2.0)
-            await cluster.kill(leader)
-            assert await cluster.call("raft", Put("x", 1)) == Ok(None)
+            async with cluster.killed(await cluster.raft.leader()):
+                await cluster.raft.put("x", 1)
 
     run(main)
 
@@ -14,11 +13,12 @@ saved and replayed.
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
+from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager, nullcontext
 from contextvars import ContextVar
 from functools import partial, wraps
-from typing import Any, TypeVar, TypeVarTuple
+from importlib import import_module
+from typing import TYPE_CHECKING, Any, TypeVar, TypeVarTuple, overload
 
 import trio
 
@@ -29,16 +29,24 @@ from nodes.host import Host, Pace, SteppingClock, open_host
 from nodes.observation import Observer
 from nodes.world import World
 from playground.io.errors import BadInput
+from playground.runs.checking.checked_session import CheckedSession
 from playground.runs.commands.add_and_remove_nodes import carry_out, is_shutting_down
 from playground.runs.conditions.asked_by_tests import TextQuestion, names_now
+from playground.runs.conditions.inquiry import Inquiry
+from playground.runs.playing.fault_blocks import FaultBlocks
+from playground.runs.playing.figures_in_seconds import Figures, in_seconds
+from playground.runs.playing.service_client import Caller, outcome_of
+from playground.runs.playing.typed_faults import TypedFaults
 from playground.runs.scenarios.chaos_script import read_steps, without_comments
 from playground.runs.steps.actions import until_elected
 from playground.runs.steps.claims import failed_steps
 from playground.runs.steps.script import Script
-from playground.session.language import STEPS, Ask, Command, bind, parse, parse_step
+from playground.session.language import STEPS, Command, bind, parse, parse_step
 from playground.session.language.names import IT, no_such
 from playground.session.language.steps import is_one_command
-from playground.session.language.values import Group, Reach
+from playground.session.language.values import Group
+from playground.session.plugin import catalogue
+from playground.session.plugin.registry import load_system
 from playground.session.session import Session
 from playground.session.spec import Spec
 
@@ -50,8 +58,9 @@ _NODE: ContextVar[str] = ContextVar("node")
 """The node on which the calling task was spawned."""
 
 
-class Cluster:
-    """A running cluster, as tests use it. Nodes are named as in the spec (`n1`.., `c1`..)."""
+class Cluster(TypedFaults):
+    """A running cluster, as tests use it. Nodes are named as in the spec (`n1`.., `c1`..). The attributes `raft`,
+    `ring`, `broker` and `keeper` are the clients of those systems, on the calling task's client node."""
 
     host: Host
 
@@ -59,6 +68,24 @@ class Cluster:
         self.session = session
         self._names: dict[str, Group] = {}
         """The names given by `let`, and `it`."""
+        self._blocks = FaultBlocks(session)
+
+    def __repr__(self) -> str:
+        return f"<cluster of {', '.join(each.name for each in self.session.spec.services)}, seed {self.session.seed}>"
+
+    # A system brings its own client, so no attribute can be declared here. `playground.Cluster` does that for type
+    # checkers, which would accept every misspelt name if they saw this method.
+    if not TYPE_CHECKING:
+
+        def __getattr__(self, name: str) -> object:
+            __tracebackhide__ = True
+            module = load_system(name).typed_client if name in catalogue.names() else ""
+            if not module:
+                raise AttributeError(f"a cluster has no attribute {name!r}", name=name, obj=self)
+            if "host" not in vars(self):
+                raise BadInput(f"cluster.{name} exists only while the test runs; use it there or in an async fixture")
+            node = self.here if self.here in self.clients else self.clients[0]
+            return import_module(module).CLIENT(self.session, self.host, node)
 
     @asynccontextmanager
     async def opened(self) -> AsyncIterator[None]:
@@ -75,6 +102,11 @@ class Cluster:
         return self.session.spec.nodes
 
     @property
+    def clients(self) -> tuple[str, ...]:
+        """The names of the client nodes."""
+        return self.session.spec.clients
+
+    @property
     def here(self) -> str:
         """The node of the calling task. The test itself is on the first client."""
         return _NODE.get(self.session.spec.clients[0])
@@ -89,7 +121,23 @@ class Cluster:
         """True virtual time in seconds."""
         return self.world.now / SECOND
 
-    async def do(self, line: str) -> Record | None:
+    @property
+    def in_chaos(self) -> bool:
+        """Whether the random faults of the marker `chaos` are still being injected."""
+        return False
+
+    async def outlast_chaos(self) -> None:
+        """Wait until the random faults are over, every node is up and every link is healed."""
+        await trio.lowlevel.checkpoint()
+
+    def figures(self, service: str) -> Figures:
+        """What the service's clients have got so far, and its work of recovery. Raises BadInput for an unknown name."""
+        checked = CheckedSession.around(self.session)
+        if checked is None:
+            raise BadInput("open_cluster measures nothing; for figures, use the fixture `cluster` in pytest")
+        return in_seconds(checked.figures(Inquiry(self.session).service(service))[service])
+
+    async def do(self, line: str) -> Any:
         """Carry out a command, or any lines of a script. Returns the outcome of a single request, and otherwise None.
 
         Raises BadInput for a mistake, and AssertionError if an `expect`, a `wait until` or another step fails.
@@ -101,8 +149,7 @@ class Cluster:
         command: str | Command = line
         if self.session.spec.script_rules:
             command = parse(line, "do", names=names_now(self.session, self._names))
-            for at in until_elected(self.session, bind(command, self._names)):
-                await self.host.sleep(at - self.world.now)
+            await self._until_elected(command)
         done = carry_out(self.session, command, "do", self._names)
         if done.nodes:
             self._names[IT] = done.nodes
@@ -112,7 +159,20 @@ class Cluster:
         if done.request_id is None:
             await trio.lowlevel.checkpoint()
             return None
-        return await self._answer(done.request_id)
+        return await outcome_of(self.session, self.host, done.request_id)
+
+    @asynccontextmanager
+    async def fault(self, line: str) -> AsyncIterator[None]:
+        """Keep the fault of a script's line, such as `disk n1 full`, in force until the block ends in any way."""
+        command = parse(line, "the block", names=names_now(self.session, self._names))
+        await trio.lowlevel.checkpoint()
+        await self._until_elected(command)
+        with self._blocks.holding(command, self._names):
+            yield
+
+    async def _until_elected(self, command: Command) -> None:
+        for at in until_elected(self.session, bind(command, self._names)):
+            await self.host.sleep(at - self.world.now)
 
     def _is_script(self, text: str) -> bool:
         """Whether the text is more than one plain command. A mistake counts if a script's advice can help with it."""
@@ -132,52 +192,40 @@ class Cluster:
         if not lines:
             raise BadInput('do: the command is empty; write one such as "kill n1"')
         script = Script(self.session, lines, "do", names=self._names)
+        self._blocks.share_with(script)
         while (at := script.next_at()) is not None and all(claim.held for claim in script.claims):
             await self.host.sleep(at - self.world.now)
-            script.advance()
+            self._blocks.advance(script)
         if wrong := [claim for claim in script.checked_claims() if not claim.held]:
             raise AssertionError(failed_steps(wrong, "do")[0])
 
-    def ask(self, question: str) -> Any:
-        """The answer to a question such as `leader(raft)`: a name, a number, a truth value, a list or None."""
-        return TextQuestion(question, self.session, self._names).answer()[0]
+    @overload
+    def ask(self, question: str) -> Any: ...
 
-    async def kill(self, *nodes: str) -> None:
-        """Kill the processes of these nodes."""
-        await self.do(f"kill {_listed(nodes)}")
+    @overload
+    def ask(self, question: str, kind: type[T]) -> T: ...
 
-    async def restart(self, *nodes: str) -> None:
-        """Boot these nodes."""
-        await self.do(f"restart {_listed(nodes)}")
-
-    async def partition(self, *groups: tuple[str, ...]) -> None:
-        """Separate these groups; a node in two of them is a bridge."""
-        await self.do("partition " + " | ".join(_listed(group) for group in groups))
-
-    async def cut(self, source: str, target: str) -> None:
-        """Drop all packets from `source` to `target`; the other direction is not affected."""
-        await self.do(f"cut {_listed([source])} -> {_listed([target])}")
-
-    async def heal(self) -> None:
-        """Restore every link to its initial state."""
-        await self.do("heal")
+    def ask(self, question: str, kind: type | None = None) -> Any:
+        """The answer to a question such as `leader(raft)`: a name, a number, a truth value, a list or None. A time is
+        in milliseconds. With a `kind` such as `int`, the answer has that type, or the test fails."""
+        __tracebackhide__ = True
+        answer, text = TextQuestion(question, self.session, self._names).answer()
+        if kind is float and type(answer) is int:
+            return float(answer)
+        if kind is not None and not isinstance(answer, kind):
+            raise AssertionError(f"{question} is {text}, which is no {kind.__name__}")
+        return answer
 
     async def call(
         self, service: str, command: Record, client: str | None = None, n: int = 0, r: int = 0, w: int = 0
-    ) -> Record:
+    ) -> Any:
         """Send `command` through the client machine of `service` on `client` (the first client node if None).
 
         `n`, `r` and `w` set the quorums of a request to a ring; 0 uses its settings. The result is `Ok`, `Failed` or
         `Unknown`, and `Found` for reads from a ring. Raises BadInput if there is no such client or service.
         """
-        done = self.session.do(Ask(command, client or self.session.spec.clients[0], service, Reach(n, r, w)))
-        assert done.request_id is not None, "A request has an id."
-        return await self._answer(done.request_id)
-
-    async def _answer(self, request_id: int) -> Record:
-        outcome = await self.host.answer(request_id)
-        self.session.answers.ended(request_id, outcome)
-        return outcome
+        caller = Caller(self.session, self.host, client or self.clients[0], service)
+        return await caller.outcome(caller.send(command, n=n, r=r, w=w))
 
     async def sleep(self, seconds: float) -> None:
         """Let virtual time pass."""
@@ -229,16 +277,6 @@ class Cluster:
     def leader(self, service: str) -> str | None:
         """The running leader with the highest term; None if there is none."""
         return self.session.leader(service)
-
-
-def _listed(nodes: Iterable[str]) -> str:
-    """The names as a command has them. Raises BadInput for the None of a service without a leader."""
-    names = [nodes] if isinstance(nodes, str) else list(nodes)
-    for name in names:
-        if not isinstance(name, str):
-            wait = '; if there is no leader yet, use leader = await cluster.until("leader(raft)")'
-            raise BadInput(f'a node has a name such as "n1", not {name!r}{wait if name is None else ""}')
-    return " ".join(names)
 
 
 @asynccontextmanager

@@ -69,6 +69,8 @@ class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKey
     """The module whose `FOLLOWING` tells a followed request step by step. Without one, its messages are told."""
     adapter: str = ""
     """The module whose `ADAPTER` speaks a real protocol to real clients. Only a cluster with gateways imports it."""
+    typed_client: str = ""
+    """The module whose `CLIENT` a test gets as the cluster's attribute with this system's name."""
     client_libraries: tuple[str, ...] = ()
     """The Python packages that speak that protocol. `playground test` starts the system if a program uses one."""
     real_timings: RealTimings | None = None

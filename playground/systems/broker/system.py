@@ -288,6 +288,7 @@ SYSTEM = System(
     checking=BrokerChecking(),
     fault_model=BrokerFaultModel(),
     following="playground.systems.broker.following",
+    typed_client="playground.systems.broker.typed_client",
     demo=Demo(
         workload=BrokerWorkload(keys=12, start=1_000_000),
         # With Kafka's retention of seven days, a screen that stays open would fill the memory.

@@ -251,6 +251,7 @@ SYSTEM = System(
     checking=KeeperChecking(),
     fault_model=KeeperFaultModel(),
     following="playground.systems.keeper.following",
+    typed_client="playground.systems.keeper.typed_client",
     demo=Demo(
         workload=DEMO,
         showing=Showing(place=5, workload=replace(DEMO, rate=3, start=200_000), client={"connect_on_demand": True}),

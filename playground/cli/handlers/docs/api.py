@@ -5,7 +5,9 @@ from __future__ import annotations
 import inspect
 import re
 from collections.abc import Callable, Iterator, Mapping
+from dataclasses import is_dataclass
 from enum import Enum
+from types import UnionType
 from typing import Any
 
 import playground
@@ -19,6 +21,9 @@ def described(exports: Mapping[str, str]) -> str:
 def _section(name: str) -> Iterator[str]:
     value = getattr(playground, name)
     yield f"### {name}"
+    if isinstance(value, UnionType):
+        yield f"`{value}`"
+        return
     if not inspect.isclass(value):
         yield f"`{_signature(name, value)}`"
     yield _summary(value)
@@ -30,14 +35,24 @@ def _members(kind: type) -> Iterator[str]:
     if issubclass(kind, Enum):
         yield f"- Values: {', '.join(f'`{each.name}`' for each in kind)}"
         return
-    fields = getattr(kind, "__struct_fields__", ())
+    fields = _fields(kind)
     if fields:
         yield f"- Fields: {', '.join(f'`{each}`' for each in fields)}"
-    for name, member in vars(kind).items():
-        if not name.startswith("_") and isinstance(member, property):
+    # A base class that has no section of its own is described with its subclass.
+    bases = (each for each in kind.__mro__[1:] if each.__module__.startswith("playground."))
+    owners = (kind, *(each for each in bases if each.__name__ not in playground.__all__))
+    members = {name: getattr(kind, name) for owner in owners for name in vars(owner) if not name.startswith("_")}
+    for name, member in members.items():
+        if isinstance(member, property):
             yield f"- `{name}`: {_summary(member)}"
-        elif not name.startswith("_") and inspect.isfunction(member) and member.__doc__:
+        elif inspect.isfunction(member) and member.__doc__:
             yield f"- `{_signature(name, member)}`: {_summary(member)}"
+
+
+def _fields(kind: type) -> tuple[str, ...]:
+    if is_dataclass(kind) or issubclass(kind, tuple):
+        return tuple(name for owner in reversed(kind.__mro__) for name in inspect.get_annotations(owner))
+    return tuple(getattr(kind, "__struct_fields__", ()))
 
 
 def _signature(name: str, function: Callable[..., Any]) -> str:
@@ -46,7 +61,7 @@ def _signature(name: str, function: Callable[..., Any]) -> str:
     plain = [each.replace(annotation=each.empty) for each in found.parameters.values() if each.name != "self"]
     text = re.sub(r"=<function .*? at 0x\w+>", "=...", str(inspect.Signature(plain)))
     inner = inspect.unwrap(function)
-    if inner is not function and inspect.isasyncgenfunction(inner):
+    if found.return_annotation == "Block" or (inner is not function and inspect.isasyncgenfunction(inner)):
         return f"async with {name}{text}"
     if inner is not function and inspect.isgeneratorfunction(inner):
         return f"with {name}{text}"

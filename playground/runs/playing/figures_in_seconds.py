@@ -1,0 +1,50 @@
+"""A service's figures as a test gets them."""
+
+from __future__ import annotations
+
+from typing import Any, NamedTuple
+
+from msgspec.structs import asdict
+
+from algorithms.units import SECOND
+from playground.figures.record import ServiceFigures
+
+# As in typeshed, Any stands for a None that callers need not rule out. `longest_outage < 1` is meant to fail on None.
+Measured = float | Any
+Counted = int | Any
+
+
+class _ReleasedFigures(NamedTuple):
+    requests: int
+    served: int
+    availability: Measured
+    longest_outage: Measured
+    latency_p50: Measured
+    latency_p99: Measured
+    lost_writes: Counted
+    stale_reads: Counted
+    recovery: dict[str, int]
+
+
+class Figures(_ReleasedFigures):
+    """A service's column of the report, with times in seconds. A figure is None if nothing could be measured.
+
+    The later figures are attributes only, so that a test can go on unpacking the first nine.
+    """
+
+    failed: int = 0
+    waiting: int = 0
+    longest_full_outage: Measured = None
+    unread_for: Measured = None
+    peak_lag: Counted = None
+    at_least: tuple[str, ...] = ()
+
+
+def in_seconds(measured: ServiceFigures) -> Figures:
+    """The same figures, of which the times were in microseconds."""
+    values = asdict(measured)
+    for time in ("longest_outage", "longest_full_outage", "latency_p50", "latency_p99", "unread_for"):
+        values[time] = values[time] and values[time] / SECOND
+    figures = Figures(*(values[name] for name in Figures._fields))
+    vars(figures).update({name: values[name] for name in Figures.__annotations__})
+    return figures

@@ -1,0 +1,166 @@
+"""`cluster.keeper`: the client with which a test uses the keeper's znodes and locks."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+
+from algorithms.keeper import commands
+from algorithms.keeper.commands import Mode
+from algorithms.keeper.tree.paths import ROOT, why_not
+from algorithms.units import MS
+from playground.io.errors import BadInput
+from playground.io.ranges import COUNT
+from playground.runs.playing.service_client import (
+    LEADER_WAIT,
+    RequestError,
+    ServiceClient,
+    checked_number,
+    checked_text,
+    microseconds,
+)
+from playground.session.language.quoting import PATH
+from playground.systems.keeper import lookup
+
+MODES = {
+    (False, False): Mode.PERSISTENT,
+    (False, True): Mode.PERSISTENT_SEQUENTIAL,
+    (True, False): Mode.EPHEMERAL,
+    (True, True): Mode.EPHEMERAL_SEQUENTIAL,
+}
+"""By whether a znode is ephemeral, and whether it is sequential."""
+
+VERSION = re.compile(r"version (\d+),")
+"""How the answer to `GetStat` begins. That text has no fields, but digests contain it, so it cannot change."""
+
+
+class KeeperClient(ServiceClient):
+    """`cluster.keeper`: a client of ZooKeeper. Each client node has one session, and reads from one server."""
+
+    kind = "keeper"
+
+    async def create(self, path: str, data: str = "", *, ephemeral: bool = False, sequential: bool = False) -> str:
+        """Create a znode below an existing one. Returns its path, which ends in ten digits if it is `sequential`."""
+        if path == ROOT and not sequential:
+            raise BadInput("the root always exists, so it cannot be created")
+        mode = MODES[bool(ephemeral), bool(sequential)]
+        request = commands.Create(_path(path, sequential), checked_text(data, "the data"), mode)
+        outcome = await self._caller.request(request)
+        return str(outcome.value)
+
+    async def get(self, path: str) -> str:
+        """The data of a znode."""
+        outcome = await self._caller.request(commands.GetData(_path(path)))
+        return str(outcome.value)
+
+    async def set(self, path: str, data: str, *, version: int | None = None) -> int:
+        """Replace the data of a znode if it has this version, or any. Returns its new version."""
+        request = commands.SetData(_path(path), checked_text(data, "the data"), _version(version))
+        outcome = await self._caller.request(request)
+        return int(outcome.value)
+
+    async def version(self, path: str) -> int:
+        """How often the data of a znode has been replaced."""
+        outcome = await self._caller.request(commands.GetStat(_path(path)))
+        found = VERSION.match(outcome.value)
+        assert found is not None, f"A stat begins with the version, unlike {outcome.value}."
+        return int(found[1])
+
+    async def delete(self, path: str, *, version: int | None = None) -> None:
+        """Delete a znode without children if it has this version, or any."""
+        if path == ROOT:
+            raise BadInput("the root cannot be deleted")
+        await self._caller.request(commands.Delete(_path(path), _version(version)))
+
+    async def exists(self, path: str) -> bool:
+        """Whether there is a znode at this path."""
+        outcome = await self._caller.request(commands.Exists(_path(path)))
+        return bool(outcome.value)
+
+    async def children(self, path: str) -> list[str]:
+        """The names of a znode's children, sorted."""
+        outcome = await self._caller.request(commands.GetChildren(_path(path)))
+        return str(outcome.value).split()
+
+    async def sync(self) -> None:
+        """Let this client's server catch up with the leader, so that the next read sees what others have written."""
+        await self._caller.request(commands.Sync(ROOT))
+
+    async def close_session(self) -> None:
+        """End the session, which deletes its ephemeral znodes and frees its locks. The next request opens a new one."""
+        await self._caller.request(commands.CloseSession())
+
+    async def lock(self, path: str, *, timeout: float | None = None) -> int:
+        """Wait for a lock, and return its fencing token. Raises RequestFailed after `timeout` seconds."""
+        wait = 0 if timeout is None else max(1, microseconds(timeout, "timeout"))
+        await self._caught_up()
+        self._refuse_second_contender(_path(path))
+        try:
+            outcome = await self._caller.request(commands.Lock(_path(path), timeout=wait))
+        except RequestError:
+            raise  # The client has left the queue by itself.
+        except BaseException:
+            # A cancelled task must not get the lock later, when nobody is there to release it.
+            self._caller.send(commands.Unlock(_path(path)))
+            raise
+        return int(outcome.value)
+
+    async def unlock(self, path: str) -> None:
+        """Release a lock. Raises RequestFailed if this client does not hold it."""
+        await self._caller.request(commands.Unlock(_path(path)))
+
+    @asynccontextmanager
+    async def locked(self, path: str, *, timeout: float | None = None) -> AsyncIterator[int]:
+        """Hold a lock during the block, which gets its fencing token. If the session expires, the block goes on."""
+        token = await self.lock(path, timeout=timeout)
+        try:
+            yield token
+        finally:
+            # Sent before any wait, so that a cancelled task releases the lock too.
+            request_id = self._caller.send(commands.Unlock(_path(path))) if self._token(path) == token else None
+        if request_id is not None and not self._caller.is_paused:
+            # A failure is no error here: the client goes on trying, and the lock ends with the session at the latest.
+            await self._caller.outcome(request_id)
+
+    async def leader(self, *, other_than: str | None = None, within: float = LEADER_WAIT) -> str:
+        """Wait for a server that leads the ensemble, and return it. Raises TimeoutError."""
+        return await self._leader(lambda: self._session.leader(self.service), self.service, other_than, within)
+
+    async def _caught_up(self) -> None:
+        """Wait until the client machine has taken all earlier requests, such as the unlock of a cancelled task."""
+        await self._host.sleep(0)
+        world = self._session.world
+        world.run_until(world.now)
+        while world.node(self.node).inbox:
+            await self._host.sleep(MS)
+
+    def _token(self, path: str) -> int | None:
+        """The token of the lock that this client node holds or waits for; None if it does neither."""
+        view = lookup.clients(self._session.world, self.service).get(self.node)
+        locks = (each for each in view.recipes if each.recipe == "lock") if view else ()
+        return next((each.token for each in locks if each.path == path and each.state != "leaving"), None)
+
+    def _refuse_second_contender(self, path: str) -> None:
+        """The client machine grants a lock that it holds once more, so two tasks on one node would both be inside."""
+        if self._token(path) is not None:
+            remedy = 'give each contender its own node, as in cluster.keeper.on("c2")'
+            raise BadInput(f"{self.node} already holds or waits for {path}; {remedy}")
+
+
+def _path(path: object, sequential: bool = False) -> str:
+    """Raises BadInput for a path that ZooKeeper refuses, or that a line of a script cannot hold."""
+    text = checked_text(path, "a path")
+    if mistake := why_not(text, sequential):
+        raise BadInput(mistake)
+    if not PATH.fullmatch(text):
+        raise BadInput(f"{text!r} is no path here: leave out spaces, quotes, parentheses, and a final , or ;")
+    return text
+
+
+def _version(version: int | None) -> int:
+    """In a request, -1 stands for any version."""
+    return -1 if version is None else checked_number(version, "version", COUNT)
+
+
+CLIENT = KeeperClient

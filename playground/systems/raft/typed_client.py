@@ -1,0 +1,39 @@
+"""`cluster.raft`: the client with which a test uses Raft's key-value store."""
+
+from __future__ import annotations
+
+from algorithms.kv import Append, CompareAndSet, Get, Put, Value
+from playground.runs.playing.service_client import LEADER_WAIT, ServiceClient, checked_text, checked_value
+
+
+class RaftClient(ServiceClient):
+    """`cluster.raft`: a linearizable store. It finds the leader, and its retries apply a write once."""
+
+    kind = "raft"
+
+    async def put(self, key: str, value: Value) -> None:
+        """Set a key. None deletes it."""
+        await self._caller.request(Put(checked_text(key, "a key"), checked_value(value)))
+
+    async def get(self, key: str) -> Value:
+        """The value of a key; None if it has none."""
+        outcome = await self._caller.request(Get(checked_text(key, "a key")))
+        value: Value = outcome.value
+        return value
+
+    async def compare_and_set(self, key: str, old: Value, new: Value) -> bool:
+        """Set a key to `new` if its value is `old`, and return whether it was. None stands for a missing key."""
+        request = CompareAndSet(checked_text(key, "a key"), checked_value(old), checked_value(new))
+        outcome = await self._caller.request(request)
+        return bool(outcome.value)
+
+    async def append(self, key: str, text: str) -> None:
+        """Append to the text at a key. A missing key counts as an empty text."""
+        await self._caller.request(Append(checked_text(key, "a key"), checked_text(text, "the text")))
+
+    async def leader(self, *, other_than: str | None = None, within: float = LEADER_WAIT) -> str:
+        """Wait for a running leader, and return the one with the highest term. Raises TimeoutError."""
+        return await self._leader(lambda: self._session.leader(self.service), self.service, other_than, within)
+
+
+CLIENT = RaftClient

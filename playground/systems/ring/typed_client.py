@@ -1,0 +1,53 @@
+"""`cluster.ring`: the client with which a test uses the ring's key-value store."""
+
+from __future__ import annotations
+
+from algorithms.kv import Get, Put, Value
+from playground.io.errors import BadInput
+from playground.io.ranges import NODES
+from playground.runs.playing.service_client import ServiceClient, checked_number, checked_text, checked_value
+from playground.systems.ring import lookup
+from playground.systems.ring.language.verbs import Delete
+
+
+class RingClient(ServiceClient):
+    """`cluster.ring`: a key-value store with quorums. A write replaces only what its client node has seen."""
+
+    kind = "ring"
+
+    async def put(self, key: str, value: Value, *, w: int | None = None) -> None:
+        """Set a key, and wait until `w` nodes have stored it."""
+        await self._caller.request(Put(checked_text(key, "a key"), checked_value(value)), w=_quorum(w, "w"))
+
+    async def get(self, key: str, *, r: int | None = None) -> Value:
+        """The value that `r` nodes have for a key; None if there is none. Raises ValueError if there are siblings."""
+        __tracebackhide__ = True
+        values = await self.get_all(key, r=r)
+        if len(values) > 1:
+            raise ValueError(f"concurrent writes of {key!r} have left the siblings {values!r}; read them with get_all")
+        return values[0] if values else None
+
+    async def get_all(self, key: str, *, r: int | None = None) -> list[Value]:
+        """All values of a key: none, one, or the siblings that concurrent writes have left."""
+        found = await self._caller.request(Get(checked_text(key, "a key")), r=_quorum(r, "r"))
+        return list(found.values)
+
+    async def delete(self, key: str, *, w: int | None = None) -> None:
+        """Delete a key, and wait until `w` nodes have stored that."""
+        await self._caller.request(Delete(checked_text(key, "a key")), w=_quorum(w, "w"))
+
+    async def replicas(self, key: str) -> list[str]:
+        """The nodes on which a key belongs, its owner first, whether they are up or not."""
+        await self._host.sleep(0)  # At time 0, the servers have yet to boot.
+        state = lookup.newest(self._session.world, self.service)
+        if state is None:
+            raise BadInput(f"no server of {self.service} is up, so the nodes of {key!r} are unknown")
+        return list(state.preference_list(checked_text(key, "a key")))
+
+
+def _quorum(count: int | None, what: str) -> int:
+    """In a request, 0 stands for the ring's own setting."""
+    return 0 if count is None else checked_number(count, what, NODES)
+
+
+CLIENT = RingClient
