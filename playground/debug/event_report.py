@@ -17,13 +17,12 @@ from playground.session.events.lines import event, text_lines
 from playground.session.events.run_log import RunLog
 from playground.session.language.conditions import Call, Word
 from playground.session.language.steps import Expect, ExpectFor, WaitUntil
+from playground.session.language.table import FIGURES
 from playground.session.recording import Recording
 from playground.session.session import Session, play_again
 
 FEW = 6
 """How many events a report shows above the services' figures."""
-ONSET = 1_000_000
-"""The events of a long outage are taken from this much of its beginning (us). Later ones only repeat themselves."""
 HARM = {"lost-writes": ("lost-write", "acknowledged-writes"), "stale-reads": ("fresh-reads", "linearizable")}
 """By question: the checks that describe what it counts."""
 
@@ -70,10 +69,10 @@ class Trouble(NamedTuple):
 
 
 def story_of(running: Run, result: RunResult) -> list[str]:
-    """What explains a failed run. A figure that was not as expected has its cause long before the `expect`."""
+    """What explains a failed run. The events before an `expect` do not explain a figure, whose cause lies earlier."""
     calls = unmet_calls(running, result)
-    if len(calls) == 1 and (story := _behind_figure(calls[0], running, result)):
-        return story
+    if calls and all(call.function in (*FIGURES, "latency") for call in calls):
+        return [line for call in calls for line in _first_harm(call, running, result)]
     return what_led(running.recording, result.checks, result.given, FEW if result.overview else LAST)
 
 
@@ -99,29 +98,22 @@ def trouble_behind(call: Call, running: Run) -> Trouble | None:
             found += (Trouble(name, "time with unread records", wait.since, wait.until) for wait in waits)
         elif words[:1] not in ([], [name]):
             continue
-        elif call.function in ("outage", "full-outage"):
+        elif call.function in ("outage", "outages", "total-outage", "full-outage"):
             outage = figures.client_outages.get(words[1]) if words[1:] else figures.outage
             found += [Trouble(name, "outage", outage.since, outage.until)] if outage else []
-        elif call.function in ("availability", "latency"):
+        elif call.function in ("availability", "served-within", "latency"):
             slow = (request for request in experience.requests if request.is_troubled(experience.patience))
             found += (Trouble(name, "wait", request.began, request.ended) for request in slow)
     return max(found, key=lambda trouble: trouble.until - trouble.since, default=None)
 
 
-def _behind_figure(call: Call, running: Run, result: RunResult) -> list[str]:
-    """The first lost write or stale read, or the events around the longest outage or wait. Empty if there is none."""
+def _first_harm(call: Call, running: Run, result: RunResult) -> list[str]:
+    """The first lost write or stale read that the question has counted; empty if there is none."""
     services = [name for name in running.histories if call.arguments[:1] in ((), (Word(name),))]
     for check in result.checks:
         if check.service in services and check.findings and check.name.endswith(HARM.get(call.function, ())):
             return [f"  the first, in {check.service}: {check.findings[0].in_words}"]
-    if (trouble := trouble_behind(call, running)) is None:
-        return []
-    service, what, since, until = trouble
-    end = min(until, since + ONSET)
-    log = replayed(running.recording, end - 1, result.given)
-    events = explanation(log.lines, Finding("", end), service, FEW)
-    heading = f"the longest {what} at {service} lasted from {since / 1e6:.3f} s to {until / 1e6:.3f} s:"
-    return [heading, *text_lines(events, 1, rules=False)]
+    return []
 
 
 def replayed(recording: Recording, until: int, given: str = "") -> RunLog:

@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Hashable, Iterable
+from collections.abc import Collection, Hashable, Iterable, Sequence
 from functools import cached_property
 from typing import NamedTuple
 
-from playground.status.servers import hindrance
+from playground.status.faults import absences, hindrances, overloaded, queue_time, so, together
+from playground.status.phases import Phase, Phases
 from playground.status.state import WHOLE, ServiceState
 from playground.status.words import they
 
 NEARLY_ALL = 0.75
 """A shard belongs to an outage if it was down for this share of its time."""
+MANY_FAULTS = 3
 
 
 class Symptom(NamedTuple):
@@ -31,6 +33,8 @@ class Symptom(NamedTuple):
     """For the main symptom of a stretch: what showed first, if a further fault has changed the cause since."""
     is_clients_turn: bool = False
     """Whether the servers are ready, and the clients still wait for one that is missing."""
+    phases: tuple[Phase, ...] = ()
+    """For the main symptom of a stretch: its causes in order, if it had several."""
 
 
 class Diagnosis:
@@ -43,7 +47,12 @@ class Diagnosis:
         """The shards whose reads or writes are down."""
         self._shards = {is_read: () if WHOLE in down else tuple(down) for is_read, down in self._down.items()}
         self._gaps: dict[str, str] = {}
+        self._circumstances: dict[tuple[str, ...], Symptom] = {}
         self.shard_count = len(state.shards)
+
+    def down_for(self, is_read: bool) -> Collection[str]:
+        """The shards whose reads, or whose writes, are down."""
+        return self._down[is_read]
 
     @cached_property
     def faults(self) -> Hashable:
@@ -56,21 +65,26 @@ class Diagnosis:
         down = self._down[is_read]
         if cause := down.get(WHOLE) or down.get(shard):
             return Symptom(cause, is_down=True, shards=self._shards[is_read])
-        return self._of_clients(clients)
+        return self._of_clients(clients, shard)
 
     def of_service(self, clients: Collection[str]) -> Symptom:
         """Why these clients get no answer at all."""
         down = self._down[False] or self._down[True]
         if WHOLE in down:
             return Symptom(down[WHOLE], is_down=WHOLE in self._down[True])
-        symptom = self._of_clients(clients)
+        symptom = self._of_clients(clients, WHOLE)
         if down and not symptom.is_cut_off:  # Clients that wait for each answer get stuck on one shard.
             return Symptom(commonest(down.values()), shards=tuple(down))
         return symptom
 
-    def _of_clients(self, clients: Collection[str]) -> Symptom:
+    def _of_clients(self, clients: Collection[str], shard: str) -> Symptom:
         gaps = [self._gap(client) for client in clients]
-        return Symptom(gaps[0], is_cut_off=True) if gaps and all(gaps) else self._circumstance
+        if gaps and all(gaps):
+            return Symptom(gaps[0], is_cut_off=True)
+        needed = tuple(self._state.servers_of(shard))
+        if needed not in self._circumstances:
+            self._circumstances[needed] = self._circumstance(needed)
+        return self._circumstances[needed]
 
     def _gap(self, client: str) -> str:
         """Which of the servers that run are out of the client's reach; empty if none is."""
@@ -89,23 +103,40 @@ class Diagnosis:
                 self._gaps[client] = servers.gap(client, *beyond)
         return self._gaps[client]
 
-    @cached_property
-    def _circumstance(self) -> Symptom:
-        """The fault that is in force, where the state does not say that the service must be down."""
-        servers = self._state.servers
+    def _circumstance(self, needed: Sequence[str]) -> Symptom:
+        """The fault that is in force, where the state does not say that the service must be down.
+
+        A server that is slow matters only if it is `needed`. One that is missing may be needed no longer, and clients
+        still wait for it.
+        """
+        state = self._state
+        servers = state.servers
+        late = hindrances(servers, needed, servers.clients)
+        missing = absences(servers, servers.missing(servers.names))
         if full := servers.full_disks(servers.names):
-            return Symptom(full)
-        if weak := servers.weak_links():
-            return Symptom(f"there are {weak}", is_hindered=True)
-        nodes = [servers.world.node(name) for name in filter(servers.runs, servers.names)]
-        if slow := [node.name for node in nodes if node.service_time > node.usual_service_time]:
-            return Symptom(they(slow, "is slow", "are slow"), is_hindered=True)
-        if slow := [node.name for node in nodes if hindrance(node)]:
-            return Symptom(they(slow, "has a slow disk", "have slow disks"), is_hindered=True)
-        if missing := servers.missing(servers.names):  # The others could serve, so that alone is not the cause.
-            cause = f"{servers.absence(missing)}, and clients have yet to turn to another server"
-            return Symptom(self._state.timeline.decided_by(cause, self._state.client_timeout), is_clients_turn=True)
+            return Symptom(together([full, *late, *missing]))
+        if not late and (busy := overloaded(servers, needed, state.timeline.patience)):
+            return Symptom(self._overload(busy), is_hindered=True)
+        if late:
+            is_queued = any(queue_time(state.world.node(name)) >= state.timeline.patience for name in needed)
+            faults = [*late, *missing]
+            return Symptom(so(faults, "requests queue up") if is_queued else together(faults), is_hindered=True)
+        if missing:  # The others could serve, so that alone is not the cause.
+            cause = f"{together(missing)}, and clients have yet to turn to another server"
+            return Symptom(state.timeline.decided_by(cause, state.client_timeout), is_clients_turn=True)
         return Symptom(servers.broken_link(servers.names))
+
+    def _overload(self, busy: Sequence[str]) -> str:
+        """Once a queue is longer than the clients wait, each request in it comes again, and the queue feeds itself."""
+        state = self._state
+        cause = they(busy, "is overloaded", "are overloaded")
+        if len(busy) > 1 and 2 * len(busy) > len(state.servers):  # Which ones they are changes from look to look.
+            cause = "the servers are overloaded"
+        longest = max(queue_time(state.world.node(name)) for name in busy)
+        if state.retry_time is None or longest < state.retry_time:
+            return cause
+        cause = f"{cause}, and kept so by retries: requests queue for longer than clients wait"
+        return state.timeline.decided_by(cause, state.client_timeout)
 
 
 class Symptoms:
@@ -116,8 +147,10 @@ class Symptoms:
         self._balance = 0
         self._faults: dict[str, Hashable] = {}
         """By cause, in the order in which they showed: the faults at that look."""
+        self._phases = Phases()
 
-    def add(self, symptom: Symptom, diagnosis: Diagnosis) -> None:
+    def add(self, symptom: Symptom, diagnosis: Diagnosis, now: int) -> None:
+        self._phases.add(symptom.cause, now)
         if symptom.cause and symptom.cause not in self._faults:
             self._faults[symptom.cause] = diagnosis.faults
         self._counts[symptom] += 1
@@ -134,6 +167,16 @@ class Symptoms:
 
         If the servers are to blame, it is one of theirs.
         """
+        main = self._commonest()
+        phases = self._phases.told(main.cause, with_first=bool(main.earlier_cause))
+        told = {main.cause, *(phase.cause for phase in phases)}
+        explained = sum(count for symptom, count in self._counts.items() if symptom.cause in told)
+        if len({*self._faults.values()}) >= MANY_FAULTS and 2 * explained < self._counts.total():
+            # No one fault is to blame, as when each new leader is killed.
+            return main._replace(cause=f"one fault follows another; most often, {main.cause}")
+        return main._replace(phases=phases)
+
+    def _commonest(self) -> Symptom:
         fitting = {symptom: count for symptom, count in self._counts.items() if symptom.is_down or not self.is_down}
         causes: Counter[str] = Counter()
         for symptom, count in fitting.items():

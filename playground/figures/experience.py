@@ -13,7 +13,7 @@ from playground.figures.meter import ServiceMeter
 from playground.figures.record import Outage, ServiceFigures
 from playground.figures.requests import Request
 from playground.session.plugin.checking import Checker, Checking
-from playground.status.backlog import Unread
+from playground.status.backlog import NEVER_READ, READ_TWICE, Misread, Unread
 
 
 class Experience(NamedTuple):
@@ -28,6 +28,11 @@ class Experience(NamedTuple):
     unread: Sequence[Unread]
     patience: int
     has_read: bool
+
+    def served_within(self, deadline: int) -> float | None:
+        """The share of the requests that were served within this time (us), in percent."""
+        decided = [met for request in self.requests if (met := request.meets(deadline)) is not None]
+        return 100 * sum(decided) / len(decided) if decided else None
 
 
 class Measurement:
@@ -88,3 +93,13 @@ class Measurement:
         if is_in_doubt and not self.meter.stale_reads:
             return None
         return self.meter.stale_reads
+
+
+def with_misread(figures: ServiceFigures, misread: Sequence[Misread]) -> ServiceFigures:
+    """The figures with the records that have not reached a group exactly once."""
+    return replace(
+        figures,
+        never_read=sum(each.count for each in misread if each.kind == NEVER_READ),
+        read_twice=sum(each.count for each in misread if each.kind == READ_TWICE),
+        misread=tuple(misread),
+    )

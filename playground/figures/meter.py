@@ -17,10 +17,11 @@ from nodes.faults import Kill, Pause, PowerLoss, Restart, StopService
 from nodes.observation import Crashed, Injected, Observation, Turn
 from playground.checks.stale_reads import READS, WRITES, StaleReads
 from playground.figures.diagnosis import Diagnosis
+from playground.figures.downtimes import Downtimes
 from playground.figures.latencies import Latencies, Percentile
 from playground.figures.outages import Outages
 from playground.figures.record import GroupFigures, ServiceFigures
-from playground.figures.requests import End, Kind, OpenRequest, Request
+from playground.figures.requests import DEADLINE, End, Kind, OpenRequest, Request
 from playground.session.plugin.registry import system_of
 from playground.session.workload import WorkloadSpec
 from playground.status.backlog import LONG_UNREAD, Unread, time_behind
@@ -66,6 +67,9 @@ class ServiceMeter:
         self._paused: dict[tuple[str, int], Record] = {}
         """The commands of paused clients. They count no longer, but their outcomes decide which reads are stale."""
         self._next_look = 0
+        self._is_disturbed = False
+        """Whether a fault has come since the last look."""
+        self._downtimes = Downtimes()
         self._measure_from(0)
 
     def _measure_from(self, since: int) -> None:
@@ -73,12 +77,14 @@ class ServiceMeter:
         """The figures cover the requests that began from then on."""
         self.open: dict[tuple[str, int], OpenRequest] = {}
         """The plain requests that are under way, by client and number, oldest first."""
-        self.outages = Outages(self.patience, bool(self.shard_noun), self._regulars)
+        self.outages = Outages(self.patience, bool(self.shard_noun), self._regulars, self._downtimes)
         self.client_outages: dict[str, Outages] = {}
         self.backlog = self._system.inspection.backlog(self._timeline)
         self.ends: Counter[End] = Counter()
         """Of the requests that count. `WAITING` ones were overdue when their clients stopped."""
         self._slow = 0
+        self._in_time = 0
+        self._too_late = 0
         self._longest_plain_wait = 0
         self._longest_wait = 0
         self._latencies = Latencies()
@@ -93,6 +99,7 @@ class ServiceMeter:
         if self._is_starting:
             self._follow_start(seen)
         if type(seen) is not Turn:
+            self._is_disturbed |= type(seen) is Injected or type(seen) is Crashed
             return self._disturb(seen)
         if seen.at >= self._next_look:
             self._look(seen.at)
@@ -127,11 +134,14 @@ class ServiceMeter:
 
     def _look(self, now: int) -> None:
         troubled = [outages for outages in (self.outages, *self.client_outages.values()) if outages.wants_look(now)]
-        if not troubled:  # Asking that is cheap, so ask again soon. Only a diagnosis is costly.
+        # Asking that is cheap, so ask again soon. Only a diagnosis is costly.
+        if not (troubled or self._is_disturbed or self._downtimes):
             self._next_look = now + LOOK // 5
             return
         self._next_look = now + LOOK
+        self._is_disturbed = False
         diagnosis = Diagnosis(self._timeline.state())
+        self._downtimes.look(diagnosis, now)
         for outages in troubled:
             outages.look(diagnosis, now)
 
@@ -238,6 +248,8 @@ class ServiceMeter:
     def _count(self, request: Request) -> None:
         self.ends[request.end] += 1
         self._longest_wait = max(self._longest_wait, request.took)
+        self._in_time += request.meets(DEADLINE) is True
+        self._too_late += request.meets(DEADLINE) is False
         if request.has_latency(self.patience):
             self._latencies.add(request.took, request.is_served)
         if request.is_served:
@@ -288,6 +300,8 @@ class ServiceMeter:
         longest_ended = max([self._longest_wait, *(own.length for own in of_clients.values() if own)])
         unread = self.backlog.waits(now) if self.backlog else []
         groups = self._groups(unread)
+        times = outages.times(now)
+        decided = self._in_time + self._too_late + sum(one.meets(DEADLINE) is False for one in self.overdue(now))
         figures = ServiceFigures(
             requests=requests,
             served=served,
@@ -311,9 +325,13 @@ class ServiceMeter:
             unread_for=max((group.unread_for for group in groups.values()), default=None),
             peak_lag=max((group.peak_lag for group in groups.values()), default=None),
             groups=groups,
+            outage_count=len(times) if requests else None,
+            total_outage=sum(map(len, times)) if requests else None,
+            served_in_time=100 * self._in_time / decided if decided else None,
         )
         is_lower_bound = {
             "longest_outage": outage and outage.is_open,
+            "total_outage": any(one.is_open for one in outages.all(now)),
             "longest_full_outage": full and full == len(outages.full.unfinished(now)),
             "latency_p50": p50 and p50.is_lower_bound,
             "latency_p99": p99 and p99.is_lower_bound,

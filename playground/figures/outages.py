@@ -13,18 +13,19 @@ cut off. A stretch is therefore an outage only if it lasts as long as a slow req
 long to count: a service whose answers come late is slow, and not down.
 
 An outage ends with its last request if no client asks for more than a second, unless the servers' state shows that the
-shard stays down.
+shard stays down. If the shard is asked rarely, `downtimes` give the beginning and the end.
 """
 
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from playground.figures.diagnosis import NEARLY_ALL, Diagnosis, Symptom, Symptoms
+from playground.figures.downtimes import Downtimes, Part
 from playground.figures.full_outages import FullOutages
 from playground.figures.record import Outage
 from playground.figures.requests import End, OpenRequest
@@ -35,9 +36,6 @@ SEVERAL = 3
 """So many bad requests in a row are no accident of a lossy link."""
 MOST_OUTAGES = 2_000
 """Beyond that, the shorter half is forgotten."""
-
-Part = tuple[str, bool]
-"""A shard, and whether its reads or its writes are meant."""
 
 
 class Found(NamedTuple):
@@ -51,8 +49,12 @@ class Found(NamedTuple):
 class Stretch:
     """The requests to one part since its last success."""
 
-    def __init__(self, since: int) -> None:
+    def __init__(self, since: int, down_since: int) -> None:
         self.since = self.last_end = since
+        self.down_since = down_since
+        """When the servers' state first showed the part to be down, if that was before the first request."""
+        self.down_until = since
+        """The last look that has shown it so."""
         self.open: dict[tuple[str, int], int] = {}
         """By client and request: when it began."""
         self.bad: dict[str, int] = {}
@@ -82,11 +84,15 @@ class Stretch:
 class Outages:
     """The outages that some clients see. Tell it of each request's beginning and end, in the order of time (us).
 
-    `regulars` are the clients that ask all the time, as in `FullOutages`.
+    `regulars` are the clients that ask all the time, as in `FullOutages`. Without `downtimes`, an outage lasts only as
+    long as these clients' requests show.
     """
 
-    def __init__(self, patience: int, is_sharded: bool, regulars: Collection[str] = ()) -> None:
+    def __init__(
+        self, patience: int, is_sharded: bool, regulars: Collection[str] = (), downtimes: Downtimes | None = None
+    ) -> None:
         self._patience = patience
+        self._downtimes = downtimes
         self._is_sharded = is_sharded
         self.full = FullOutages(patience, regulars)
         self._full_symptoms = Symptoms()
@@ -94,6 +100,8 @@ class Outages:
         self._stretches: dict[Part, Stretch] = {}
         """Oldest first."""
         self._ended: list[Found] = []
+        self._forgotten: list[range] = []
+        """The times of the outages for which `_ended` had no room."""
         self._revoked: deque[Outage] = deque(maxlen=MOST_OUTAGES)
         """The stretches that counted as outages for a time, and no longer did at their end."""
         self.hindrances = Symptoms()
@@ -120,8 +128,14 @@ class Outages:
             if part in self._stretches and self._is_forgotten(self._stretches[part], at):
                 self._close(part, at)
             if part not in self._stretches:
-                self._stretches[part] = Stretch(at)
+                self._stretches[part] = Stretch(at, self._down_since(part, at))
             self._stretches[part].open[request.client, request.number] = at
+
+    def _down_since(self, part: Part, now: int) -> int:
+        """Without shards, the first request of either kind has met the outage, so only that one looks back."""
+        if not self._downtimes or (self._stretches and not self._is_sharded):
+            return now
+        return self._downtimes.since(part, now)
 
     def end(self, request: OpenRequest, at: int, end: End) -> int:
         """Returns the length of the full outage that ends with this request, which is usually 0."""
@@ -142,6 +156,8 @@ class Outages:
 
     def _serve(self, part: Part, request: OpenRequest, at: int) -> None:
         shard, is_read = part
+        if self._downtimes:
+            self._downtimes.serve(part)
         other = self._stretches.get((shard, not is_read))
         if other is not None and request.began > other.since:
             first = other.others_served[0] if other.others_served else at
@@ -167,7 +183,7 @@ class Outages:
         self._down = diagnosis.down
         if self.full.unserved_for(now):
             symptom = diagnosis.of_service(self.full.unserved)
-            self._full_symptoms.add(symptom, diagnosis)
+            self._full_symptoms.add(symptom, diagnosis, now)
             self._has_full_symptoms = True
             if symptom.is_down:
                 self.full.confirm()
@@ -175,14 +191,16 @@ class Outages:
             symptom = diagnosis.of_shard(*part, stretch.clients)
             has_recovered = stretch.is_down_now and not symptom.is_down
             stretch.is_down_now = symptom.is_down
+            if symptom.is_down:
+                stretch.down_until = now
             if (has_recovered and not stretch.open) or self._is_forgotten(stretch, now):
                 self._close(part, now)
             else:
                 if now - stretch.since >= self._patience and not stretch.had_witness:
                     stretch.had_witness = self._has_second_witness(stretch, stretch.until(now))
-                stretch.symptoms.add(symptom, diagnosis)
+                stretch.symptoms.add(symptom, diagnosis, now)
                 if symptom.is_hindered and stretch.open and now - stretch.since >= self._patience:
-                    self.hindrances.add(symptom, diagnosis)
+                    self.hindrances.add(symptom, diagnosis, now)
 
     def _is_forgotten(self, stretch: Stretch, now: int) -> bool:
         """Whether nobody has asked for a while. Two failures are one outage if the shard was down between them."""
@@ -201,24 +219,26 @@ class Outages:
             self._ended.append(found)
         if len(self._ended) > MOST_OUTAGES:
             self._ended.sort(key=lambda one: -one.outage.length)
+            shorter = (one.outage for one in self._ended[MOST_OUTAGES // 2 :])
+            self._forgotten = self._joined(shorter)
             del self._ended[MOST_OUTAGES // 2 :]
 
     # ------------------------------------------------------------ what counts as an outage
 
     def _outage_of(self, part: Part, stretch: Stretch, now: int, is_witnessed: bool = False) -> Found | None:
         shard, is_read = part
-        since = stretch.since
-        until = stretch.until(now)
+        since, until = self._time_of(stretch, now)
         if until - since < self._patience:
             return None
-        if not (is_witnessed or self._has_second_witness(stretch, until)):
+        if not (is_witnessed or self._has_second_witness(stretch, stretch.until(now))):
             return None
+        is_unseen = since < stretch.since or until > stretch.until(now)
         only = ""
         # Requests of the other kind must be served in both halves. At one end only, they just came back sooner.
         others = stretch.others_served
         if others and others[0] < (since + until) // 2 < others[1]:
             only = "reads" if is_read else "writes"
-        elif not self._is_sharded:  # Neither kind was served, so it is among the full outages.
+        elif not self._is_sharded and not is_unseen:  # Neither kind was served, so it is among the full outages.
             return None
         symptom = stretch.symptoms.main
         if symptom.is_down:  # The servers' state knows all shards that are down, also those that nobody has asked.
@@ -229,6 +249,18 @@ class Outages:
             shards = (shard,)
         return Found(self._outage(since, until, shards, symptom, only), shard, symptom)
 
+    def _time_of(self, stretch: Stretch, now: int) -> tuple[int, int]:
+        """The requests give the time, unless the state has shown the part down for longer than a slow one takes."""
+        since = stretch.since
+        until = stretch.until(now)
+        if self._downtimes is None or stretch.down_until == since or not stretch.symptoms.is_down:
+            return since, until
+        if since - stretch.down_since >= self._patience:
+            since = stretch.down_since
+        if stretch.down_until - until >= self._patience:
+            until = stretch.down_until
+        return since, until
+
     def _outage(self, since: int, until: int, shards: Collection[str], symptom: Symptom, only: str = "") -> Outage:
         return Outage(
             since=since,
@@ -238,6 +270,7 @@ class Outages:
             only=only,
             cause=symptom.cause,
             first_cause=symptom.earlier_cause,
+            phases=symptom.phases,
         )
 
     def _has_second_witness(self, stretch: Stretch, until: int) -> bool:
@@ -273,6 +306,21 @@ class Outages:
     def all(self, now: int) -> list[Outage]:
         """All outages so far. Those of different shards overlap."""
         return [found.outage for found in self._found(now)]
+
+    def times(self, now: int) -> list[range]:
+        """The times in which anything was down. Outages of several shards at once are one, as people count them."""
+        return self._joined(self.all(now))
+
+    def _joined(self, outages: Iterable[Outage]) -> list[range]:
+        """Their times and the forgotten ones. A pause that is shorter than a slow request ends no outage."""
+        times = (*self._forgotten, *(range(outage.since, outage.until) for outage in outages))
+        found: list[range] = []
+        for time in sorted(times, key=lambda time: time.start):
+            if found and time.start - found[-1].stop < self._patience:
+                found[-1] = range(found[-1].start, max(found[-1].stop, time.stop))
+            else:
+                found.append(time)
+        return found
 
     def certain(self, now: int) -> list[Outage]:
         """As `all`, but an open one ends where it is known to have lasted. So its length never falls.

@@ -5,7 +5,8 @@ from __future__ import annotations
 from msgspec import field
 
 from algorithms.machine import Record
-from playground.status.backlog import Unread
+from playground.status.backlog import Misread, Unread
+from playground.status.phases import Phase
 
 
 class Outage(Record, frozen=True):
@@ -25,6 +26,8 @@ class Outage(Record, frozen=True):
     """What the servers' state showed for most of that time, as a clause; empty if it showed nothing."""
     first_cause: str = ""
     """What it showed at first, if a further fault has changed the cause."""
+    phases: tuple[Phase, ...] = ()
+    """Its causes in order, each with its own time, if it had several."""
 
     @property
     def length(self) -> int:
@@ -101,6 +104,18 @@ class ServiceFigures(Record, frozen=True):
     groups: dict[str, GroupFigures] = field(default_factory=dict)
     at_least: tuple[str, ...] = ()
     """The names of the figures that are lower bounds, since what they measure had not ended."""
+    outage_count: int | None = None
+    """How many outages there were. Those of several shards at one time count as one."""
+    total_outage: int | None = None
+    """The time in which some shard was down."""
+    served_in_time: float | None = None
+    """The share of the requests that were served within a second, in percent."""
+    never_read: int | None = None
+    """The acknowledged records that a consumer group will never get, in all groups together."""
+    read_twice: int | None = None
+    """The records that a group has got more than once."""
+    misread: tuple[Misread, ...] = ()
+    """Both kinds by group, with their causes."""
 
     @property
     def unread(self) -> Unread | None:

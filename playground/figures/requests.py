@@ -6,6 +6,10 @@ from enum import Enum
 from typing import NamedTuple
 
 from algorithms.machine import Record
+from algorithms.units import SECOND
+
+DEADLINE = SECOND
+"""The deadline of the figure that every report has. A condition can ask for any other."""
 
 
 class Kind(Enum):
@@ -69,3 +73,9 @@ class Request(NamedTuple):
     def has_latency(self, patience: int) -> bool:
         """Whether its time counts as a latency. A quick refusal is no quick answer, so it does not."""
         return self.is_served or self.took >= patience
+
+    def meets(self, deadline: int) -> bool | None:
+        """Whether it was served within this time. None if it still may be, or if it was free to take any time."""
+        if self.is_served:
+            return self.took <= deadline if self.kind is Kind.PLAIN else None
+        return None if self.end is End.WAITING and self.took <= deadline else False

@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
+from itertools import groupby
 from typing import Any, NamedTuple
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
 from playground.figures.record import Outage, ServiceFigures
 from playground.io.escaping import brief, visible
-from playground.status.backlog import LONG_UNREAD, Unread
+from playground.status.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE, Unread
 from playground.status.words import lasting
 
 AT_LEAST = "≥ "
 LONGEST_ERROR = 100
+FURTHER = 1.5
+"""The outages are worth counting if together they last so many times as long as the longest."""
+MOST_CAUSES = 2
 
 
 class Measure(NamedTuple):
@@ -35,13 +39,18 @@ def _time_or_none(time: int) -> str:
 
 MEASURES = {
     "availability": Measure("served", _percent, is_more_better=True),
+    "served_in_time": Measure("served in 1 s", _percent, is_more_better=True),
     "longest_outage": Measure("longest outage", _time_or_none),
+    "outage_count": Measure("outages", "{:,}".format),
+    "total_outage": Measure("total outage", _time_or_none),
     "latency_p50": Measure("latency p50", lasting),
     "latency_p99": Measure("latency p99", lasting),
     "unread_for": Measure("unread for", _time_or_none),
     "peak_lag": Measure("peak lag", "{:,}".format),
     "lost_writes": Measure("lost writes", "{:,}".format),
     "stale_reads": Measure("stale reads", "{:,}".format),
+    NEVER_READ: Measure("never read", "{:,}".format),
+    READ_TWICE: Measure("read twice", "{:,}".format),
 }
 """By the field of `ServiceFigures`."""
 DETAILS = {
@@ -60,6 +69,16 @@ def numbers_of(figures: ServiceFigures) -> dict[str, float]:
     """The `MEASURES` that were taken, and the work of recovery, by name."""
     values = {name: getattr(figures, name) for name in MEASURES} | figures.recovery
     return {name: value for name, value in values.items() if value is not None}
+
+
+def adds_nothing(numbers: Mapping[str, float], name: str) -> bool:
+    """Whether a figure only repeats what the other `numbers_of` a service say, so that a table can do without it."""
+    if name in ("outage_count", "total_outage"):
+        is_single = numbers.get("outage_count", 0) <= 1
+        return is_single or numbers["total_outage"] < FURTHER * numbers["longest_outage"]
+    if name == "served_in_time":
+        return name not in numbers or int(numbers[name]) >= int(numbers.get("availability", 0))
+    return name in (NEVER_READ, READ_TWICE) and not numbers.get(name)
 
 
 def written(name: str, value: float | None, is_lower_bound: bool = False) -> str:
@@ -93,20 +112,54 @@ def what_is_down(outage: Outage, noun: str) -> str:
 
 def sentences_of(service: str, figures: ServiceFigures) -> Iterator[str]:
     """What a service that has suffered went through, and why. Clients and consumers that fared worse follow."""
-    outage = figures.outage
-    unread = figures.unread
-    for each in sorted(filter(None, (outage, figures.wider_outage)), key=lambda one: one.since):
-        what = what_is_down(each, figures.shard_noun)
-        yield f"{service}: {what} {_time_of(each)}{_because(_causes(each), figures)}"
+    yield from of_requests(service, figures)
+    yield from of_lag(service, figures)
+    for kind in (NEVER_READ, READ_TWICE):
+        yield from of_misread(service, figures, kind)
+
+
+def of_requests(service: str, figures: ServiceFigures) -> Iterator[str]:
+    """Its outages, or else its slow and failed requests; and then the clients that fared worse than the others."""
+    outages = sorted(filter(None, (figures.outage, figures.wider_outage)), key=lambda one: one.since)
+    for _, alike in groupby(outages, _causes):
+        first, *later = alike
+        times = [f"{what_is_down(first, figures.shard_noun)} {_time_of(first)}"]
+        times += (f"{extent_of(each, figures.shard_noun) or 'all'} {_time_of(each)}" for each in later)
+        yield f"{service}: {', and '.join(times)}{_because(_causes(first), figures)}"
     is_troubled = figures.failed or figures.waiting or (figures.slow and figures.hindrance)
-    if is_troubled and not outage and not figures.cut_off:
+    if is_troubled and not outages and not figures.cut_off:
         yield f"{service}: no outage, but {_troubled(figures)}{_because(figures.hindrance, figures)}"
     for client, own in figures.cut_off.items():
         extent = extent_of(own, figures.shard_noun)
         what = f"unserved ({extent})" if extent else "unserved"
         yield f"{service}: {client} {what} {_time_of(own)}{_because(_causes(own), figures)}"
-    if unread and _is_news(unread, outage):
-        yield f"{service}: {_unread_words(unread, figures)}"
+
+
+def of_lag(service: str, figures: ServiceFigures) -> Iterator[str]:
+    """The group that was furthest behind, unless an outage explains that."""
+    if (unread := figures.unread) and _is_news(unread, figures.outage):
+        yield of_unread(service, unread, figures)
+
+
+def of_unread(service: str, unread: Unread, figures: ServiceFigures) -> str:
+    """The time around this wait in which its group was behind."""
+    behind = figures.groups[unread.group].behind or unread
+    longest = written("unread_for", unread.length, "unread_for" in figures.at_least)
+    until = f"on, by {longest}" if behind.is_open else f"to {_instant(behind.until)}, by up to {longest}"
+    why = f": {visible(_causes(behind))}." if behind.cause else "."
+    return f'{service}: the group "{visible(unread.group)}" is behind from {_instant(behind.since)} {until}{why}'
+
+
+def of_misread(service: str, figures: ServiceFigures, kind: str) -> Iterator[str]:
+    """For each group: the records that it never gets, or that it gets twice, with the commonest causes."""
+    misread = [each for each in figures.misread if each.kind == kind]
+    for group in dict.fromkeys(each.group for each in misread):
+        own = [each for each in misread if each.group == group]
+        records = counted(sum(each.count for each in own), "record")
+        what = f"never gets {records}" if kind == NEVER_READ else f"gets {records} twice"
+        causes = [f"{each.count:,} because {each.cause}" for each in own[:MOST_CAUSES] if each.cause]
+        why = own[0].cause if len(own) == 1 else "; ".join(causes)
+        yield f'{service}: the group "{visible(group)}" {what}{f": {visible(why)}" if why else ""}.'
 
 
 def _instant(at: int) -> str:
@@ -119,8 +172,11 @@ def _time_of(stretch: Outage) -> str:
 
 
 def _causes(stretch: Outage | Unread) -> str:
-    is_one = stretch.first_cause in ("", stretch.cause)
-    return stretch.cause if is_one else f"first {stretch.first_cause}; then {stretch.cause}"
+    """Each cause for its own time."""
+    if not stretch.phases:
+        return stretch.cause
+    *earlier, last = stretch.phases
+    return "; ".join([*(f"until {_instant(phase.until)}, {phase.cause}" for phase in earlier), f"then {last.cause}"])
 
 
 def _because(cause: str, figures: ServiceFigures) -> str:
@@ -148,11 +204,3 @@ def _is_news(unread: Unread, outage: Outage | None) -> bool:
     """Records lie unread during an outage too, and its sentence has the reason for that."""
     explained = outage.overlap(unread.since, unread.until) if outage else 0
     return unread.length - explained >= LONG_UNREAD
-
-
-def _unread_words(unread: Unread, figures: ServiceFigures) -> str:
-    behind = figures.groups[unread.group].behind or unread
-    longest = value_of(figures, "unread_for")
-    until = f"on, by {longest}" if behind.is_open else f"to {_instant(behind.until)}, by up to {longest}"
-    why = f": {visible(_causes(behind))}." if behind.cause else "."
-    return f'the group "{visible(unread.group)}" is behind from {_instant(behind.since)} {until}{why}'

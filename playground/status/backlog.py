@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from algorithms.machine import Record
 from nodes.observation import Turn
+from playground.status.phases import MOST_TOLD, Phase
 
 LONG_UNREAD = 1_000_000
 """A record that lies unread for this long is worth telling. A healthy group takes a fraction of that."""
@@ -26,6 +27,8 @@ class Unread(Record, frozen=True):
     """What kept the group from reading for most of that time, as a clause; empty if nothing was seen."""
     first_cause: str = ""
     """What kept it from reading at first. A backlog can outlast its trigger."""
+    phases: tuple[Phase, ...] = ()
+    """The causes in order since the group has last kept up, each with its own time, if there were several."""
 
     @property
     def length(self) -> int:
@@ -35,14 +38,30 @@ class Unread(Record, frozen=True):
 def time_behind(longest: Unread, waits: Sequence[Unread]) -> Unread:
     """The group's longest wait, extended by its other long waits that adjoin it without a break."""
     whole = longest
+    earliest = longest
     others = [wait for wait in waits if wait.group == longest.group and wait.length >= LONG_UNREAD]
     for wait in sorted(others, key=lambda wait: -wait.since):
         if wait.since < whole.since <= wait.until:
             whole = replace(whole, since=wait.since, first_cause=wait.first_cause)
+            earliest = wait
     for wait in sorted(others, key=lambda wait: wait.until):
         if wait.since <= whole.until < wait.until:
             whole = replace(whole, until=wait.until, is_open=wait.is_open)
-    return whole
+            if wait.phases and wait.shard == longest.shard:  # The shard has stayed behind, for a new reason.
+                whole = replace(whole, phases=wait.phases)
+    return _with_trigger(whole, earliest)
+
+
+def _with_trigger(whole: Unread, earliest: Unread) -> Unread:
+    """If another shard fell behind first, what held that one up comes before the other phases."""
+    phases = whole.phases or (Phase(whole.cause, whole.since, whole.until),)
+    if earliest.first_cause in ("", phases[0].cause):
+        return whole
+    until = earliest.phases[0].until if earliest.phases else earliest.until
+    later = [phase for phase in phases if phase.until > until]
+    if not later:
+        return whole
+    return replace(whole, phases=(Phase(earliest.first_cause, earliest.since, until), *later[1 - MOST_TOLD :]))
 
 
 class Backlog(Protocol):
@@ -57,3 +76,23 @@ class Backlog(Protocol):
     @property
     def peak_lags(self) -> Mapping[str, int]:
         """By group: the most records that were unread at one moment."""
+
+
+NEVER_READ, READ_TWICE = "never_read", "read_twice"
+"""The kinds of `Misread`, by the names of their figures."""
+
+
+class Misread(Record, frozen=True):
+    """So many records have not reached a group exactly once, for one `cause`, which is a clause or empty."""
+
+    group: str
+    kind: str
+    count: int
+    cause: str
+
+
+class Deliveries(Protocol):
+    """Follows each acknowledged record of one service to the groups that read it. It observes the session by itself."""
+
+    def misread(self) -> list[Misread]:
+        """What has gone wrong so far. A record that a group may still get is not counted."""

@@ -8,6 +8,8 @@ from functools import cached_property
 from typing import Any, ClassVar, NamedTuple
 
 from playground.io import wording
+from playground.status.faults import absences, hindrances, so, together
+from playground.status.patience import VERY_LONG
 from playground.status.servers import Servers
 from playground.status.state import WHOLE, Leader, ServiceState
 from playground.status.values import HEADLINE, Health, Offer, Status
@@ -212,15 +214,26 @@ class ElectionState(ServiceState):
         if self.leader:
             return {}
         if not self.eligible:
-            return {WHOLE: self.shortage_with("; ")}
+            missing = self.electorate.missing(self.voters)
+            faults = absences(self.electorate, missing) if len(missing) < len(self.voters) else []
+            return {WHOLE: so(faults, self.shortage_with("; "))}
         old = self.timeline.seat.last
         if not old:
-            cause = "no leader is elected yet"
+            cause = so(self._faults_of_voters, "no leader is elected yet")
         elif old in self.voters and old not in self.eligible:
             cause = f"the leader {self.electorate.absence([old])}, and no other is elected yet"
+            is_overdue = self.world.now - self.timeline.seat.since >= VERY_LONG * self.timeline.patience
+            if is_overdue and (faults := self._faults_of_voters):
+                cause += f", because {together(faults)}"
         else:
-            cause = f"{old} no longer leads, and no other is elected yet"
+            cause = so(self._faults_of_voters, f"{old} no longer leads, and no other is elected yet")
         return {WHOLE: self.timeline.decided_by(cause, self.election_timeout)}
+
+    @property
+    def _faults_of_voters(self) -> list[str]:
+        """What can depose a leader that reaches a quorum, or keep voters from agreeing on one."""
+        cut = self.servers.broken_link(self.eligible)
+        return [*([cut] if cut else ()), *hindrances(self.servers, self.eligible)]
 
     def _led(self) -> Status:
         """The status while a leader works. Of several troubles, the first one below is told."""

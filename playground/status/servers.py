@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 
 from algorithms.machine import counted
+from nodes.network import Link
 from nodes.node import Node
 from nodes.world import World
 from playground.status.values import HEADLINE
@@ -145,11 +146,15 @@ class Servers:
         is_disturbed = any(link.is_disturbed and link.target in among for link in links)
         return is_disturbed or any(hindrance(self.world.node(name)) for name in among)
 
+    def disturbed_links(self) -> list[Link]:
+        """The links from and to servers that have a fault, but are not cut."""
+        links = (link for own in self.world.network.links_from.values() for link in own.values())
+        disturbed = [link for link in links if link.is_disturbed and not link.blocked]
+        return [link for link in disturbed if link.source in self or link.target in self]
+
     def weak_links(self) -> str:
         """`lossy links` or `slow links`, if an open link of a server is; a fault for one kind of message is neither."""
-        links = (link for own in self.world.network.links_from.values() for link in own.values())
-        weak = [link for link in links if link.is_disturbed and not link.blocked]
-        weak = [link for link in weak if link.source in self or link.target in self]
+        weak = self.disturbed_links()
         if any(link.loss for link in weak):
             return "lossy links"
         return "slow links" if any(link.extra or link.limit or link.latency != link.usual for link in weak) else ""
@@ -199,6 +204,10 @@ class Servers:
         if len(listed(names)) <= len("n1 and n2") and len(f"{listed(names)} {trouble}") <= HEADLINE:
             return f"{listed(names)} {trouble}"
         return f"{counted(len(names), 'node')} {trouble}"
+
+    def is_split(self, names: Sequence[str]) -> bool:
+        """Whether these missing servers run, and are so many that no side of the network can speak for the others."""
+        return all(map(self.runs, names)) and bool(self._outnumbered(names)) and len(self.sides(self.names)) > 1
 
     def _outnumbered(self, names: Sequence[str]) -> list[str]:
         """The other servers that run, if they are no more than those of `names` that run."""

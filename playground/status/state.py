@@ -212,6 +212,15 @@ class ServiceState:
         """
         return {} if any(map(self.servers.runs, self.servers.names)) else {WHOLE: "no server is running"}
 
+    def servers_of(self, shard: str) -> list[str]:
+        """The servers whose faults can make requests to this shard late. `WHOLE` stands for any shard."""
+        return self.servers.names
+
+    @property
+    def retry_time(self) -> int | None:
+        """After how long a client sends an unanswered request again (us); None if it never does."""
+        return getattr(self.timeline.spec.client, self.client_timeout.removeprefix("client."), None)
+
     @property
     def client_timeout(self) -> str:
         """The setting that says how long a client waits for a silent server."""

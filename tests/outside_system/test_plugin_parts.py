@@ -121,7 +121,7 @@ def test_help_and_completion_have_both_kinds_of_command():
 
     assert offers("incr") == ["increment"]
     assert offers("increment ") == offers("kill home(") == ["visits"]
-    assert offers("expect tot", "step") == ["total("]
+    assert "total(" in offers("expect tot", "step")
     assert "peek" in offers("counters: ")
     assert {form.verb: (form.form, form.help) for form in console_forms()}["peek"] == (
         "SERVICE: peek KEY [on CLIENT]",

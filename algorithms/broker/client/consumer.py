@@ -135,6 +135,11 @@ class Consumer:
         """The partitions whose records it would deliver now."""
         return [key for key, it in self._fetcher.positions.items() if it.position != UNKNOWN and not it.is_revoked]
 
+    def next_to_fetch(self, partition: TopicPartition) -> int:
+        """The offset after all that it has fetched from the partition; -1 if it does not read there."""
+        position = self._fetcher.positions.get(partition)
+        return position.position if position is not None else UNKNOWN
+
     @property
     def is_busy(self) -> bool:
         """Whether the application is still processing its last poll."""

@@ -29,6 +29,7 @@ from playground.io.terminal import say, say_json, tell
 from playground.runs.playing.evidence import ProgramWatcher, decided, evidence_of, must_show_work, refuse_gap
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run
+from playground.runs.playing.suspects import with_suspects_tested
 from playground.runs.reports.json_report import as_json
 from playground.runs.reports.terminal import print_report
 from playground.runs.scenarios.compared_designs import designs_of, first_design, read_alternatives, undecided
@@ -216,6 +217,7 @@ def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], j
         result = running.result(interrupted=interrupted)
     if not interrupted and (options.tells_effort or must_show_work(running)):
         result = decided(result, evidence_of(running, result, programs))
+    result = with_suspects_tested(running.with_overview(result), scenario)
     counted: dict[str, Any] = {}
     if recorder is not None:
         from playground.cli.handlers.events import hand_out

@@ -13,6 +13,7 @@ from playground.debug.travel.differences import (
     FEWEST_SEEDS,
     HARM,
     NETWORK,
+    OBJECTIVES,
     OUTAGE,
     REQUESTS,
     SHARDS_DOWN,
@@ -21,16 +22,17 @@ from playground.debug.travel.differences import (
     differences,
 )
 from playground.figures.record import ServiceFigures
-from playground.figures.wording import MEASURES, sentences_of
+from playground.figures.wording import MEASURES, of_misread, sentences_of
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.reports.figure_table import table_lines
 from playground.runs.reports.terminal import MARKS
+from playground.status.backlog import NEVER_READ, READ_TWICE
 
 CHANCE = "~"
 SHARED = ("availability", OUTAGE, *HARM)
 """The figures that are named even if they are the same in all designs."""
-MAIN = (*SHARED, SHARDS_DOWN, CLIENT_OUTAGE)
+MAIN = (*SHARED, *OBJECTIVES, SHARDS_DOWN, CLIENT_OUTAGE)
 """The figures that keep their rows even if only chance may make them differ."""
 LARGE = 1.25
 """The ratio of two medians above which any other figure gets a row, unless the seeds put that in doubt."""
@@ -146,7 +148,7 @@ class ComparisonTable:
         hidden = (row for row in self.all_rows if row.differs and row.figure in MEASURES and row not in self.rows)
         if labels := list(dict.fromkeys(row.label for row in hidden)):
             yield f"Left out of the table: {', '.join(labels)}."
-        reasons = (*self._causes(), *self._causes_of_lag(), *self._weaknesses(), *self._shortfalls())
+        reasons = (*self._causes(), *self._causes_of_lag(), *self._misread(), *self._weaknesses(), *self._shortfalls())
         yield from map(visible, dict.fromkeys(reasons))
 
     def same_in_all(self) -> list[str]:
@@ -189,6 +191,14 @@ class ComparisonTable:
             heading, figures = max(self._median_runs(row), key=lambda run: run[1].unread_for or 0)
             if (unread := figures.unread) and unread.cause and not figures.outage:
                 yield _under(heading, f"{row.service}: records lie unread while {unread.cause}.")
+
+    def _misread(self) -> Iterator[str]:
+        """Why a group never got records, or got them twice, in the run in which they were most."""
+        for row in (row for row in self.rows if row.figure in (NEVER_READ, READ_TWICE)):
+            runs = ((column.heading, run.services) for column in self.columns for run in column.runs)
+            own = [(heading, services[row.service]) for heading, services in runs if row.service in services]
+            heading, figures = max(own, key=lambda run: getattr(run[1], row.figure) or 0)
+            yield from (_under(heading, sentence) for sentence in of_misread(row.service, figures, row.figure))
 
     def _weaknesses(self) -> Iterator[str]:
         """Why a check may fail under a design that passes."""

@@ -25,7 +25,7 @@ from playground.io.pages import render
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run, played
-from playground.runs.reports.figure_table import run_rows, sweep_rows
+from playground.runs.reports.figure_table import as_texts, run_rows, sweep_rows
 from playground.runs.reports.sentences import (
     caveat,
     check_lines,
@@ -83,7 +83,7 @@ def chapter(
         "run.html",
         result=result,
         caveat=caveat(result),
-        rows=run_rows(overview) if overview else (),
+        rows=as_texts(run_rows(overview)) if overview else (),
         remarks=[
             *(idle_lines(overview) if overview else ()),
             *(why_lines(result) if overview else ()),

@@ -15,7 +15,7 @@ from playground.checks.decision import Outcome
 from playground.debug.reports.cases import complaint_of
 from playground.debug.travel.comparison import median_interval
 from playground.figures.record import ServiceFigures
-from playground.figures.wording import MEASURES, measure_of, numbers_of, written
+from playground.figures.wording import MEASURES, adds_nothing, measure_of, numbers_of, written
 from playground.runs.commands.shortfalls import Shortfall
 from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.run import Run
@@ -23,18 +23,21 @@ from playground.runs.playing.weaknesses import DesignFinding
 from playground.runs.scenarios.scenario import Expectations, Scenario
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.recording import Recording
+from playground.status.backlog import NEVER_READ, READ_TWICE
 
 NETWORK, CHECK = "network", "check"
 """What stands in place of a service in the rows about the whole run."""
 OUTAGE, SHARDS_DOWN, CLIENT_OUTAGE = "longest_outage", "shards_down", "outage_of_"
-HARM = ("lost_writes", "stale_reads")
+HARM = ("lost_writes", NEVER_READ, READ_TWICE, "stale_reads")
 """One run in which these are above 0 proves that a design allows them, so they are never put down to chance."""
 REQUESTS = {"served": "requests served", "failed": "requests failed", "unknown": "outcomes unknown"}
 """The labels of the counts behind the availability, by their field of `ServiceFigures`."""
 ELECTIONS = "elections"
 KEPT_AT_ZERO = (*MEASURES, *REQUESTS, ELECTIONS, "messages", "messages-lost")
 """Any other figure that is 0 in all runs gets no row."""
-ORDER = ("availability", OUTAGE, SHARDS_DOWN, CLIENT_OUTAGE, *MEASURES)
+OBJECTIVES = ("served_in_time", "outage_count", "total_outage")
+"""These have a row only if they add something in some run."""
+ORDER = ("availability", "served_in_time", OUTAGE, SHARDS_DOWN, CLIENT_OUTAGE, *MEASURES)
 UNENDED = 1e18
 FEWEST_SEEDS = 4
 """With so many, all runs of one design beat all runs of an equal one in fewer than 3 of 100 comparisons."""
@@ -93,7 +96,7 @@ class RunFigures(NamedTuple):
 
 
 def _down_at_start(result: RunResult) -> tuple[str, ...]:
-    """A run with one service has no overview. There, the outage must have ended before the first fault."""
+    """A run with one service may have no overview. There, the outage must have ended before the first fault."""
     if overview := result.overview:
         return tuple(filter(overview.is_down_at_start, overview.figures))
     first = min((fault.at for fault in result.faults), default=0)
@@ -173,7 +176,9 @@ def differences(columns: Sequence[Column]) -> list[Row]:
         clients = sorted({client for own in figures for client in own.cut_off})
         readings = [[dict(_readings(run, service, clients)) for run in column.runs] for column in columns]
         names = dict.fromkeys(name for column in readings for run in column for name in run)
-        own = (_row(service, name, readings) for name in sorted(names, key=_place))
+        numbers = [numbers_of(own) for own in figures]
+        telling = [name for name in names if not numbers or not all(adds_nothing(each, name) for each in numbers)]
+        own = (_row(service, name, readings) for name in sorted(telling, key=_place))
         rows += (row for row in own if row.figure in KEPT_AT_ZERO or not row.is_zero)
     for check in dict.fromkeys(check for run in runs for check in run.broken):
         rows.append(Row(CHECK, check, check, tuple(_failures(check, column.runs) for column in columns), True))

@@ -15,7 +15,7 @@ from nodes.observation import Observer, Watch
 from playground.checks.histories.history import Operation
 from playground.checks.search import never
 from playground.checks.verdict import CheckResult
-from playground.figures.experience import Experience, Measurement
+from playground.figures.experience import Experience, Measurement, with_misread
 from playground.figures.meter import ServiceMeter
 from playground.figures.record import ServiceFigures
 from playground.figures.recovery import RecoveryWork
@@ -27,6 +27,7 @@ from playground.session.plugin.registry import system_of
 from playground.session.recording import Intervention
 from playground.session.session import Session
 from playground.session.spec import Spec
+from playground.status.backlog import Misread
 from playground.status.patience import SILENCE
 
 FIRST_COMMANDS = 32
@@ -53,6 +54,8 @@ class CheckedSession:
         self.session = session = Session(spec, seed, (*histories, *observers), given, stops_at_boot=True)
         self._attach_checkers()
         self.recovery = {name: RecoveryWork(session, name) for name in session.timelines}
+        followers = {name: session.system(name).inspection.deliveries(session, name) for name in session.timelines}
+        self._deliveries = {name: deliveries for name, deliveries in followers.items() if deliveries is not None}
         self.measurements = {
             name: Measurement(ServiceMeter(timeline, spec.work(name), skips_start=spec.script_rules))
             for name, timeline in session.timelines.items()
@@ -177,6 +180,10 @@ class CheckedSession:
         """What the clients of these services, or of all, have got. This asks no checker, so it costs little."""
         return {name: self._experience(name) for name in services or self.measurements}
 
+    def misread(self, *services: str) -> dict[str, list[Misread]]:
+        """The records that groups never get, or get twice, for those of these services that can have groups."""
+        return {name: self._deliveries[name].misread() for name in services if name in self._deliveries}
+
     def fault_spans(self) -> tuple[FaultSpan, ...]:
         """When each fault was in force up to the final healing, and when a service had removed a node by itself."""
         end = self._healed_at
@@ -206,7 +213,13 @@ class CheckedSession:
         if not lasting:
             return experience
         untested = replace(
-            experience.figures, longest_outage=None, longest_full_outage=None, outage=None, wider_outage=None
+            experience.figures,
+            longest_outage=None,
+            longest_full_outage=None,
+            outage=None,
+            wider_outage=None,
+            outage_count=None,
+            total_outage=None,
         )
         return experience._replace(figures=untested)
 
@@ -217,5 +230,7 @@ class CheckedSession:
         for service in (service for service in self._services if service.name in results):
             name, checking = service.name, service.kind.checking
             figures = self.measurements[name].with_harm(experiences[name], checking, service.checkers, results[name])
+            if name in self._deliveries and figures.groups:
+                figures = with_misread(figures, self._deliveries[name].misread())
             found[name] = replace(figures, recovery=self.recovery[name].counts())
         return found

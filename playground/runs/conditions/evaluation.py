@@ -6,9 +6,11 @@ the leader of a leaderless cluster) is never true, neither with == nor with !=.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, assert_never
 
+from algorithms.units import MS, SECOND
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
 from playground.runs.conditions.inquiry import Inquiry, Nodes, Value, tell
@@ -34,6 +36,9 @@ if TYPE_CHECKING:
     from playground.session.session import Session
 
 __all__ = ["Bound", "Nodes", "Value", "evaluate", "explain", "holds", "look_up", "named", "tell"]
+
+ROUNDED = 10
+"""From so many milliseconds on, a measured time is told in whole ones."""
 
 Bound = Mapping[str, tuple[str, ...]]
 """Names given by a scenario, with the nodes that they denote."""
@@ -114,7 +119,12 @@ def _misplaced_service(call: Call, session: Session) -> str:
 
 def _with_unit(call: Call, value: Value) -> str:
     if isinstance(value, float) and call.function in UNITS:
-        return f"{value:.3f}".rstrip("0").removesuffix(".") + UNITS[call.function]
+        unit = UNITS[call.function]
+        if unit == "%":  # Rounded down, so that a share just below the goal does not seem to meet it.
+            return f"{math.floor(value * 100) / 100:g}%"
+        if value >= SECOND / MS:
+            return f"{math.ceil(value) * MS / SECOND:,.3f} s"
+        return f"{round(value, 3) if value < ROUNDED else math.ceil(value):g} ms"
     return visible(tell(value))
 
 

@@ -21,6 +21,7 @@ from playground.runs.conditions.subjects import Subjects
 from playground.session.language.names import no_such
 from playground.session.language.validity import checks_of
 from playground.session.session import Session
+from playground.status.backlog import NEVER_READ, READ_TWICE
 
 POLLING = 20_000
 """A question that is repeated within this time (us) is taken to come from a waiting step."""
@@ -97,6 +98,23 @@ def _outage(inquiry: Subjects, service: str = "", client: str = "") -> float | N
     return outage.length / MS if outage else 0.0
 
 
+def _served_within(inquiry: Subjects, service: str, time: str) -> float | None:
+    """`time` has become a number of milliseconds."""
+    if not re.fullmatch(r"\d+(\.\d+)?(e\+?\d{1,2})?", time, re.ASCII):
+        raise BadInput(f'"{time}" is not a time; write served-within({service}, 1s)')
+    (experience,) = _run(inquiry).experiences(inquiry.service(service)).values()
+    return experience.served_within(round(float(time) * MS))
+
+
+def _outages(inquiry: Subjects, service: str = "") -> int | None:
+    counts = (figures.outage_count for figures in _figures(inquiry, service))
+    return max((count for count in counts if count is not None), default=None)
+
+
+def _total_outage(inquiry: Subjects, service: str = "") -> float | None:
+    return _longest([figures.total_outage for figures in _figures(inquiry, service)])
+
+
 def _full_outage(inquiry: Subjects, service: str = "") -> float | None:
     return _longest([figures.longest_full_outage for figures in _figures(inquiry, service)])
 
@@ -114,6 +132,16 @@ def _unread_for(inquiry: Subjects, name: str = "") -> float | None:
 
 def _peak_lag(inquiry: Subjects, name: str = "") -> int | None:
     return max((group.peak_lag for group in _groups(inquiry, name)), default=None)
+
+
+def _misread(kind: str, inquiry: Subjects, name: str = "") -> int | None:
+    """The records of this kind of `Misread` in a service, in a group, or in all; None if there is no such group."""
+    if not _groups(inquiry, name):
+        return None
+    is_service = name in inquiry.services()
+    services = _run(inquiry).misread(*inquiry.services(name if is_service else ""))
+    found = (each for misread in services.values() for each in misread if each.kind == kind)
+    return sum(each.count for each in found if is_service or name in ("", each.group))
 
 
 def _lost_writes(inquiry: Subjects, service: str = "") -> int | None:
@@ -174,9 +202,14 @@ ANSWERS: dict[str, Answer] = {
     "latency": _latency,
     "availability": partial(_sampled, _availability),
     "outage": partial(_sampled, _outage),
+    "served-within": partial(_sampled, _served_within),
+    "outages": partial(_sampled, _outages),
+    "total-outage": partial(_sampled, _total_outage),
     "full-outage": partial(_sampled, _full_outage),
     "unread-for": partial(_sampled, _unread_for),
     "peak-lag": partial(_sampled, _peak_lag),
+    "never-read": partial(_sampled, partial(_misread, NEVER_READ)),
+    "read-twice": partial(_sampled, partial(_misread, READ_TWICE)),
     "lost-writes": partial(_sampled, _lost_writes),
     "stale-reads": partial(_sampled, _stale_reads),
     "recovery": _recovery,

@@ -19,7 +19,10 @@ from playground.session.language.write import write_term
 from playground.session.plugin.catalogue import all_forms
 from playground.session.spec import Spec
 
-UNITS = {"availability": "%", **dict.fromkeys(("outage", "full-outage", "unread-for", "latency"), "ms")}
+UNITS = {
+    **dict.fromkeys(("availability", "served-within"), "%"),
+    **dict.fromkeys(("outage", "total-outage", "full-outage", "unread-for", "latency"), "ms"),
+}
 """By question: the unit of its answer."""
 
 
@@ -44,8 +47,17 @@ def _is_percent(term: Term | None) -> bool:
     return isinstance(term, Constant) and term.with_unit.endswith("%")
 
 
+def _is_time(term: Term) -> bool:
+    """A question may give one, too."""
+    if isinstance(term, Constant):
+        return bool(term.with_unit) and not _is_percent(term)
+    return not isinstance(term, Word)
+
+
 def _wrong_question(call: Call, other: Term | None, spec: Spec) -> str:
     """The table's row `served` is `availability`. One system has a question `served`, which is a count."""
+    if call.function == "served-within" and not _is_time(deadline := call.arguments[-1]):
+        return f'the deadline "{write_term(deadline)}" is no time; write one such as 500ms'
     kinds = {service.name: service.kind for service in spec.services}
     if call.function != "served" or not isinstance(subject := call.arguments[0], Word) or subject.text not in kinds:
         return ""

@@ -8,6 +8,7 @@
     scoreboard      the part with their traffic, and the table of "compare = true"
     real_clients    the part about clients that have connected from outside
     weaknesses      tells a design's documented weaknesses from bugs
+    suspects        finds out by further runs which of several weaknesses has done the harm
     async_cluster   offers the same steps to tests under Trio
     typed_faults    that cluster's faults as methods; `fault_blocks` ends each at the end of its block
     service_client  what its typed clients share; `figures_in_seconds` has its figures

@@ -20,6 +20,7 @@ from playground.runs.commands.shortfalls import Shortfall
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.real_clients import ClientReport
 from playground.runs.playing.weaknesses import DesignFinding
+from playground.runs.steps.line import Claim
 from playground.runs.steps.show import ReportBlock
 from playground.session.plugin.system import Section
 from playground.session.recording import Intervention
@@ -80,7 +81,7 @@ class RunResult(Record, frozen=True):
     gaps: tuple[Remark, ...] = ()
     """What the evidence lacks, if that has made the run undecided."""
     overview: Overview | None = None
-    """The services side by side, if there are several."""
+    """What the strips and the table show. For a single service of a TOML scenario, see `Run.with_overview`."""
     by_design: tuple[DesignFinding, ...] = ()
     """The documented weaknesses that explain failed checks, unless the scenario itself expects or allows these."""
     is_idle: bool = False
@@ -93,6 +94,8 @@ class RunResult(Record, frozen=True):
     """The warning that the run's timeouts are shorter than those of the real systems, if a reader needs it."""
     cluster_line: str = ""
     """Which named cluster the run has assumed."""
+    failed_steps: tuple[Claim, ...] = ()
+    """The steps that the check `steps` complains of."""
 
     @property
     def excused(self) -> list[str]:

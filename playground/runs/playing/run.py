@@ -14,6 +14,7 @@ from itertools import filterfalse, takewhile
 
 from msgspec.structs import replace
 
+from algorithms.units import SECOND
 from nodes.observation import Observer, Watch
 from playground.checks.invariants import INVARIANTS
 from playground.checks.search import never
@@ -33,10 +34,10 @@ from playground.runs.playing.real_clients import client_warnings
 from playground.runs.playing.result import EXERCISED, LIVENESS, STEPS, RunResult, expected
 from playground.runs.playing.scoreboard import Tally, scoreboard
 from playground.runs.playing.settling import wait_until_settled, with_core
-from playground.runs.playing.weaknesses import DesignFinding, design_findings, weaknesses_of
+from playground.runs.playing.weaknesses import DesignFinding, design_findings, weaknesses_of, with_weaknesses
 from playground.runs.scenarios.scenario import Scenario
 from playground.runs.steps.claims import failed_steps
-from playground.runs.steps.line import Line
+from playground.runs.steps.line import Claim, Line
 from playground.runs.steps.script import Script
 from playground.runs.steps.show import GAP, ReportBlock
 from playground.session.digest import Digest
@@ -57,6 +58,7 @@ from playground.session.timings import cluster_line, short_timeouts
 
 Source = Scenario | Recording | Spec
 """What a run can be made of."""
+SHORTEST_PICTURE = 2 * SECOND
 
 
 class Run(CheckedSession):
@@ -240,7 +242,7 @@ class Run(CheckedSession):
             self._liveness or CheckResult(LIVENESS, "unknown", "the run did not come to its end"),
             self._steps(),
         ]
-        overview = self._overview(experiences, figures) if _is_side_by_side(self.scenario) else None
+        overview = self._overview(experiences, figures) if _has_overview(self.scenario) else None
         by_design = self._by_design(found, overview.figures if overview else {})
         # A check may fail where the scenario says so, or where the design is documented to break it.
         excused = (name for finding in by_design if finding.is_accepted for name in finding.checks)
@@ -282,6 +284,7 @@ class Run(CheckedSession):
             shortfalls=(*remarks, *self._shortfalls),
             short_timeouts=short_timeouts(self.scenario.spec),
             cluster_line=cluster_line(self.scenario.spec, self.scenario.cluster),
+            failed_steps=tuple(with_weaknesses(each, by_design) for each in self._failed_claims()),
         )
 
     def _walks(self) -> Iterable[ReportBlock]:
@@ -292,6 +295,17 @@ class Run(CheckedSession):
         recording = self.recording_before_settling if self._last_step else self.recording
         return walks_in(self.session, recording, list(self._script.followed.values()))
 
+    def with_overview(self, result: RunResult) -> RunResult:
+        """The result for a report, in which one service under load gets the strips and the table that several get.
+
+        A search has no use for them, and a run that is over in a moment has too few requests for a picture.
+        """
+        spec = self.scenario.spec
+        has_load = any(spec.work(service.name) for service in spec.services)
+        if result.overview or not (has_load and result.figures) or self._healed_at < SHORTEST_PICTURE:
+            return result
+        return replace(result, overview=self._overview(self.experiences(), result.figures))
+
     def _by_design(self, checks: list[CheckResult], figures: dict[str, ServiceFigures]) -> tuple[DesignFinding, ...]:
         """Random faults excuse nothing, since they are chosen from those that the systems should survive."""
         scenario = self.scenario
@@ -301,7 +315,8 @@ class Run(CheckedSession):
         if not (failed or is_harmed) or not (scenario.spec.script_rules or _is_simulated(scenario.spec)):
             return ()
         commands = _scripted(scenario) if scenario.chaos else [parse(given.text) for given in self._before_settling()]
-        return tuple(design_findings(scenario.spec, commands, failed, figures))
+        checkers = {service.name: service.checkers for service in self._services}
+        return tuple(design_findings(scenario.spec, commands, failed, figures, checkers))
 
     def _overview(self, experiences: dict[str, Experience], figures: dict[str, ServiceFigures]) -> Overview:
         quiet = (service for service in self._services if self.scenario.spec.work(service.name) is None)
@@ -341,10 +356,12 @@ class Run(CheckedSession):
         wait = max(meter.longest_plain_wait(self._now) for meter in meters)
         return self._statistics.stats(self.session.world.messages, self.operations, outage, self._leaders(), wait)
 
+    def _failed_claims(self) -> list[Claim]:
+        return [claim for claim in self._script.checked_claims() if not claim.held]
+
     def _steps(self) -> CheckResult:
         claims = self._script.checked_claims()
-        wrong = [claim for claim in claims if not claim.held]
-        if wrong:
+        if wrong := self._failed_claims():
             detail, findings = failed_steps(wrong, self.scenario.where)
             return CheckResult(STEPS, "fail", detail, findings, rule=STEPS, promise="all expected conditions come true")
         return CheckResult(STEPS, "pass", f"{len(claims)} of {len(claims)} expectations came true")
@@ -355,7 +372,7 @@ def _is_simulated(spec: Spec) -> bool:
     return not spec.gateways and not any(service.kind in HOSTS for service in spec.services)
 
 
-def _is_side_by_side(scenario: Scenario) -> bool:
+def _has_overview(scenario: Scenario) -> bool:
     spec = scenario.spec
     return scenario.compare or (_is_simulated(spec) and (len(spec.services) > 1 or spec.script_rules))
 

@@ -6,14 +6,17 @@ import json
 from collections.abc import Iterator, Mapping, Sequence
 
 from msgspec import field
+from msgspec.structs import replace
 
 from algorithms.machine import Record, counted
 from playground.checks.verdict import LINEARIZABLE, CheckResult
 from playground.figures.record import ServiceFigures
 from playground.io.wording import listed
+from playground.runs.steps.line import Claim
+from playground.session.language.conditions import Word
 from playground.session.language.validity import checks_of
 from playground.session.language.values import Ask, Command
-from playground.session.plugin.checking import Weakness
+from playground.session.plugin.checking import Checker, Weakness
 from playground.session.plugin.registry import system_of
 from playground.session.spec import Spec
 
@@ -26,6 +29,14 @@ HARMS = {
     "no-resurrection": "revived value",
 }
 """By check: what each of its findings is to a client."""
+ASKED_BY = {"lost-writes": LOST, "stale-reads": STALE}
+
+
+class Suspect(Record, frozen=True):
+    """One of several weaknesses that could each have broken the same checks."""
+
+    explanation: str
+    prevention: str
 
 
 class DesignFinding(Record, frozen=True):
@@ -41,6 +52,10 @@ class DesignFinding(Record, frozen=True):
     is_accepted: bool
     harm: dict[str, int] = field(default_factory=dict)
     """What did happen, as a noun such as `lost write`, and how often."""
+    suspects: tuple[Suspect, ...] = ()
+    """If the run alone cannot tell which weakness has done it: all that could have. There is no `prevention` then."""
+    further_preventions: tuple[str, ...] = ()
+    """The settings that are needed beside `prevention`, if several weaknesses have each done some of the harm."""
 
     def lines(self) -> Iterator[str]:
         harm = listed([counted(count, noun) for noun, count in self.harm.items()]) if self.harm else ""
@@ -50,7 +65,8 @@ class DesignFinding(Record, frozen=True):
             yield f"The design of {self.service} allows this: {self.explanation}."
             yield f"  To accept it, add under [expect]: may_fail = {json.dumps(self.checks)}"
         if self.prevention and self.is_accepted:
-            yield f"  To prevent it: --set {self.prevention}"
+            options = " ".join(f"--set {setting}" for setting in (self.prevention, *self.further_preventions))
+            yield f"  To prevent it: {options}"
         elif self.prevention:
             path, _, value = self.prevention.partition("=")
             table, _, key = path.rpartition(".")
@@ -71,21 +87,57 @@ def weaknesses_of(spec: Spec, commands: Sequence[Command]) -> Iterator[tuple[str
 
 
 def design_findings(
-    spec: Spec, commands: Sequence[Command], failed: Sequence[CheckResult], figures: Mapping[str, ServiceFigures]
+    spec: Spec,
+    commands: Sequence[Command],
+    failed: Sequence[CheckResult],
+    figures: Mapping[str, ServiceFigures],
+    checkers: Mapping[str, Sequence[Checker]],
 ) -> Iterator[DesignFinding]:
-    """The weaknesses that explain some of the `failed` checks. The first that can explain a check gets it.
+    """The weaknesses that explain some of the `failed` checks. `checkers` has those of each service.
 
     A weakness without checks shows if the `figures` of its service have lost writes or stale reads.
     """
-    left = {check.name: check for check in failed}
-    for service, weakness in weaknesses_of(spec, commands):
-        counts = _counted_harm(figures.get(service))
-        if checks := [left.pop(name) for name in list(left) if name in weakness.checks]:
-            prevention = weakness.prevention and f"{service}.{weakness.prevention}"
-            names, harm = tuple(check.name for check in checks), _harm_of(checks, counts)
-            yield DesignFinding(service, names, weakness.explanation, prevention, spec.script_rules, harm)
-        elif not weakness.checks and counts:
+    possible = list(weaknesses_of(spec, commands))
+    explained: dict[tuple[str, tuple[Suspect, ...]], list[CheckResult]] = {}
+    for check in failed:
+        if own := [(service, weakness) for service, weakness in possible if check.name in weakness.checks]:
+            service = own[0][0]
+            suspects = _suspects(spec, service, [weakness for _, weakness in own], checkers[service])
+            explained.setdefault((service, suspects), []).append(check)
+    for service, weakness in possible:
+        if not weakness.checks and (counts := _counted_harm(figures.get(service))):
             yield DesignFinding(service, (), weakness.explanation, "", True, counts)
+    for (service, suspects), checks in explained.items():
+        is_certain = len(suspects) == 1
+        yield DesignFinding(
+            service=service,
+            checks=tuple(check.name for check in checks),
+            explanation=", or ".join(suspect.explanation for suspect in suspects),
+            prevention=suspects[0].prevention if is_certain else "",
+            is_accepted=spec.script_rules,
+            harm=_harm_of(checks, _counted_harm(figures.get(service))),
+            suspects=() if is_certain else suspects,
+        )
+
+
+def _suspects(
+    spec: Spec, service: str, weaknesses: Sequence[Weakness], checkers: Sequence[Checker]
+) -> tuple[Suspect, ...]:
+    """The weaknesses that the checkers do not rule out. If they rule out all, the check is excused all the same."""
+    checking = system_of(next(each.kind for each in spec.services if each.name == service)).checking
+    shown = [found for weakness in weaknesses if (found := checking.as_shown(weakness, checkers))] or weaknesses
+    suspects = (Suspect(each.explanation, each.prevention and f"{service}.{each.prevention}") for each in shown)
+    return tuple(dict.fromkeys(suspects))
+
+
+def with_weaknesses(claim: Claim, findings: Sequence[DesignFinding]) -> Claim:
+    """A failed claim, with the weaknesses that have caused the lost writes or stale reads that it asks about."""
+    causes = dict.fromkeys(claim.causes)
+    for call in claim.calls:
+        for finding in findings:
+            if ASKED_BY.get(call.function) in finding.harm and call.arguments in ((), (Word(finding.service),)):
+                causes[f"{finding.service}: {finding.explanation}."] = None
+    return replace(claim, causes=tuple(causes))
 
 
 def _counted_harm(figures: ServiceFigures | None) -> dict[str, int]:

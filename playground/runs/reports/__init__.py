@@ -1,6 +1,7 @@
 """A run's result in the forms that people and programs read.
 
     terminal       prints the report of "playground run"
+    layout         what that report leaves out to fit a screen
     sentences      the sentences of that report
     figure_table   its table, with a column for each service
     strips         its picture of faults and outages over time

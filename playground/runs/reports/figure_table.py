@@ -11,13 +11,19 @@ from typing import Any
 
 from algorithms.machine import counted
 from playground.figures.record import ServiceFigures
-from playground.figures.wording import MEASURES, extent_of, measure_of, numbers_of, value_of, written
+from playground.figures.wording import MEASURES, adds_nothing, extent_of, measure_of, numbers_of, value_of, written
 from playground.runs.playing.overview import Overview
-from playground.status.backlog import LONG_UNREAD
+from playground.status.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE
 
-Row = tuple[str, ...]
+Cell = tuple[str, ...]
+"""A figure, and the details that follow it. A crowded table leaves those out, and a narrow one puts them below."""
+Row = Sequence[str | Cell]
 OUTAGE, UNREAD = MEASURES["longest_outage"].label, MEASURES["unread_for"].label
-ROWS = ("served", OUTAGE, "latency p50/p99", UNREAD, "lost writes", "stale reads")
+IN_TIME, OUTAGES = MEASURES["served_in_time"].label, MEASURES["outage_count"].label
+NEVER, TWICE = MEASURES[NEVER_READ].label, MEASURES[READ_TWICE].label
+ROWS = ("served", IN_TIME, OUTAGE, OUTAGES, "latency p50/p99", UNREAD, "lost writes", NEVER, TWICE, "stale reads")
+MANY_OUTAGES = 3
+NEARLY_ALL_IN_TIME = 99
 MOST_CLIENTS = 2
 GLUE = "\N{NO-BREAK SPACE}"
 LAYOUTS = (("   ", 40), ("  ", 40), ("  ", 22), ("  ", 18), ("  ", 11), ("│", 11))
@@ -27,31 +33,43 @@ LAYOUTS = (("   ", 40), ("  ", 40), ("  ", 22), ("  ", 18), ("  ", 11), ("│", 
 def run_rows(
     overview: Overview, with_recovery: bool = True, with_quiet_rows: bool = True, detailed: Collection[str] = ROWS
 ) -> list[Row]:
-    """The headings, and a row for each figure. Recovery takes as many rows as it needs.
+    """The headings, and a row for each figure that adds something. Recovery takes as many rows as it needs.
 
-    The row of the consumers is quiet while they keep up. Only the `detailed` rows keep what follows a comma.
+    A row is quiet if it holds no surprise. Only the `detailed` rows have more than one part in a cell.
     """
-    columns = [
-        {
-            label: cell if label in detailed else cell.partition(", ")[0]
-            for label, cell in _cells(overview, name).items()
-        }
-        for name in overview.figures
-    ]
-    unread = [figures.unread_for for figures in overview.figures.values() if figures.unread_for is not None]
-    shows_unread = any(with_quiet_rows or time >= LONG_UNREAD for time in unread)
-    labels = [label for label in ROWS if shows_unread or label != UNREAD]
-    rows = [("", *overview.figures), *((label, *(column[label] for column in columns)) for label in labels)]
+    columns = [_cells(overview, name) for name in overview.figures]
+    rows: list[Row] = [("", *overview.figures)]
+    for label in ROWS:
+        if any(_needs_row(figures, label, with_quiet_rows) for figures in overview.figures.values()):
+            rows.append((label, *(column[label] if label in detailed else column[label][0] for column in columns)))
     if with_recovery:
         works = (_work(figures) or ["no work" if figures.recovery else "-"] for figures in overview.figures.values())
         rows += zip_longest(["recovery"], *works, fillvalue="")
     return rows
 
 
+def _needs_row(figures: ServiceFigures, label: str, with_quiet_rows: bool) -> bool:
+    numbers = numbers_of(figures)
+    if label == UNREAD:
+        return figures.unread_for is not None and (with_quiet_rows or figures.unread_for >= LONG_UNREAD)
+    if label == IN_TIME:  # It is a surprise if the row above seems to say that all went well.
+        is_surprise = figures.served == figures.requests and (figures.served_in_time or 0) < NEARLY_ALL_IN_TIME
+        return not adds_nothing(numbers, "served_in_time") and (with_quiet_rows or is_surprise)
+    if label == OUTAGES:
+        are_many = (figures.outage_count or 0) >= MANY_OUTAGES
+        return not adds_nothing(numbers, "outage_count") and (with_quiet_rows or are_many)
+    if label == NEVER:
+        return bool(figures.never_read)
+    return bool(figures.read_twice) if label == TWICE else True
+
+
 def recovery_sentence(overview: Overview, most_kinds: int | None = None) -> str:
     """The last rows of the table in less room, with at most so many kinds of work for each service."""
-    works = ((name, ", ".join(_work(figures)[:most_kinds])) for name, figures in overview.figures.items())
-    return f"recovery: {'; '.join(f'{name} {work}' for name, work in works if work) or 'no work'}"
+    works = {name: _work(figures) for name, figures in overview.figures.items()}
+    clauses = [f"{name} {', '.join(work[:most_kinds])}" for name, work in works.items() if work]
+    if any(work[:most_kinds] != work for work in works.values()):
+        clauses.append("-v has more")
+    return f"recovery: {'; '.join(clauses) or 'no work'}"
 
 
 def _work(figures: ServiceFigures) -> list[str]:
@@ -60,44 +78,61 @@ def _work(figures: ServiceFigures) -> list[str]:
     ]
 
 
-def _cells(overview: Overview, service: str) -> dict[str, str]:
+def _cells(overview: Overview, service: str) -> dict[str, Cell]:
     """A service's column, by the label of each row."""
     figures = overview.figures[service]
     latency = f"{value_of(figures, 'latency_p50')}/{value_of(figures, 'latency_p99')}"
-    unread = f"{value_of(figures, 'unread_for')}, peak lag {value_of(figures, 'peak_lag')}"
+    unread = (value_of(figures, "unread_for"), f"peak lag {value_of(figures, 'peak_lag')}")
     lost = "unknown" if figures.lost_writes is None and figures.requests else value_of(figures, "lost_writes")
-    cells = (
-        _served(figures),
-        _outage(overview, service),
-        "-" if figures.latency_p50 is None else latency,
-        unread if figures.groups else "-",
-        lost,
-        value_of(figures, "stale_reads"),
-    )
-    return dict(zip(ROWS, cells, strict=True))
+    return {
+        "served": _served(figures),
+        IN_TIME: (value_of(figures, "served_in_time"),),
+        OUTAGE: _outage(overview, service),
+        OUTAGES: _outages(figures),
+        "latency p50/p99": ("-" if figures.latency_p50 is None else latency,),
+        UNREAD: unread if figures.groups else ("-",),
+        "lost writes": (lost,),
+        NEVER: (value_of(figures, NEVER_READ),),
+        TWICE: (value_of(figures, READ_TWICE),),
+        "stale reads": (value_of(figures, "stale_reads"),),
+    }
 
 
-def _served(figures: ServiceFigures) -> str:
+def _served(figures: ServiceFigures) -> Cell:
     if not figures.requests:
-        return "no requests"
+        return ("no requests",)
     counts = {"failed": figures.failed, "wait": figures.waiting}
     if figures.outage and figures.served == figures.requests:  # Otherwise 100% would seem to deny the outage.
         counts["late"] = figures.slow
     others = (f"{count:,} {what}" for what, count in counts.items() if count)
-    return ", ".join((f"{value_of(figures, 'availability')} of {figures.requests:,}", *others))
+    return (f"{value_of(figures, 'availability')} of {figures.requests:,}", *others)
 
 
-def _outage(overview: Overview, service: str) -> str:
+def _outage(overview: Overview, service: str) -> Cell:
     figures = overview.figures[service]
     if figures.longest_outage is None:
-        return "nobody asked"
+        return ("nobody asked",)
     parts = [value_of(figures, "longest_outage")]
     if outage := figures.outage:
         parts[0] += " at start" * overview.is_down_at_start(service)
         parts.append(extent_of(outage, figures.shard_noun))
     apart = sorted(figures.cut_off.items(), key=lambda pair: -pair[1].length)[:MOST_CLIENTS]
     parts += (f"{client}: {written('longest_outage', own.length, own.is_open)}" for client, own in apart)
-    return ", ".join(filter(None, parts))
+    return tuple(filter(None, parts))
+
+
+def _outages(figures: ServiceFigures) -> Cell:
+    count = value_of(figures, "outage_count")
+    return (f"{count} ({value_of(figures, 'total_outage')} in all)" if figures.outage_count else count,)
+
+
+def as_texts(rows: Sequence[Row]) -> list[tuple[str, ...]]:
+    """The rows for a page, which wraps its cells by itself."""
+    return [tuple(", ".join(_parts(cell)) for cell in row) for row in rows]
+
+
+def _parts(cell: str | Cell) -> Cell:
+    return (cell,) if isinstance(cell, str) else cell
 
 
 def table_lines(rows: Sequence[Row], width: int) -> list[str]:
@@ -109,19 +144,20 @@ def table_lines(rows: Sequence[Row], width: int) -> list[str]:
         if max(map(len, lines)) <= width or len(widths) <= 2:
             return lines
     half = len(rows[0]) // 2 + 1
-    first, second = [row[:half] for row in rows], [(row[0], *row[half:]) for row in rows]
+    first = [row[:half] for row in rows]
+    second = [(row[0], *row[half:]) for row in rows]
     return table_lines(first, width) + table_lines(second, width)
 
 
-def _wrapped(row: Row, widest: int) -> Iterator[Row]:
+def _wrapped(row: Row, widest: int) -> Iterator[tuple[str, ...]]:
     label, *cells = row
-    return zip_longest([label], *(_wrapped_cell(cell, widest) for cell in cells), fillvalue="")
+    return zip_longest(_parts(label), *(_wrapped_cell(_parts(cell), widest) for cell in cells), fillvalue="")
 
 
-def _wrapped_cell(cell: str, widest: int) -> list[str]:
-    """A cell is broken at its commas, and if that is not enough, after a slash or between words. A time stays whole."""
+def _wrapped_cell(cell: Cell, widest: int) -> list[str]:
+    """A cell is broken between its parts, and if that is not enough, after a slash or a word. A time stays whole."""
     lines: list[str] = []
-    for part in cell.split(", "):
+    for part in cell:
         if lines and len(f"{lines[-1]}, {part}") <= widest:
             lines[-1] += f", {part}"
         else:
@@ -175,16 +211,21 @@ class Spread:
         return found
 
 
-def sweep_rows(facts: Mapping[str, Mapping[str, Mapping[str, Any]]]) -> list[Row]:
-    """The table of `Spread.facts`, without the kinds of recovery that no run has needed."""
-    needed = (figure for figures in facts.values() for figure, spread in figures.items() if spread["worst"])
+def sweep_rows(facts: Mapping[str, Mapping[str, Mapping[str, Any]]]) -> list[tuple[str, ...]]:
+    """The table of `Spread.facts`, without the rows that would add nothing."""
     rows = [("", *(service if "longest_outage" in facts[service] else f"{service} (idle)" for service in facts))]
-    has_consumers = any("unread_for" in figures for figures in facts.values())
-    always = (figure for figure in MEASURES if has_consumers or figure not in ("unread_for", "peak_lag"))
-    for figure in dict.fromkeys((*always, *needed)):
-        cells = (_spread_cell(figure, figures.get(figure)) for figures in facts.values())
-        rows.append((measure_of(figure).label, *cells))
+    for figure in dict.fromkeys((*MEASURES, *(figure for figures in facts.values() for figure in figures))):
+        worst = ({name: spread["worst"] for name, spread in figures.items()} for figures in facts.values())
+        if any(_needs_sweep_row(figure, own) for own in worst):
+            cells = (_spread_cell(figure, figures.get(figure)) for figures in facts.values())
+            rows.append((measure_of(figure).label, *cells))
     return rows
+
+
+def _needs_sweep_row(figure: str, worst: Mapping[str, float]) -> bool:
+    if figure in ("unread_for", "peak_lag"):
+        return figure in worst
+    return not adds_nothing(worst, figure) if figure in MEASURES else bool(worst.get(figure))
 
 
 def _spread_cell(figure: str, spread: Mapping[str, Any] | None) -> str:

@@ -5,12 +5,13 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from enum import IntEnum
 
 from algorithms.machine import counted
 from algorithms.units import MS, SECOND
 from playground.checks.verdict import CheckResult, in_total
 from playground.figures.record import ServiceFigures
-from playground.figures.wording import sentences_of, value_of
+from playground.figures.wording import of_lag, of_misread, of_requests, value_of
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.chaos.drawing import AT_THE_BUDGET
@@ -18,6 +19,7 @@ from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import LIVENESS, STEPS, RunResult
 from playground.session.language import write_duration
 from playground.session.recording import Intervention
+from playground.status.backlog import NEVER_READ, READ_TWICE
 from playground.status.words import lasting
 from playground.status.words import listed as few_listed
 
@@ -116,14 +118,41 @@ def _load_in_toml(prerequisites: dict[str, str]) -> Iterator[str]:
         yield f"  Under [cluster.{name}], also add {prerequisites[name]}."
 
 
-def why_lines(result: RunResult, with_fail_overs: bool = True) -> Iterator[str]:
+class Urgency(IntEnum):
+    """How much a reader would miss a sentence. A crowded report leaves out the lowest first; the table stays."""
+
+    REPEATS = 0
+    """Records that are read twice are the usual price of a rebalance."""
+    FAIL_OVER = 1
+    DETAIL = 2
+    MAIN = 3
+
+
+def why_lines(result: RunResult) -> Iterator[str]:
     """For each service that has suffered: what was down, from when, and why. Then the nodes that a service removed."""
+    return (sentence for _, sentence in ranked_causes(result))
+
+
+def ranked_causes(result: RunResult) -> Iterator[tuple[Urgency, str]]:
+    """The `why_lines`, each with its urgency."""
     for service, figures in result.figures.items():
-        if with_fail_overs or not _has_only_failed_over(figures):
-            yield from sentences_of(service, figures)
+        urgency = Urgency.FAIL_OVER if _has_only_failed_over(figures) else Urgency.MAIN
+        for sentence in of_requests(service, figures):
+            yield urgency, sentence
+            urgency = Urgency.DETAIL
+        for sentence in of_lag(service, figures):
+            is_worst = (figures.unread_for or 0) > (figures.longest_outage or 0)
+            yield Urgency.MAIN if is_worst else Urgency.DETAIL, sentence
+        yield from ((Urgency.MAIN, sentence) for sentence in of_misread(service, figures, NEVER_READ))
+        yield from ((Urgency.REPEATS, sentence) for sentence in of_misread(service, figures, READ_TWICE))
+    yield from ((Urgency.DETAIL, sentence) for sentence in _removals(result))
+
+
+def _removals(result: RunResult) -> Iterator[str]:
     if result.overview is None:
         return
-    removals, until = [span for span in result.overview.faults if span.setting], result.overview.until
+    removals = [span for span in result.overview.faults if span.setting]
+    until = result.overview.until
     for setting in dict.fromkeys(span.setting for span in removals):
         own = [span for span in removals if span.setting == setting]
         nodes = few_listed(list(dict.fromkeys(span.node for span in own)))
@@ -135,7 +164,7 @@ def why_lines(result: RunResult, with_fail_overs: bool = True) -> Iterator[str]:
 def _has_only_failed_over(figures: ServiceFigures) -> bool:
     """Whether its worst was a short outage that has ended."""
     is_short = figures.outage and not figures.outage.is_open and figures.outage.length < LONG_WAIT
-    return bool(is_short) and not figures.cut_off and (figures.unread_for or 0) < LONG_WAIT
+    return bool(is_short) and not figures.cut_off
 
 
 def shortfall_lines(result: RunResult, verbose: bool) -> list[str]:
@@ -215,8 +244,8 @@ def brief_lines(result: RunResult, with_faults: bool = True) -> list[str]:
     if overview is None:
         lines += _leaders(result, FEW)
     for section in result.sections:
-        # Two services leave room for their own lines, and the table says little of one that counts no recovery.
-        if overview is None or len(overview.figures) <= 2 or not overview.figures[section.service].recovery:
+        # The table says little of a system that counts no recovery. The lines of the others are for -v.
+        if overview is None or not overview.figures[section.service].recovery:
             lines += [f"{section.service}: {line}" for line in section.lines_in_brief]
     if overview is None:
         lines += [*_clients(result), *why_lines(result)]

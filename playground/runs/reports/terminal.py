@@ -1,14 +1,14 @@
 """Prints a run's report: the verdict first, and last the command that repeats the run.
 
-Scripts rely on the first line, on the digest and on the `repeat:` line. `report_lines` has the sentences between them.
+Scripts rely on the first line, on the digest and on the `repeat:` line. `sentences` has the words between them.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Sequence
-from textwrap import wrap
-from typing import TYPE_CHECKING, Any
+from collections.abc import Iterable, Sequence
+from io import StringIO
+from typing import TYPE_CHECKING, NamedTuple
 
 from rich.console import Console
 from rich.text import Text
@@ -16,25 +16,21 @@ from rich.text import Text
 from algorithms.machine import counted
 from playground.checks.verdict import CheckResult
 from playground.io.escaping import visible
-from playground.runs.playing.overview import Overview
-from playground.runs.playing.result import RunResult
-from playground.runs.playing.scoreboard import COLUMNS, traffic_rows
-from playground.runs.reports.figure_table import OUTAGE, recovery_sentence, run_rows, table_lines
+from playground.runs.playing.result import STEPS, RunResult
+from playground.runs.playing.scoreboard import COLUMNS
+from playground.runs.reports.layout import Layout, wrapped
 from playground.runs.reports.sentences import (
     brief_lines,
     caveat,
     check_lines,
-    idle_lines,
     next_command,
     seconds,
-    shortfall_lines,
     size_line,
     summary_lines,
     unserved_line,
     verdict_line,
-    why_lines,
 )
-from playground.runs.reports.strips import Strips, names_of_strips
+from playground.runs.steps.line import Claim
 from playground.runs.steps.show import ReportBlock, WalkBlock
 from playground.session.events.notation import Notations
 
@@ -45,14 +41,10 @@ WIDE = 1_000
 """Columns in which every table fits."""
 PLAIN, WIDEST = 80, 140
 """Columns of the overview in a file or a pipe, and at most on a terminal."""
-HEIGHT, FIXED_LINES = 24, 6
-"""The lines that a passing report aims at, and those of its verdict, axis, legend, digest and command."""
-FEWEST_LANES = 3
-ROOMY_COLUMN = 19
-MOST_WITH_EXTENT = 3
-"""With more services, a short report leaves a fail-over to the table, and may leave an extent to its sentence."""
-SHORT_TIMEOUTS = "short timeouts"
-"""No longer than the labels of the table's rows."""
+HEIGHT = 24
+"""The lines that a report aims at."""
+MOST_STEPS = 5
+"""How many failed steps are told without -v."""
 HANG = 4
 """Columns by which the rest of a wrapped line is indented."""
 MARKS = {
@@ -78,6 +70,38 @@ def print_report(
     `story` is what led to a failure: a heading, and a line for each event. `advice` replaces the usual next
     command.
     """
+    report = _Parts(result, wall_seconds, verbose, story, advice)
+    layout = None
+    room = None
+    if result.overview is not None:
+        told = [cause for step in result.failed_steps[:MOST_STEPS] for cause in step.causes]
+        layout = Layout(result, result.overview, width_of_tables(console), verbose, told)
+    if layout is not None and not verbose:
+        # What surrounds the middle is wrapped only as it is printed, so it is printed once to count its lines.
+        paper = StringIO()
+        draft = Console(file=paper, width=width_of_tables(console) + 2, force_terminal=True)
+        _print_all(report, (), layout.strips().names_faults, draft)
+        room = HEIGHT - paper.getvalue().count("\n")
+    if layout is None:
+        _print_all(report, [Text(line, "yellow") for line in _design_lines(result, accepted=True)], False, console)
+    else:
+        strips, middle = layout.fitted(room)
+        _print_all(report, middle, strips.names_faults, console)
+
+
+class _Parts(NamedTuple):
+    """The arguments of `print_report`."""
+
+    result: RunResult
+    wall_seconds: float
+    verbose: bool
+    story: Sequence[str]
+    advice: str
+
+
+def _print_all(report: _Parts, middle: Sequence[Text], names_faults: bool, console: Console) -> None:
+    """`names_faults` if the `middle` has done so."""
+    result, wall_seconds, verbose, story, advice = report
     mark, colour = MARKS[result.outcome]
     ended = " (interrupted; checked up to that moment)" if result.interrupted else ""
     # A script's title begins with its name.
@@ -87,7 +111,7 @@ def print_report(
     console.print(heading, soft_wrap=not console.is_terminal)
     if result.unserved:
         _print_line(Text(unserved_line(result), "yellow"), console)
-    _print_line(verdict_line(result, verbose), console)
+    _print_sentence(verdict_line(result, verbose), result, console)
     for line in _design_lines(result, accepted=False):
         _print_line(Text(line, "yellow"), console)
     notations = Notations()
@@ -95,7 +119,8 @@ def print_report(
     for line in story:
         _print_line(line, console)
         _print_notation(notations.new_in([line]), console)
-    names_faults = _print_overview(result, console, verbose)
+    for text in middle:
+        _print_line(text, console, 2 if text else 0)
     for shown in result.shown:
         _print_shown(shown, verbose, console)
     if verbose:
@@ -103,7 +128,10 @@ def print_report(
     else:
         lines = [*brief_lines(result, not names_faults)]
     for line in lines:
-        _print_line(visible(line), console)
+        if verbose:
+            _print_line(visible(line), console)
+        else:
+            _print_sentence(visible(line), result, console)
         _print_notation(notations.new_in([line]), console)
     # Commands are never broken into lines, so that they can be copied.
     if advice := advice or next_command(result):
@@ -119,93 +147,14 @@ def width_of_tables(console: Console | None = None) -> int:
     return (min(console.width, WIDEST) if console.is_terminal else PLAIN) - 2
 
 
-def _print_overview(result: RunResult, console: Console, verbose: bool) -> bool:
-    """Print the services side by side, if the run has several, and what their design allows.
-
-    Returns whether the picture has named every fault.
-    """
-    width = width_of_tables(console)
-    by_design = _design_lines(result, accepted=True)
-    if (overview := result.overview) is None:
-        for line in by_design:
-            _print_line(Text(line, "yellow"), console)
-        return False
-    for line in idle_lines(overview):
-        _print_line(Text(line, "yellow"), console)
-    with_fail_overs = verbose or len(overview.figures) <= MOST_WITH_EXTENT
-    why = [line for sentence in why_lines(result, with_fail_overs) for line in _wrapped(sentence, width)]
-    remarks = _in_few_lines([*by_design, *shortfall_lines(result, verbose)], width)
-    assumed = _wrapped(result.cluster_line or result.short_timeouts, width)
-    room = HEIGHT - FIXED_LINES - len(names_of_strips(overview)) - len(why) - len(remarks) - len(assumed)
-    fewest_lanes = len(Strips(overview, width, FEWEST_LANES).lanes)
-    table = _figure_lines(result, overview, width, None if verbose else room - fewest_lanes)
-    if result.short_timeouts and not verbose and len(table) > room - fewest_lanes:
-        # If only the cluster's line makes the report too long, the corner of the table says what matters most of it.
-        shorter = _figure_lines(result, overview, width, room + len(assumed) - fewest_lanes)
-        if len(shorter) < len(table):
-            room += len(assumed)
-            assumed = []
-            table = [SHORT_TIMEOUTS + shorter[0][len(SHORT_TIMEOUTS) :], *shorter[1:]]
-    spare = room - len(table)
-    strips = Strips(overview, width, max(FEWEST_LANES, spare))
-    for text in strips.lines():
-        _print_line(text, console)
-    if strips.names_faults and len(strips.lanes) < spare:
-        console.print()
-    for number, line in enumerate(table):
-        _print_line(Text(line, "" if number else "bold"), console)
-    for line in why:
-        _print_line(line, console)
-    for line in remarks:
-        _print_line(Text(line, "yellow"), console)
-    for line in assumed:
-        _print_line(Text(line, "dim"), console)
-    return strips.names_faults
-
-
-def _figure_lines(result: RunResult, overview: Overview, width: int, room: int | None) -> list[str]:
-    """The fullest form of the table that has room, or else the fullest of all. What is left out is shown by -v."""
-    forms = list(_forms(result, overview, width))
-    return next((form for form in forms if room is None or len(form) <= room), forms[0])
-
-
-def _forms(result: RunResult, overview: Overview, width: int) -> Iterator[list[str]]:
-    """From full to brief. The sentences below the table repeat the details that matter most."""
-
-    def table(**parts: Any) -> list[str]:
-        return table_lines([*run_rows(overview, **parts), *traffic_rows(result.shown)], width)
-
-    recovery = _wrapped(recovery_sentence(overview), width)
-    for with_quiet_rows in (True, False):
-        if (len(overview.figures) + 1) * ROOMY_COLUMN <= width:
-            yield table(with_quiet_rows=with_quiet_rows)
-        yield table(with_recovery=False, with_quiet_rows=with_quiet_rows) + recovery
-    first_kinds = _wrapped(f"{recovery_sentence(overview, most_kinds=1)}; -v has more", width)
-    yield table(with_recovery=False, with_quiet_rows=False) + first_kinds
-    yield table(with_recovery=False, with_quiet_rows=False)
-    yield table(with_recovery=False, with_quiet_rows=False, detailed=(OUTAGE,))
-    if len(overview.figures) > MOST_WITH_EXTENT:
-        brief = table(with_recovery=False, with_quiet_rows=False, detailed=())
-        yield from (brief + recovery, brief)
-
-
 def _design_lines(result: RunResult, accepted: bool) -> list[str]:
     return [line for finding in result.by_design if finding.is_accepted == accepted for line in finding.lines()]
 
 
-def _in_few_lines(lines: Sequence[str], width: int) -> list[str]:
-    """The lines within this width. An indented one joins the rest of a wrapped one, if it fits there as a whole."""
-    found: list[str] = []
-    for line in lines:
-        if line.startswith(" ") and found[-1].startswith(" ") and len(f"{found[-1]} {line.lstrip()}") <= width:
-            found[-1] += f" {line.lstrip()}"
-        else:
-            found += [line] if line.startswith(" ") else _wrapped(line, width)
-    return found
-
-
-def _wrapped(sentence: str, width: int) -> list[str]:
-    return wrap(sentence, width, subsequent_indent="  ", break_on_hyphens=False)
+def _print_sentence(sentence: str, result: RunResult, console: Console) -> None:
+    """Beside a table, which is wrapped in a file too, one long line would stick out."""
+    for line in wrapped(sentence, width_of_tables(console)) if result.overview else [sentence]:
+        _print_line(line, console)
 
 
 def _print_line(line: str | Text, console: Console, indent: int = 2) -> None:
@@ -240,8 +189,25 @@ def _print_checks(result: RunResult, verbose: bool, console: Console, notations:
     for check in expected:
         _print_check(check, are_several, verbose, console, notations)
     for check in result.checks:
-        if check.verdict != "pass":
+        if check.name == STEPS and check.verdict == "fail" and result.failed_steps:
+            _print_failed_steps(result.failed_steps, verbose, console)
+        elif check.verdict != "pass":
             _print_check(check, are_several, verbose, console, notations)
+
+
+def _print_failed_steps(steps: Sequence[Claim], verbose: bool, console: Console) -> None:
+    mark, colour = MARKS["fail"]
+    shown = steps if verbose else steps[:MOST_STEPS]
+    told: set[str] = set()
+    for step in shown:
+        _print_line(Text(f"{mark} line {step.line}: {visible(step.text)}", colour), console)
+        _print_line(f"at {seconds(step.at)}: {visible(step.detail)}", console, 4)
+        for cause in (cause for cause in step.causes if cause not in told):
+            for line in wrapped(cause, width_of_tables(console) - 2):
+                _print_line(line, console, 4)
+        told.update(step.causes)
+    if len(shown) < len(steps):
+        _print_line(f"-v shows {counted(len(steps) - len(shown), 'more failed step')}.", console)
 
 
 def _print_check(check: CheckResult, are_several: bool, verbose: bool, console: Console, notations: Notations) -> None:

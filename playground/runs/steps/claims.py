@@ -7,12 +7,14 @@ from operator import attrgetter
 from msgspec.structs import replace
 
 from playground.checks.verdict import Finding
+from playground.runs.conditions.causes import causes_behind
+from playground.runs.conditions.evaluation import calls_in
 from playground.runs.conditions.impossible import impossible
 from playground.runs.steps.line import Claim, Line
 from playground.runs.steps.request_outcomes import complaint
 from playground.runs.steps.state import LONGEST_WAIT, ScriptState
 from playground.session.language import write_duration, write_step
-from playground.session.language.conditions import Condition, asks
+from playground.session.language.conditions import Call, Condition, asks
 from playground.session.language.steps import Expect, ExpectFor, Wait, WaitUntil, introduced
 
 MOST_NAMED = 1_000
@@ -25,7 +27,10 @@ OF_THE_NEWEST = ("answer", "reason")
 def claim(script: ScriptState, line: Line, held: bool, detail: str) -> None:
     """Record the result of a step. A condition whose outcome could never change fails, even if it has held."""
     step = line.step
+    calls: tuple[Call, ...] = ()
     if isinstance(step, Expect | ExpectFor | WaitUntil):
+        if not held:
+            calls = tuple(calls_in(step.condition))
         if held and script.asked and asks(step.condition, OF_THE_NEWEST):
             # The script has looked at this request's outcome, so a refusal is no surprise to it.
             script.asked[-1] = replace(script.asked[-1], is_expected=True)
@@ -38,7 +43,11 @@ def claim(script: ScriptState, line: Line, held: bool, detail: str) -> None:
     if isinstance(step, Expect) and script.session.spec.script_rules:
         detail += _about_the_loop(script, line, held)
     at = script.now - script.start
-    script.claims.append(Claim(line=line.number, text=write_step(step), at=at, held=held, detail=detail))
+    causes = causes_behind(calls, script.session)
+    text = write_step(step)
+    script.claims.append(
+        Claim(line=line.number, text=text, at=at, held=held, detail=detail, causes=causes, calls=calls)
+    )
 
 
 def why_impossible(script: ScriptState, condition: Condition) -> str:
@@ -87,7 +96,7 @@ def failed_steps(wrong: list[Claim], where: str) -> tuple[str, tuple[Finding, ..
     for each in wrong[:MOST_NAMED]:
         text = f"line {each.line}: {each.text} ({each.detail})"
         clauses.append(f"{text}, at {write_duration(each.at)}")
-        findings.append(Finding(f"{where}, {text}", each.at, which=f"line {each.line}"))
+        findings.append(Finding(f"{where}, {text}", each.at, cause=" ".join(each.causes), which=f"line {each.line}"))
     if len(wrong) > MOST_NAMED:
         clauses.append(f"and {len(wrong) - MOST_NAMED} more")
     return f"{where}, {'; '.join(clauses)}", tuple(findings)

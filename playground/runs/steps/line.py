@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from algorithms.machine import Record
+from playground.session.language.conditions import Call
 from playground.session.language.steps import Step
 
 
@@ -28,3 +29,7 @@ class Claim(Record, frozen=True):
     at: int
     held: bool
     detail: str = ""
+    causes: tuple[str, ...] = ()
+    """If a figure was not as expected: the report's sentences on it, as they were at that time."""
+    calls: tuple[Call, ...] = ()
+    """The questions of a condition that has not held."""

@@ -64,6 +64,24 @@ FIGURES = {
             "outage(raft) < 1s",
         ),
         _figure(
+            "served-within(SERVICE, TIME)",
+            2,
+            "the percentage of requests so far that were served within this time",
+            "served-within(raft, 1s) >= 99%",
+        ),
+        _figure(
+            "outages([SERVICE])",
+            0,
+            "the number of outages so far; those of several shards at one time count as one",
+            "outages(raft) <= 2",
+        ),
+        _figure(
+            "total-outage([SERVICE])",
+            0,
+            "the time so far in which the service, or a shard of it, was down",
+            "total-outage(raft) < 5s",
+        ),
+        _figure(
             "full-outage([SERVICE])",
             0,
             "the longest time so far in which no request at all was served",
@@ -80,6 +98,18 @@ FIGURES = {
             0,
             "the most records that one consumer group has had to read at one moment",
             "peak-lag() < 50",
+        ),
+        _figure(
+            "never-read([SERVICE | GROUP])",
+            0,
+            "the number of acknowledged records that a consumer group will never get",
+            "never-read() == 0",
+        ),
+        _figure(
+            "read-twice([SERVICE | GROUP])",
+            0,
+            "the number of records that a consumer group has got more than once",
+            "read-twice() == 0",
         ),
         _figure("lost-writes([SERVICE])", 0, "the number of acknowledged writes that are gone", "lost-writes() == 0"),
         _figure(

@@ -101,6 +101,8 @@ class Weakness(NamedTuple):
     """A short clause."""
     prevention: str = ""
     """The setting of the service that prevents it, as in `sloppy_quorum=false`."""
+    name: str = ""
+    """By which `Checking.as_shown` knows it."""
 
 
 def injects(commands: Iterable[Command], fault: str) -> bool:
@@ -158,6 +160,10 @@ class Checking:
     def weaknesses(self, service: ServiceSpec, workload: Any, commands: Sequence[Command]) -> Iterable[Weakness]:
         """What the service does not guarantee with its settings, its workload (or None) and the user's commands."""
         return ()
+
+    def as_shown(self, weakness: Weakness, checkers: Sequence[Checker]) -> Weakness | None:
+        """One of the `weaknesses` in the light of a run, perhaps in more exact words; None if it has done no harm."""
+        return weakness
 
     def lost_writes(self, checkers: Sequence[Checker], results: Sequence[CheckResult]) -> int | None:
         """How many acknowledged writes are known to be gone; None if the checks cannot tell."""

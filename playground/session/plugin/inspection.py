@@ -14,7 +14,7 @@ from playground.io.errors import BadInput
 from playground.io.keywords import old_keywords
 from playground.session.events.service_log import ServiceNotes
 from playground.session.language.values import PlaceSelector
-from playground.status.backlog import Backlog
+from playground.status.backlog import Backlog, Deliveries
 from playground.status.state import Member, Past, ServiceState
 from playground.status.story import Narrator
 
@@ -208,6 +208,10 @@ class Inspection:
 
     def backlog(self, timeline: Past) -> Backlog | None:
         """Create what follows the records that wait for the service's consumers; None if it has no consumers."""
+        return None
+
+    def deliveries(self, session: Any, service: str) -> Deliveries | None:
+        """Create what finds the records that a group never gets, or gets twice; None if there are no consumers."""
         return None
 
     def section(self, world: World, service: str, ledger: Any) -> Section | None:

@@ -273,11 +273,15 @@ class BrokerLedger:
         held = self._held(topic)
         if held is None:
             return None
-        excess = Counter(held)
-        for sent_to, value, count in self._sent:
-            if sent_to == topic and value in excess:
-                excess[value] -= count
-        return sum(max(0, count) for count in excess.values())
+        sent = self.times_sent()
+        return sum(max(0, count - sent[topic, value]) for value, count in held.items())
+
+    def times_sent(self) -> Counter[tuple[str, str]]:
+        """By topic and value: how many such records the applications have produced, without retries."""
+        sent: Counter[tuple[str, str]] = Counter()
+        for topic, value, count in self._sent:
+            sent[topic, value] += count
+        return sent
 
 
 RECOVERY = {

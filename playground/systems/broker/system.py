@@ -52,6 +52,7 @@ from playground.systems.broker.report import BrokerLedger, recovery_in, section_
 from playground.systems.broker.settings import CLIENT_RANGES, RANGES, REAL_TIMINGS, VARIABLES, check, implied
 from playground.systems.broker.showing import SHOWING
 from playground.systems.broker.state.backlog import GroupBacklog
+from playground.systems.broker.state.deliveries import GroupDeliveries
 from playground.systems.broker.state.service import BrokerState
 from playground.systems.broker.state.settling import BrokerSettling, repair_time, replica_lags
 from playground.systems.broker.story.events import BrokerLog
@@ -138,6 +139,7 @@ class BrokerInspection(Inspection):
     consumers = staticmethod(consumers)
     ledger = staticmethod(BrokerLedger)
     backlog = staticmethod(GroupBacklog)
+    deliveries = staticmethod(GroupDeliveries)
     section = staticmethod(section_of)
 
     def status(self, world: World, service: str) -> tuple[str, ...]:

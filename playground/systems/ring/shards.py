@@ -13,6 +13,7 @@ from algorithms.ring.commands import Delete, Read, Write
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import Ring, placement
 from nodes.world import World
+from playground.status.faults import absences, so
 from playground.status.servers import Servers
 from playground.status.state import WHOLE
 from playground.systems.ring.lookup import table
@@ -45,7 +46,7 @@ def down_ranges(
     full = [] if is_read else servers.full(ring.everyone)
     able = [{*side} - {*full} for side in sides]
     if max(map(len, able)) < needed:
-        return {WHOLE: f"{request} needs {counted(needed, 'node')}, and {_lack(servers, ring.names, full)}"}
+        return {WHOLE: so(_lack(servers, ring.names, full), f"{request} lacks the {counted(needed, 'node')} it needs")}
     if (settings.sloppy_quorum and settings.hinted_handoff) or able == [{*ring.everyone}]:
         return {}
     placed = placement(ring.members, settings)
@@ -55,11 +56,12 @@ def down_ranges(
         for name, replicas in zip(range_names(placed), owners, strict=True)
         if all(len(side & replicas) < needed for side in able)
     ]
-    why = f"{request} needs {needed} of a key's {counted(settings.n, 'replica')}"
-    return dict.fromkeys(short, f"{why}, and {_lack(servers, ring.names, full)}") if short else {}
+    why = f"{request} cannot get {needed} of its key's {counted(settings.n, 'replica')}"
+    return dict.fromkeys(short, so(_lack(servers, ring.names, full), why)) if short else {}
 
 
-def _lack(servers: Servers, members: Sequence[str], full: Sequence[str]) -> str:
-    if missing := servers.missing(members):
-        return servers.absence(missing)
-    return servers.full_disks(full) or f"the ring has {counted(len(members), 'node')}"
+def _lack(servers: Servers, members: Sequence[str], full: Sequence[str]) -> list[str]:
+    faults = absences(servers, servers.missing(members))
+    if full:
+        faults.append(servers.full_disks(full))
+    return faults or [f"the ring has {counted(len(members), 'node')}"]

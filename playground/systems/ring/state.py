@@ -157,6 +157,11 @@ class RingState(ServiceState):
         is_driver = self.timeline.spec.client.retry_policy == "driver"
         return "client.request_timeout" if is_driver else super().client_timeout
 
+    @property
+    def retry_time(self) -> int | None:
+        """The driver gives up a request that has timed out."""
+        return None if self.timeline.spec.client.retry_policy == "driver" else super().retry_time
+
     @cached_property
     def shortage(self) -> Status | None:
         """Why writes fail, if they must. Reads may still succeed, so the clients' answers need not show it."""

@@ -45,7 +45,7 @@ from playground.systems.ring.checks.acknowledged import count_lost
 from playground.systems.ring.checks.checker import RingChecker
 from playground.systems.ring.checks.reading import RingReading, answer
 from playground.systems.ring.checks.watcher import RingWatcher
-from playground.systems.ring.checks.weaknesses import weaknesses
+from playground.systems.ring.checks.weaknesses import as_shown, weaknesses
 from playground.systems.ring.fair_share import weight_for
 from playground.systems.ring.faults.kinds import HastyRingFaults, RingFaults
 from playground.systems.ring.lookup import servers, store_of, value
@@ -185,6 +185,7 @@ class RingChecking(Checking):
     planted_bugs = "playground.systems.ring.checks.planted_bugs"
     watcher = staticmethod(RingWatcher)
     weaknesses = staticmethod(weaknesses)
+    as_shown = staticmethod(as_shown)
     settling = staticmethod(RingSettling)
     backlog = staticmethod(backlog)
 

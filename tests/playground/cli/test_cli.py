@@ -48,7 +48,7 @@ def test_a_scenario_that_holds_exits_0(folder: Path, capsys: pytest.CaptureFixtu
 
 def test_a_scenario_that_does_not_hold_exits_1(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert _main(["run", "bad.toml"]) == 1
-    assert "bad.toml, line 4: expect value(x) == 5" in " ".join(capsys.readouterr().out.split())
+    assert "✗ line 4: expect value(x) == 5 at" in " ".join(capsys.readouterr().out.split())
 
 
 def test_the_report_ends_with_the_line_that_does_it_again(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:

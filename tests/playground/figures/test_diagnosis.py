@@ -65,19 +65,20 @@ def test_a_cut_is_the_cause_only_if_all_unserved_clients_have_one(clients):
     assert diagnosis(*ISOLATED).of_service(clients) == Symptom("")
 
 
-CIRCUMSTANCES = [
-    (FullDisk("n1"), Symptom("n1 has a full disk")),
-    (Lose("n1", "n2", 0.5), Symptom("there are lossy links", is_hindered=True)),
-    (SlowNode("n2", 5 * MS), Symptom("n2 is slow", is_hindered=True)),
-    (SlowDisk("n1", 50 * MS), Symptom("n1 has a slow disk", is_hindered=True)),
-    (Kill("n3"), Symptom("n3 is down, and clients have yet to turn to another server", is_clients_turn=True)),
-]
-
-
-@pytest.mark.parametrize("first", range(len(CIRCUMSTANCES)))
-def test_of_several_faults_the_most_telling_is_named(first):
-    faults, symptoms = zip(*CIRCUMSTANCES[first:], strict=True)
-    assert diagnosis(*faults).of_service(["c1"]) == symptoms[0]
+@pytest.mark.parametrize(
+    ("faults", "symptom"),
+    [
+        ([Lose("n1", "n2", 0.5)], Symptom("the link between n1 and n2 is lossy", is_hindered=True)),
+        ([Slow("n1", "n2", MS), Slow("c1", "n1", MS)], Symptom("n1's links are slow", is_hindered=True)),
+        ([Slow("n1", "c2", MS), Slow("n2", "c1", MS)], Symptom("2 links are slow", is_hindered=True)),
+        ([SlowDisk("n1", 50 * MS)], Symptom("n1 has a slow disk", is_hindered=True)),
+        ([SlowNode("n2", 5 * MS), Kill("n3")], Symptom("n2 is slow and n3 is down", is_hindered=True)),
+        ([FullDisk("n1"), SlowNode("n2", 5 * MS)], Symptom("n1 has a full disk and n2 is slow")),
+        ([Kill("n3")], Symptom("n3 is down, and clients have yet to turn to another server", is_clients_turn=True)),
+    ],
+)
+def test_each_fault_that_can_hold_up_a_request_is_named_with_its_place(faults, symptom):
+    assert diagnosis(*faults).of_service(["c1"]) == symptom
 
 
 def test_a_broken_link_is_named_if_nothing_else_is_wrong():
@@ -97,7 +98,7 @@ def seen(*symptoms):
     found = Symptoms()
     look = diagnosis()
     for each in symptoms:
-        found.add(each, look)
+        found.add(each, look, 0)
     return found
 
 
@@ -139,8 +140,9 @@ def test_the_shards_are_those_that_were_down_in_three_of_four_looks(looks, shard
 def test_the_first_cause_is_told_too_if_a_further_fault_has_changed_it(later_faults, earlier_cause):
     found = seen(Symptom(""), Symptom("first"))
     for cause in ("first", "then", "then", "then"):
-        found.add(Symptom(cause), diagnosis(*later_faults))
-    assert found.main == Symptom("then", earlier_cause=earlier_cause)
+        found.add(Symptom(cause), diagnosis(*later_faults), 0)
+    assert (found.main.cause, found.main.earlier_cause) == ("then", earlier_cause)
+    assert [phase.cause for phase in found.main.phases] == (["first", "then"] if earlier_cause else [])
 
 
 def test_the_commonest_text_is_the_first_of_several():

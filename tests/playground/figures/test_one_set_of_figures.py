@@ -50,6 +50,7 @@ def test_the_tiles_the_result_on_the_screen_the_report_json_junit_and_diff_agree
     for place, (service, figures) in enumerate(result.figures.items()):
         live, outage = monitor.services[service].meter.figures(steps.now), value_of(figures, "longest_outage")
         unchecked = plain(figures) | {"lost_writes": None, "stale_reads": None, "recovery": {}}
+        unchecked |= {"never_read": None, "read_twice": None, "misread": []}
         assert plain(live) == unchecked
         assert (in_json[service], of_diff.services[service]) == (json.loads(json.dumps(plain(figures))), figures)
         assert outage == rows["longest outage"][place] == in_diff[service, "longest outage"]
@@ -118,7 +119,7 @@ def test_a_backlog_is_told_from_the_fault_that_began_it():
     behind = figures.groups["billing"].behind
     assert behind.is_open
     assert SECOND <= behind.since < 1.3 * SECOND
-    assert "first c1 cannot reach" in " ".join(sentences_of("broker", figures))
+    assert " s, c1 cannot reach" in " ".join(sentences_of("broker", figures))
 
 
 def test_a_service_that_has_served_all_requests_after_an_outage_says_how_many_were_late():

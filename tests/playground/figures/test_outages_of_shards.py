@@ -147,7 +147,7 @@ def test_the_servers_are_looked_at_from_a_quarter_of_the_patience_until_nobody_a
 @pytest.mark.parametrize(
     ("ask", "at", "fault", "cause"),
     [
-        (Ask(0), 100, SLOW_LINK, "there are slow links"),
+        (Ask(0), 100, SLOW_LINK, "the link between n1 and n2 is slow"),
         (Ask(0), 99, SLOW_LINK, ""),
         (Ask(0, 10, End.FAILED), 100, SLOW_LINK, ""),
         (Ask(0), 100, Kill("n1"), ""),

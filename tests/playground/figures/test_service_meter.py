@@ -192,7 +192,8 @@ def test_a_fault_that_makes_requests_slow_is_named():
     meter = MadeUp(Slow("n1", "n2", MS)).meter()
     feed(meter, [("c1", 0, 150, OK)])
     found = meter.figures(SECOND)
-    assert (found.hindrance, found.longest_outage, found.longest_full_outage) == ("there are slow links", 0, 150 * MS)
+    assert found.hindrance == "the link between n1 and n2 is slow"
+    assert (found.longest_outage, found.longest_full_outage) == (0, 150 * MS)
 
 
 def test_a_client_that_waits_while_another_is_served_is_cut_off():
@@ -209,7 +210,7 @@ def test_the_clients_of_the_workload_are_the_regulars():
 
 # ---------------------------------------------------------------- lower bounds
 
-OUTAGES = {"longest_outage", "longest_full_outage"}
+OUTAGES = {"longest_outage", "longest_full_outage", "total_outage"}
 
 
 @pytest.mark.parametrize(

@@ -8,6 +8,7 @@ from playground.figures.record import GroupFigures, Outage, ServiceFigures
 from playground.figures.wording import (
     DETAILS,
     MEASURES,
+    adds_nothing,
     extent_of,
     measure_of,
     numbers_of,
@@ -17,6 +18,7 @@ from playground.figures.wording import (
     written,
 )
 from playground.status.backlog import Unread
+from playground.status.phases import Phase
 
 CALM = ServiceFigures(
     requests=10,
@@ -28,6 +30,7 @@ CALM = ServiceFigures(
     shard_noun="range",
 )
 OUTAGE = Outage(SECOND, 3 * SECOND)
+A_THEN_B = (Phase("A", SECOND, 2 * SECOND), Phase("B", 2 * SECOND, 3 * SECOND))
 
 
 def sentences(**figures):
@@ -68,10 +71,28 @@ def test_only_a_lower_bound_has_its_sign():
     ]
 
 
-def test_each_figure_is_labelled_after_its_name_and_only_more_availability_is_better():
+def test_each_figure_is_labelled_after_its_name_and_only_more_served_is_better():
+    labels = {"availability": "served", "served_in_time": "served in 1 s", "outage_count": "outages"}
     for name in (*MEASURES, *DETAILS, "copied-keys"):
-        label = "served" if name == "availability" else name.replace("_", " ").replace("-", " ")
-        assert (measure_of(name).label, measure_of(name).is_more_better) == (label, name == "availability")
+        label = labels.get(name, name.replace("_", " ").replace("-", " "))
+        assert (measure_of(name).label, measure_of(name).is_more_better) == (label, label.startswith("served"))
+
+
+@pytest.mark.parametrize(
+    ("name", "numbers", "is_needless"),
+    [
+        ("outage_count", {"outage_count": 1, "longest_outage": 4, "total_outage": 9}, True),
+        ("outage_count", {"outage_count": 3, "longest_outage": 4, "total_outage": 5}, True),
+        ("total_outage", {"outage_count": 2, "longest_outage": 4, "total_outage": 6}, False),
+        ("served_in_time", {"availability": 72.9, "served_in_time": 72.1}, True),
+        ("served_in_time", {"availability": 100, "served_in_time": 99.9}, False),
+        ("never_read", {"never_read": 0}, True),
+        ("read_twice", {"read_twice": 1}, False),
+        ("lost_writes", {"lost_writes": 0}, False),
+    ],
+)
+def test_a_figure_needs_no_row_if_the_others_say_the_same(name, numbers, is_needless):
+    assert adds_nothing(numbers, name) == is_needless
 
 
 def test_the_numbers_are_the_measures_that_were_taken_and_the_work_of_recovery():
@@ -116,7 +137,7 @@ def test_the_overlap_of_an_outage_is_never_negative(since, until, shared):
         ({}, "x" * 101, f'down from 1.0 s for 2 s: clients get "{"x" * 97}...".'),
         ({"cause": "A\n"}, "timeout", "down from 1.0 s for 2 s: A\\x0a."),
         ({"cause": "A", "first_cause": "A"}, "", "down from 1.0 s for 2 s: A."),
-        ({"cause": "B", "first_cause": "A"}, "", "down from 1.0 s for 2 s: first A; then B."),
+        ({"cause": "B", "phases": A_THEN_B}, "", "down from 1.0 s for 2 s: until 2.0 s, A; then B."),
     ],
 )
 def test_an_outage_is_told_with_its_time_and_the_servers_cause_or_else_the_clients_error(outage, error, told):
@@ -125,9 +146,16 @@ def test_an_outage_is_told_with_its_time_and_the_servers_cause_or_else_the_clien
 
 def test_two_outages_are_told_in_the_order_of_time():
     longest = Outage(5 * SECOND, 9 * SECOND, shards=("a",), shard_count=6)
-    assert sentences(outage=longest, wider_outage=OUTAGE) == [
-        "down from 1.0 s for 2 s.",
+    assert sentences(outage=longest, wider_outage=replace(OUTAGE, cause="A")) == [
+        "down from 1.0 s for 2 s: A.",
         "1 of 6 ranges down from 5.0 s for 4 s.",
+    ]
+
+
+def test_two_outages_with_one_cause_share_a_sentence():
+    longest = Outage(0, 9 * SECOND, shards=("a",), shard_count=6, cause="A")
+    assert sentences(outage=longest, wider_outage=replace(OUTAGE, cause="A")) == [
+        "1 of 6 ranges down from 0.0 s for 9 s, and all from 1.0 s for 2 s: A."
     ]
 
 
@@ -171,7 +199,7 @@ def test_a_backlog_is_told_if_a_second_of_it_lies_outside_the_outage(until, outa
 def test_a_backlog_is_told_for_all_the_time_in_which_the_group_was_behind():
     longest = Unread("g", "a", 2 * SECOND, 5 * SECOND, False)
     assert lagging(longest) == ['the group "g" is behind from 2.0 s to 5.0 s, by up to 3 s.']
-    behind = Unread("g", "a", SECOND, 9 * SECOND, True, cause="B", first_cause="A")
+    behind = Unread("g", "a", SECOND, 9 * SECOND, True, cause="B", phases=A_THEN_B)
     assert lagging(longest, behind, at_least=("unread_for",)) == [
-        'the group "g" is behind from 1.0 s on, by ≥ 3 s: first A; then B.'
+        'the group "g" is behind from 1.0 s on, by ≥ 3 s: until 2.0 s, A; then B.'
     ]

@@ -10,12 +10,15 @@ from collections import Counter, deque
 from collections.abc import Iterator, Mapping
 
 from algorithms.broker.client.machine import BrokerClient
+from algorithms.broker.commands import Polled
 from algorithms.broker.replica import Replica
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Answer
 from nodes.observation import Turn
 from playground.status.backlog import LONG_UNREAD, Unread
+from playground.status.faults import absences, hindrances, so, together
 from playground.status.patience import LONG
+from playground.status.phases import Phases
 from playground.status.state import WHOLE, Past
 from playground.status.words import listed
 from playground.systems.broker.language.verbs import write_partition
@@ -36,6 +39,7 @@ class _Reader:
         """Each end of the log that lies beyond the position, and when the log reached it."""
         self.causes: Counter[str] = Counter()
         """What was seen at each look since the group has last kept up."""
+        self.phases = Phases()
 
     @property
     def lag(self) -> int:
@@ -60,6 +64,8 @@ class GroupBacklog:
         self._members: dict[str, dict[str, None]] = {}
         """By group: the clients that have been in it."""
         self._readers: dict[tuple[str, TopicPartition], _Reader] = {}
+        self._repeating: set[str] = set()
+        """The members whose last poll had mostly records that their group had read already."""
         self._peaks: dict[str, int] = {}
         self._longest: dict[str, Unread] = {}
         self._long: deque[Unread] = deque(maxlen=MOST_WAITS)
@@ -82,6 +88,8 @@ class GroupBacklog:
         for name, client in consumers.items():
             self._subscribe(name, client)
         self._follow_logs(turn.at)
+        if turn.node in consumers:
+            self._note_repeats(turn, consumers[turn.node].consumer.group)
         for client in consumers.values():
             for read in client.consumer.consumed_view():
                 if reader := self._readers.get((client.consumer.group, read.partition)):
@@ -93,6 +101,17 @@ class GroupBacklog:
         self._peaks = {group: max(peak, lags[group]) for group, peak in self._peaks.items()}
         if turn.at >= self._next_look:
             self._look(turn.at)
+
+    def _note_repeats(self, turn: Turn, group: str) -> None:
+        for effect in turn.effects:
+            if type(effect) is Answer and type(effect.result) is Polled:
+                records = effect.result.records
+                readers = ((each.offset, self._readers.get((group, each.partition))) for each in records)
+                repeats = sum(reader is not None and offset < reader.position for offset, reader in readers)
+                if 2 * repeats > len(records):
+                    self._repeating.add(turn.node)
+                else:
+                    self._repeating.discard(turn.node)
 
     def _clients(self) -> Iterator[tuple[str, BrokerClient]]:
         for name in self._servers.clients:
@@ -133,10 +152,21 @@ class GroupBacklog:
             reader.marks.popleft()
         if not self._is_behind(reader, now):
             reader.causes.clear()
+            reader.phases = Phases()
 
     def _wait(self, key: tuple[str, TopicPartition], reader: _Reader, now: int, is_open: bool) -> Unread:
-        cause, first = max(reader.causes, key=reader.causes.__getitem__, default=""), next(iter(reader.causes), "")
-        return Unread(key[0], write_partition(key[1]), reader.marks[0][1], now, is_open, cause, first)
+        group, partition = key
+        cause = max(reader.causes, key=reader.causes.__getitem__, default="")
+        return Unread(
+            group=group,
+            shard=write_partition(partition),
+            since=reader.marks[0][1],
+            until=now,
+            is_open=is_open,
+            cause=cause,
+            first_cause=next(iter(reader.causes), ""),
+            phases=reader.phases.told(cause, with_first=True),
+        )
 
     # ------------------------------------------------------------ why a group does not read
 
@@ -152,6 +182,7 @@ class GroupBacklog:
                     down.get(WHOLE) or down.get(write_partition(partition)) or self._why_unread(state, group, partition)
                 )
                 self._readers[group, partition].causes[cause] += 1
+                self._readers[group, partition].phases.add(cause, now)
 
     def _why_unread(self, state: BrokerState, group: str, partition: TopicPartition) -> str:
         """What keeps the group from a partition that has a leader."""
@@ -160,20 +191,23 @@ class GroupBacklog:
         running = [name for name in members if servers.runs(name)]
         absent = [name for name in self._members[group] if not servers.runs(name)]
         if not running:
-            return servers.absence(absent) if absent else "the group has no member"
+            return together(absences(servers, absent)) or "the group has no member"
         owners = [name for name in running if partition in members[name].consumer.reading()]
         if owners:
             return self._why_slow(state, owners[0], members[owners[0]], partition)
         if group not in state.groups:
-            return "the group has no coordinator"
+            return so(absences(servers, state.gone), "the group has no coordinator")
         known = state.groups[group]
         if known.absent:
-            cause = f"the group waits for {listed(known.absent, 3)}, which its coordinator does not hear"
+            stopped = [name for name in known.absent if not servers.runs(name)]
+            faults = absences(servers, stopped) or [servers.gap(known.coordinator, *known.absent)]
+            cause = so(faults, f"the group waits for {listed(known.absent, 3)}")
             if self._timeline.spec.client_settings(known.absent[0]).group_protocol == "consumer":
                 return self._timeline.decided_by(cause, "group_consumer_session_timeout")
             return self._timeline.decided_by(cause, "client.session_timeout", known.absent[0])
         if known.cannot_rebalance:
-            return "the group cannot rebalance, since its own log lacks in-sync replicas"
+            mechanism = "the group's own log lacks the in-sync replicas for a rebalance"
+            return so(absences(servers, state.gone) or hindrances(servers, servers.names), mechanism)
         member = running[0]
         return self._timeline.decided_by("the group is rebalancing", _pace_of_rebalance(members[member]), member)
 
@@ -184,15 +218,19 @@ class GroupBacklog:
             return f"{state.servers.gap(name, leader)}, the leader"
         if leader and asked not in ("", leader):
             cause = f"{name} still takes {asked} for the leader"
+            if asked in state.gone:
+                cause = f"{state.servers.absence([asked])}, and {name} still takes it for the leader"
+            elif asked in state.states and not state.servers.talk(asked, leader):
+                cause = f"{state.servers.gap(asked, leader)}, and {cause}"
             is_silent = not state.servers.talk(name, asked)
             return self._timeline.decided_by(cause, "client.request_timeout", name) if is_silent else cause
         if not client.consumer.is_busy:
-            weak = state.servers.weak_links()
-            return f"there are {weak}" if weak else f"{name} waits for its fetch"
+            return so(hindrances(state.servers, [leader, name]), f"{name} waits for its fetch")
         settings = client.session.settings
         if settings.process_time * settings.max_poll_records > settings.max_poll_interval:
             return "a full poll takes longer than max_poll_interval, which ends the membership"
-        return self._timeline.decided_by(f"{name} is busy with earlier records", "client.process_time", name)
+        which = "records that were read before" if name in self._repeating else "earlier records"
+        return self._timeline.decided_by(f"{name} is busy with {which}", "client.process_time", name)
 
 
 def _pace_of_rebalance(member: BrokerClient) -> str:

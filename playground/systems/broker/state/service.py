@@ -9,7 +9,6 @@ from typing import Any
 
 from algorithms.broker.client.outcomes import ABORTED
 from algorithms.broker.discovery import GROUP, partition_of
-from algorithms.broker.errors import Error
 from algorithms.broker.groups.coordinator import stored_in
 from algorithms.broker.groups.group import Group
 from algorithms.broker.image import Image
@@ -33,6 +32,7 @@ from playground.systems.broker.lookup import (
     saved_start,
 )
 from playground.systems.broker.state.brokers import Brokers
+from playground.systems.broker.state.causes import down_partitions
 from playground.systems.broker.state.groups import GroupState
 from playground.systems.broker.state.settling import unrest
 from playground.systems.broker.state.shards import partitions_of
@@ -379,15 +379,14 @@ class BrokerState(ServiceState):
         return [write_partition(each.partition) for each in self.partitions]
 
     def down_shards(self, is_read: bool) -> Mapping[str, str]:
-        if not any(map(self.servers.runs, self.states)):
-            return {WHOLE: "no broker can write to its disk" if self.servers.full(self.states) else "no broker runs"}
-        found: dict[TopicPartition, str] = {}
-        if not is_read and self.timeline.spec.client.acks == "all":
-            found |= {each.partition: self._why_too_few(each) for each in self.too_few()}
-            led = (each for each in self.blocked() if self.servers.runs(each.leader))
-            found |= {each.partition: self._why_blocked(each) for each in led if self.awaited(each)}
-        found |= {each.partition: self._why_without_leader(each) for each in self.leaderless()}
-        return {write_partition(partition): found[partition] for partition in sorted(found)}
+        return down_partitions(self, is_read)
+
+    def servers_of(self, shard: str) -> list[str]:
+        """A write waits for the leader, and with acks=all for each in-sync replica."""
+        records = (each for each in self.partitions if shard in (WHOLE, write_partition(each.partition)))
+        needs_all = self.timeline.spec.client.acks == "all"
+        needed = {name for each in records for name in (each.in_sync_replicas if needs_all else (each.leader,))}
+        return [name for name in self.servers.names if name in needed] or self.servers.names
 
     @property
     def client_timeout(self) -> str:
@@ -397,39 +396,6 @@ class BrokerState(ServiceState):
     def can_fail_over(self) -> bool:
         """Whether a controller works, or can be elected."""
         return bool(self.leader) or any(map(self.reaches_majority, self.states))
-
-    @property
-    def _why_no_fail_over(self) -> str:
-        if full := list(filter(self.servers.is_out_of_space, self.states)):
-            return f"{self.servers.absence(full)}, and no controller has a majority"
-        return "no controller has the majority to replace lost brokers"
-
-    def _why_too_few(self, record: PartitionRecord) -> str:
-        return f"fewer than {self.needed(record)} replicas are in sync ({Error.NOT_ENOUGH_REPLICAS.name})"
-
-    def _why_blocked(self, record: PartitionRecord) -> str:
-        if not self.can_fail_over:
-            return self._why_no_fail_over
-        awaited = self.awaited(record)
-        if not {*awaited} <= {*self.gone} and record.leader not in self.gone:
-            cause = f"{self.servers.gap(record.leader, *awaited)}, and the in-sync replicas have not shrunk yet"
-            return self.timeline.decided_by(cause, "replica_lag_time_max")
-        return self._until_fenced(awaited)
-
-    def _why_without_leader(self, record: PartitionRecord) -> str:
-        if not self.can_fail_over:
-            return self._why_no_fail_over
-        if not record.leader:
-            return "no in-sync replica is left to lead"
-        if record.leader in self.restarting:
-            cause = f"{record.leader} has restarted, and no new leader is named yet"
-            return self.timeline.decided_by(cause, "broker_session_timeout")
-        return self._until_fenced([record.leader])
-
-    def _until_fenced(self, names: Sequence[str]) -> str:
-        names = self.unfenced or names
-        cause = f"{self.servers.absence(names)}, and not yet fenced by the controller"
-        return self.timeline.decided_by(cause, "broker_session_timeout")
 
     # ------------------------------------------------------------ health
 

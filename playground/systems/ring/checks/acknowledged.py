@@ -8,8 +8,12 @@ was no such read; otherwise *stable*.
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+
 from algorithms.machine import counted
 from algorithms.ring.versions import Versions
+from algorithms.units import SECOND
+from algorithms.wording import listed
 from playground.checks.verdict import MOST, CheckResult, Finding
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
@@ -19,6 +23,8 @@ from playground.systems.ring.checks.sentences import moment, names, version
 
 ACKNOWLEDGED_WRITES = "acknowledged-writes"
 GUARANTEE = "Dynamo 4.5: R + W > N"
+LEAST_ERROR = 1_000
+"""A stamp that is closer to the true time shows no wrong clock (us)."""
 
 
 def acknowledged_writes(evidence: Evidence) -> CheckResult:
@@ -48,14 +54,37 @@ def watch_for_drops(evidence: Evidence, node: str, key: str, held: Versions) -> 
             if evidence.covered(written, held.siblings) or not held.siblings:
                 continue
             winner = version(key, held.siblings[-1])
-            written.dropped = f"{node} overwrote it at {moment(evidence.world.now)} with the concurrent write {winner}"
-            cause = f"{node} kept only the write to {key} with the later timestamp, whose writer had not seen the other"
             rival = evidence.ledger.writes[key].get(held.siblings[-1].dot)
-            if rival is not None and rival.asked_at >= (written.acked_at or 0):
-                cause = f"{rival.client} overwrote {key} without reading that value, which the check counts as a loss"
-            elif rival is not None and rival.acked_at is not None and rival.acked_at <= written.asked_at:
-                cause = f"{node} kept an earlier write to {key}, which has the higher timestamp"
+            when = f"at {moment(evidence.world.now)}"
+            if rival is not None and (clocks := _wrong_clocks(rival, written)):
+                evidence.wrong_clocks |= clocks
+                why = clocks_in_words(clocks)
+                written.dropped = f"{node} kept the earlier write {winner} {when}, because {why}"
+                cause = f"{why}, so {node} kept an earlier write to {key}"
+            else:
+                evidence.has_lost_updates = True
+                written.dropped = f"{node} overwrote it {when} with the concurrent write {winner}"
+                kept = f"the write to {key} with the later timestamp"
+                cause = f"{node} kept only {kept}, whose writer had not seen the other"
             evidence.harm.lose(1, cause, node)
+
+
+def _wrong_clocks(winner: Written, loser: Written) -> dict[str, int]:
+    """If the earlier write has the higher stamp: the client whose stamp is furthest from the true time, and by what."""
+    if winner.asked_at >= loser.asked_at:
+        return {}
+    errors = ((each.client, each.version.written_at - each.asked_at) for each in (loser, winner))
+    client, error = max(errors, key=lambda pair: abs(pair[1]))
+    return {client: error} if abs(error) >= LEAST_ERROR else {}
+
+
+def clocks_in_words(clocks: Mapping[str, int]) -> str:
+    """`app1's clock is 5 s behind`."""
+    clauses = []
+    for client, error in clocks.items():
+        time = f"{abs(error) / SECOND:,.3f}".rstrip("0").removesuffix(".")
+        clauses.append(f"{client}'s clock is {time} s {'ahead' if error > 0 else 'behind'}")
+    return listed(clauses)
 
 
 class Findings:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 
-from algorithms.machine import Erase, Received, Record, Save, Send, Started, TimerFired
+from algorithms.machine import Asked, Erase, Received, Record, Save, Send, Started, TimerFired
 from algorithms.ring.expulsion import newly_expelled
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.messages import (
@@ -126,6 +126,8 @@ class RingChecker:
         event, ledger = turn.event, self.evidence.ledger
         if type(event) is Received and type(event.message) is RingResponse:
             self._answered(turn.at, event.source, event.message)
+        elif type(event) is Asked:
+            ledger.commanded(turn.node, event.command)
         self.failures.client_turn(turn)
         for effect in turn.effects:
             if type(effect) is Send and (type(effect.message) is ReadRequest or type(effect.message) is WriteRequest):

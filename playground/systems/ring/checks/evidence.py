@@ -31,6 +31,10 @@ class Evidence:
         self.tables = Tables(settings)
         self.amnesia = Amnesia(world)
         self.harm = Harm(counts_reads=True)
+        self.wrong_clocks: dict[str, int] = {}
+        """By client whose stamps have let an earlier write win over a later one: how far its clock was ahead (us)."""
+        self.has_lost_updates = False
+        """Whether last-write-wins has dropped a write for another reason."""
         self.calm_since: int | None = world.now
         """The time since which there are no faults (us); None while there are some."""
         self.last_write: dict[str, int] = {}

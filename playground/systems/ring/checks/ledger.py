@@ -6,7 +6,10 @@ context). A write is acknowledged when its client has the answer. A read begins 
 
 from __future__ import annotations
 
-from algorithms.ring.commands import Quorum
+from enum import Enum
+
+from algorithms.machine import Record
+from algorithms.ring.commands import Delete, Quorum, Read, Write
 from algorithms.ring.messages import ReadRequest, RingResponse, WriteRequest
 from algorithms.ring.preload import LOADER
 from algorithms.ring.settings import RingSettings
@@ -24,15 +27,27 @@ def overlap(r: int, w: int, n: int) -> bool:
     return r + w > n
 
 
+class Basis(Enum):
+    """What a write was made from. Under last-write-wins, that decides which other writes it may replace."""
+
+    BLIND = "blind"
+    """Its client only sets the key, as a workload and CQL do."""
+    COMMAND = "command"
+    """A user has asked for it, without reading the key first."""
+    READ = "read"
+    """A user has read the key and then asked for it, so it is an update of what was read."""
+
+
 class Written:
     """One write, including its retries. `clock` contains its own dot and those that it replaces."""
 
     __slots__ = (
-        "acked_at", "asked_at", "client", "clock", "coordinator", "dot", "dropped", "first_copy", "forgotten",
+        "acked_at", "asked_at", "basis", "client", "clock", "coordinator", "dot", "dropped", "first_copy", "forgotten",
         "guaranteed", "has_failed", "key", "n", "read", "replaced", "stale", "version", "w",
     )  # fmt: skip
 
-    def __init__(self, client: str, at: int, request: WriteRequest, quorum: Quorum) -> None:
+    def __init__(self, client: str, at: int, request: WriteRequest, quorum: Quorum, basis: Basis = Basis.BLIND) -> None:
+        self.basis = basis
         self.client, self.key, self.version, self.dot = client, request.key, request.version, request.version.dot
         self.clock = plus(request.context, self.dot)
         self.n, self.w = quorum.n, quorum.w
@@ -93,7 +108,9 @@ class Ledger:
 
     def __init__(self, settings: RingSettings) -> None:
         self.settings = settings
-        self._is_blind = settings.blind_writes and settings.conflicts == "last_write_wins"
+        self._last_write_wins = settings.conflicts == "last_write_wins"
+        self._bases: dict[tuple[str, str], Basis] = {}
+        """By client and key: the basis of the next write, if a user's commands have given it one."""
         self.writes: dict[str, dict[Dot, Written]] = {}
         """By key and dot, in the order in which they were sent."""
         self.frontier: dict[str, Frontier] = {}
@@ -113,6 +130,15 @@ class Ledger:
         usual = self.settings
         return Quorum(asked.n or usual.n, asked.r or usual.r, asked.w or usual.w)
 
+    def commanded(self, client: str, command: Record) -> None:
+        """A user gives this command to a client."""
+        if not self._last_write_wins or self.settings.blind_writes:
+            return
+        if isinstance(command, Read):
+            self._bases[client, command.key] = Basis.READ
+        elif isinstance(command, Write | Delete):
+            self._bases.setdefault((client, command.key), Basis.COMMAND)
+
     def asked(self, client: str, at: int, request: ReadRequest | WriteRequest) -> bool:
         """A client sends a request. Returns whether it is the first attempt."""
         name = request.client_id, request.sequence
@@ -121,7 +147,8 @@ class Ledger:
         quorum = self.quorum(request.quorum)
         if isinstance(request, WriteRequest):
             known = self.writes.setdefault(request.key, {})
-            known.setdefault(request.version.dot, Written(client, at, request, quorum))
+            basis = self._bases.pop((client, request.key), Basis.BLIND)
+            known.setdefault(request.version.dot, Written(client, at, request, quorum, basis))
         seen = self.frontier.get(request.key, ())
         self._known[name] = None
         self._asking[name] = Asking(client, at, request, quorum, seen)
@@ -172,14 +199,20 @@ class Ledger:
     def replaces(self, one: Written, other: Written) -> bool:
         """Whether `one` may take the place of `other`: its client had seen that write.
 
-        A blind write also replaces those that had ended when it began. Of two that overlap, either may count as the
-        later one, so their timestamps decide.
+        Under last-write-wins, a write also replaces those that had ended when it began, unless it is an update of an
+        older value. Of two that overlap, either may count as the later one, so their timestamps decide. But a user who
+        sends two writes at once means to see one of them dropped.
         """
         if knows(one.clock, other.dot):
             return True
-        if not self._is_blind or knows(other.clock, one.dot) or one.ended_before(other):
+        if not self._last_write_wins or one.basis is Basis.READ:
             return False
-        return other.ended_before(one) or (one.version.written_at, one.dot) > (other.version.written_at, other.dot)
+        if knows(other.clock, one.dot) or one.ended_before(other):
+            return False
+        if other.ended_before(one):
+            return True
+        is_newer = (one.version.written_at, one.dot) > (other.version.written_at, other.dot)
+        return is_newer and Basis.BLIND in (one.basis, other.basis)
 
     def _advance(self, new: Written) -> None:
         """Add an acknowledged write to the frontier, and remove those that it replaced."""

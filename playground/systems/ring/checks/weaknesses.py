@@ -7,13 +7,16 @@ from typing import Any
 
 from algorithms.ring.settings import RingSettings
 from playground.session.language.values import Ask, Command
-from playground.session.plugin.checking import Weakness, erases_disks, injects
+from playground.session.plugin.checking import Checker, Weakness, erases_disks, injects
 from playground.session.spec import ServiceSpec
+from playground.systems.ring.checks.acknowledged import clocks_in_words
+from playground.systems.ring.checks.checker import RingChecker
 from playground.systems.ring.checks.replicas import waits_for_an_operator
 from playground.systems.ring.language.verbs import RemoveNode
 
 LOSS = ("acknowledged-writes", "fresh-reads", "no-resurrection")
 CLOCK_FAULTS = ("skew", "drift")
+LOST_UPDATE, WRONG_CLOCK = "lost update", "wrong clock"
 
 
 def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command]) -> Iterator[Weakness]:
@@ -26,9 +29,11 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
     if settings.sloppy_quorum:
         yield Weakness(("fresh-reads",), "a sloppy quorum's read can miss an acknowledged write", "sloppy_quorum=false")
     if settings.conflicts == "last_write_wins" and not settings.blind_writes:
-        yield Weakness(LOSS, "last-write-wins drops one of two concurrent writes", "conflicts=vector_clocks")
-    elif settings.conflicts == "last_write_wins" and any(injects(commands, fault) for fault in CLOCK_FAULTS):
-        yield Weakness(LOSS, "a wrong clock lets an earlier write win over a later one", "conflicts=vector_clocks")
+        explanation = "last-write-wins drops one of two concurrent writes"
+        yield Weakness(LOSS, explanation, "conflicts=vector_clocks", name=LOST_UPDATE)
+    if settings.conflicts == "last_write_wins" and any(injects(commands, fault) for fault in CLOCK_FAULTS):
+        explanation = "a wrong clock lets an earlier write win over a later one"
+        yield Weakness(LOSS, explanation, "conflicts=vector_clocks", name=WRONG_CLOCK)
     if waits_for_an_operator(settings):
         explanation = "a replica that misses a write and its hint stays behind until a read or an operator repairs it"
         yield Weakness(("replicas-converge", "replicas-placed"), explanation, "anti_entropy=true")
@@ -39,6 +44,19 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
         yield Weakness(checks, "with gossip, each side of a partition makes its own ring", "membership=agreed")
     if settings.tombstone_grace < RingSettings().tombstone_grace:
         yield Weakness(LOSS, "a deleted key returns if a replica is away for longer than tombstone_grace")
+
+
+def as_shown(weakness: Weakness, checkers: Sequence[Checker]) -> Weakness | None:
+    """The stamps of the dropped writes tell whether last-write-wins has done harm, and whose clock is to blame."""
+    evidence = next(checker.evidence for checker in checkers if isinstance(checker, RingChecker))
+    if weakness.name == LOST_UPDATE and not evidence.has_lost_updates:
+        return None
+    if weakness.name != WRONG_CLOCK:
+        return weakness
+    if not evidence.wrong_clocks:
+        return None
+    mechanism = "clients stamp the writes, so an earlier write wins over a later one"
+    return weakness._replace(explanation=f"{clocks_in_words(evidence.wrong_clocks)} and {mechanism}")
 
 
 def _removes_by_force(command: Command) -> bool:

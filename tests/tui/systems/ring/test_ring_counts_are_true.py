@@ -352,11 +352,14 @@ def test_several_hints_are_counted_because_a_label_would_cut_their_list():
     assert "as 2 hints" in [each.text for each in hunt.follower.followed().remarks]
 
 
-def test_an_overwrite_that_counts_as_a_loss_says_why():
+def test_an_overwrite_counts_as_a_loss_only_if_it_updates_an_older_value():
     with watched(conflicts="last_write_wins") as board:
-        for value, client in enumerate(board.run.session.spec.clients[:2]):
-            board.do(f"put x {value} on {client}", then=300 * MS)
-        assert "overwrote x without reading that value, which the check counts as a loss" in board.whole((200, 50))
+        one, other = board.run.session.spec.clients[:2]
+        for line in (f"put x 0 on {one}", f"put x 1 on {other}", f"get x on {one}", f"put x 2 on {other}"):
+            board.do(line, then=100 * MS)
+        assert "lost" not in board.whole((200, 50))
+        board.do(f"put x 3 on {one}", then=300 * MS)
+        assert "whose writer had not seen the other" in board.whole((200, 50))
 
 
 @pytest.mark.slow

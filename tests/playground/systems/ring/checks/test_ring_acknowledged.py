@@ -119,9 +119,9 @@ def test_what_the_last_write_has_pushed_out_is_lost_though_a_later_write_seems_t
         play.hold(node, "k", Versions(both, winner))
     play.put("k", "c", seen=both, written_at=3_000_000)
     assert play.failed()[CHECK].startswith(
-        f'1 write is lost: k = "b" was acknowledged to c2 by n1 at 0.066 s, but {homes[0]} overwrote it at'
+        f'1 write is lost: k = "b" was acknowledged to c2 by n1 at 0.066 s, but {homes[0]} kept the earlier write'
     )
-    assert 'with the concurrent write k = "a"' in play.failed()[CHECK]
+    assert "because c1's clock is 1.9" in play.failed()[CHECK]  # It stamped 2 s just after the start.
 
 
 def test_siblings_are_both_there_with_vector_clocks(stage) -> None:

@@ -1,0 +1,68 @@
+"""The causes of one trouble, each for its own time. Times are microseconds of true time."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from algorithms.machine import Record
+
+SHORTEST = 1_000_000
+"""A cause that holds for less time is a passing state, such as an election between two leaders."""
+LEAST_SHARE = 0.1
+"""A cause that explains less of the trouble is not worth its words."""
+MOST_TOLD, MOST_KEPT = 3, 50
+
+
+class Phase(Record, frozen=True):
+    """A time in which one cause was seen."""
+
+    cause: str
+    since: int
+    until: int
+
+    @property
+    def length(self) -> int:
+        return self.until - self.since
+
+
+class Phases:
+    """Give `add` what each look at a trouble has shown, in the order of time."""
+
+    def __init__(self) -> None:
+        self._all: list[Phase] = []
+
+    def add(self, cause: str, at: int) -> None:
+        if not cause:
+            return
+        phases = self._all
+        if len(phases) > 1 and phases[-1].cause != cause and phases[-1].length < SHORTEST:
+            phases.pop()
+        since = phases.pop().since if phases and phases[-1].cause == cause else at
+        phases.append(Phase(cause, since, at))
+        if len(phases) > MOST_KEPT:
+            phases.remove(min(phases[1:-1], key=lambda phase: phase.length))
+
+    def told(self, main: str, with_first: bool) -> tuple[Phase, ...]:
+        """The phases that are worth telling; none if the `main` cause says it all.
+
+        `with_first` keeps the first however short it was, because a trouble can outlast its trigger.
+        """
+        if not self._all:
+            return ()
+        first = self._all[0]
+        least = max(SHORTEST, LEAST_SHARE * (self._all[-1].until - first.since))
+        long = sorted((phase for phase in self._all if phase.length >= least), key=lambda phase: -phase.length)
+        kept = list(dict.fromkeys([first, *long] if with_first else long))[:MOST_TOLD]
+        phases = _joined(sorted(kept, key=lambda phase: phase.since))
+        if phases and all(phase.cause != main for phase in phases):  # It was seen most often, but never for long.
+            phases = [phases[0], Phase(main, phases[0].until, self._all[-1].until)]
+        return tuple(phases) if len(phases) > 1 else ()
+
+
+def _joined(phases: Sequence[Phase]) -> list[Phase]:
+    """Neighbours with one cause are one phase, once what lay between them is left out."""
+    joined: list[Phase] = []
+    for phase in phases:
+        since = joined.pop().since if joined and joined[-1].cause == phase.cause else phase.since
+        joined.append(Phase(phase.cause, since, phase.until))
+    return joined

@@ -1,0 +1,315 @@
+"""Follows each acknowledged record to the groups that read its topic: which do they never get, and which twice?
+
+A group reads each partition in order, so either harm begins where a member's position jumps: when it takes over a
+partition, finds its offset out of range, or seeks. The reason for each jump is noted then, and the records are counted
+at the end. A record that the log has lost is a lost write, and one that compaction has replaced is no harm at all.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, NamedTuple
+
+from algorithms.broker import rules
+from algorithms.broker.client.machine import BrokerClient
+from algorithms.broker.client.positions import UNKNOWN
+from algorithms.broker.commands import CommitOffsets, Consumed, Poll, Polled, Seek, Transacted
+from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
+from algorithms.broker.view import ConsumedPartition
+from algorithms.machine import Answer, Asked, Failed, Invoke, Note, Record, Unknown
+from nodes.observation import Observation, Turn, Watch
+from playground.io.amounts import write_bytes
+from playground.status.backlog import NEVER_READ, READ_TWICE, Misread
+from playground.status.faults import absences, hindrances, so
+from playground.status.words import lasting
+from playground.systems.broker.lookup import brokers, client_of, leading_replica
+from playground.systems.broker.report import AcknowledgedRecord, BrokerLedger
+from playground.systems.broker.state.service import BrokerState
+
+if TYPE_CHECKING:
+    from playground.session.session import Session
+
+NOTED = frozenset((rules.EXPIRED_OFFSETS.id, rules.RETENTION.id, rules.DELETE_RECORDS.id))
+WRITTEN_TWICE = "a producer's retry wrote them twice"
+CUT_BACK = "the log was cut back below the group's offset"
+
+
+class Gap(NamedTuple):
+    """Offsets that a group has jumped over. Those below `start` had been deleted by then."""
+
+    offsets: range
+    start: int
+    cause: str
+
+
+class Deletion(NamedTuple):
+    """A broker has deleted the records before `offset`. Unless somebody asked for that, it went by the two limits."""
+
+    offset: int
+    at: int
+    is_on_request: bool
+    retention_time: int
+    retention_bytes: int
+
+
+class Reader(NamedTuple):
+    """A client in one of its lives."""
+
+    name: str
+    life: int
+
+
+@dataclass
+class Progress:
+    """One group in one partition."""
+
+    first: int
+    """The offset from which on the group is owed the records."""
+    next: int
+    """The offset after the highest one that the group has reached."""
+    got: dict[int, str | None] = field(default_factory=dict)
+    """By offset: the value that was delivered."""
+    repeats: dict[int, str] = field(default_factory=dict)
+    """By offset: why it was delivered again."""
+    gaps: list[Gap] = field(default_factory=list)
+    why_back: str = ""
+    """Why the position has last moved back."""
+    reader: Reader | None = None
+    """The member that has last been given a record."""
+
+
+class GroupDeliveries:
+    """Implements `status.backlog.Deliveries`."""
+
+    def __init__(self, session: Session, service: str) -> None:
+        self._timeline = session.timelines[service]
+        self._servers = self._timeline.servers
+        self._world = session.world
+        ledger = session.ledgers[service]
+        assert isinstance(ledger, BrokerLedger), f"The ledger of {service} is not the brokers'."
+        self._ledger = ledger
+        self._progress: dict[tuple[str, TopicPartition, int], Progress] = {}
+        """By group, partition and the id of its topic."""
+        self._reading: dict[str, list[TopicPartition]] = {}
+        """By client: the partitions in which it knew its position at its last turn."""
+        self._partition_counts: dict[tuple[str, str], int] = {}
+        """By group and topic: how many partitions there were when the group began to read."""
+        self._commits: dict[str, int] = {}
+        """By client: its newest automatic commit, until that has ended."""
+        self._why_uncommitted: dict[str, str] = {}
+        """By client whose last commit has failed: a clause with the brokers' faults at that time."""
+        self._expired: set[str] = set()
+        """The groups whose committed offsets have expired."""
+        self._deletions: dict[TopicPartition, list[Deletion]] = {}
+        session.world.add_observer(Watch(self._observe, service))
+
+    # ------------------------------------------------------------ observing
+
+    def _observe(self, seen: Observation) -> None:
+        if type(seen) is not Turn:
+            return
+        if seen.node not in self._servers.clients:
+            for effect in seen.effects:
+                if type(effect) is Note and effect.rule in NOTED:
+                    self._take_note(seen, effect)
+            return
+        client = client_of(self._world, seen.node, seen.service)
+        if client is None or not client.consumer.group:
+            self._reading.pop(seen.node, None)
+            return
+        self._follow_positions(seen, client)
+        is_own_poll = False  # A plain read of a partition is answered in the same form, but not to the group.
+        for effect in seen.effects:
+            if type(effect) is Invoke:
+                is_own_poll = type(effect.command) is Poll
+                if type(effect.command) is CommitOffsets:
+                    self._commits[seen.node] = effect.request_id
+            elif type(effect) is Answer and effect.request_id == self._commits.get(seen.node):
+                self._take_commit(seen.node, effect.result)
+            elif type(effect) is Answer and type(effect.result) is Polled and is_own_poll:
+                self._deliver(seen.node, client, effect.result.records)
+                is_own_poll = False
+            elif type(effect) is Answer and type(effect.result) is Transacted:
+                self._deliver(seen.node, client, effect.result.polled)
+
+    def _take_note(self, turn: Turn, note: Note) -> None:
+        assert note.words is not None, "The broker's notes are made from rules."
+        values = note.words.values
+        if note.rule == rules.EXPIRED_OFFSETS.id:
+            self._expired.add(values["group"])
+            return
+        partition = values["partition"]
+        state = brokers(self._world, turn.service)[turn.node]
+        deletion = Deletion(
+            offset=values["offset"],
+            at=turn.at,
+            is_on_request=note.rule == rules.DELETE_RECORDS.id,
+            retention_time=int(state.topic_setting(partition.topic, "retention_time")),
+            retention_bytes=int(state.topic_setting(partition.topic, "retention_bytes")),
+        )
+        self._deletions.setdefault(partition, []).append(deletion)
+
+    def _take_commit(self, name: str, result: Record) -> None:
+        del self._commits[name]
+        if not isinstance(result, Failed | Unknown):
+            self._why_uncommitted.pop(name, None)
+            return
+        state = BrokerState(self._timeline)
+        servers = state.servers
+        faults = [*absences(servers, state.gone), *hindrances(servers, servers.names, [name])]
+        if faults or name not in self._why_uncommitted:
+            self._why_uncommitted[name] = so(faults, "commits failed")
+
+    def _follow_positions(self, turn: Turn, client: BrokerClient) -> None:
+        reading = client.consumer.reading()
+        before = self._reading.get(turn.node, [])
+        sought = turn.event.command if type(turn.event) is Asked and type(turn.event.command) is Seek else None
+        if reading == before and sought is None:
+            return
+        self._reading[turn.node] = reading
+        for view in client.consumer.consumed_view():
+            if sought is not None and view.partition == sought.partition:
+                self._jump(client, view, f"{turn.node} was told to seek")
+            elif view.partition in reading and view.partition not in before:
+                self._jump(client, view, self._why_there(client, view))
+
+    def _jump(self, client: BrokerClient, view: ConsumedPartition, cause: str) -> None:
+        progress = self._progress_in(client, view.partition, view.position)
+        if view.position < progress.next:
+            progress.why_back = cause
+        elif view.position > progress.next:
+            progress.gaps.append(Gap(range(progress.next, view.position), self._start_of(view.partition), cause))
+            progress.next = view.position
+
+    def _progress_in(self, client: BrokerClient, partition: TopicPartition, position: int) -> Progress:
+        """A group is owed what follows its first position, and all of a partition that was added since."""
+        group = client.consumer.group
+        key = (group, partition, self._topic_id(partition))
+        if key not in self._progress:
+            count = len(client.session.partitions(partition.topic))
+            is_added = partition.partition >= self._partition_counts.setdefault((group, partition.topic), count)
+            first = 0 if is_added else position
+            self._progress[key] = Progress(first=first, next=first)
+        return self._progress[key]
+
+    def _deliver(self, name: str, client: BrokerClient, records: tuple[Consumed, ...]) -> None:
+        reader = Reader(name, self._world.node(name).life)
+        for record in records:
+            progress = self._progress_in(client, record.partition, record.offset)
+            if record.offset in progress.got and progress.got[record.offset] == record.value:
+                progress.repeats.setdefault(record.offset, progress.why_back)
+            progress.got[record.offset] = record.value
+            progress.next = max(progress.next, record.offset + 1)
+            progress.reader = reader
+
+    def _topic_id(self, partition: TopicPartition) -> int:
+        image = self._timeline.memory
+        return image.topic_id(partition.topic) if image is not None else NO_TOPIC_ID
+
+    def _start_of(self, partition: TopicPartition) -> int:
+        """The first offset that the leader has not deleted; 0 without a leader."""
+        image = self._timeline.memory
+        replica = image and leading_replica(self._world, self._servers.service, partition, image)
+        return replica.log.start_offset if replica else 0
+
+    # ------------------------------------------------------------ why a position jumps
+
+    def _why_there(self, client: BrokerClient, view: ConsumedPartition) -> str:
+        """Why a member begins where it does."""
+        group = client.consumer.group
+        policy = client.session.settings.auto_offset_reset
+        reset = f"began at the {'oldest' if policy == 'earliest' else 'newest'} record (auto.offset.reset: {policy})"
+        if view.committed == UNKNOWN and group in self._expired:
+            return f"{self._timeline.decided_by('its offsets expired', 'offsets_retention')}, so it {reset}"
+        progress = self._progress.get((group, view.partition, self._topic_id(view.partition)))
+        is_overtaken = progress is not None and progress.next < self._start_of(view.partition)
+        if is_overtaken or view.committed not in (UNKNOWN, view.position):
+            return f"its offset was no longer in the log, so it {reset}"
+        fault = self._what_became_of(progress.reader if progress else None)
+        if view.committed == UNKNOWN:
+            return f"{fault}; the group had no commit yet, and {reset}"
+        return f"{fault}, and the group went back to its last commit"
+
+    def _what_became_of(self, reader: Reader | None) -> str:
+        if reader is None:
+            return "a partition got a new reader"
+        node = self._world.node(reader.name)
+        if not node.up or node.life != reader.life:
+            return f"{reader.name} went down"
+        if node.paused:
+            return f"{reader.name} was paused"
+        if not self._servers.reached(reader.name, self._servers.names):
+            return f"{reader.name} was cut off"
+        return self._why_uncommitted.get(reader.name, "a rebalance took the partitions from their readers")
+
+    def _why_deleted(self, record: AcknowledgedRecord) -> str:
+        cause = "they were deleted before they were read"
+        deletions = self._deletions.get(record.partition, ())
+        deletion = next((each for each in deletions if each.offset > record.offset), None)
+        if deletion is None or deletion.is_on_request:
+            return cause
+        # A record is stamped a little before it is acknowledged.
+        is_young = deletion.at - record.at < deletion.retention_time - self._timeline.patience
+        if deletion.retention_bytes and (is_young or deletion.retention_time <= 0):
+            return f"{cause} (retention.bytes: {write_bytes(deletion.retention_bytes)})"
+        return f"{cause} (retention.ms: {lasting(deletion.retention_time)})"
+
+    # ------------------------------------------------------------ counting
+
+    def misread(self) -> list[Misread]:
+        counts = Counter((*self._never_read(), *self._read_twice()))
+        return [Misread(group, kind, count, cause) for (group, kind, cause), count in counts.most_common()]
+
+    def _present(self) -> Iterator[tuple[str, TopicPartition, Progress]]:
+        """Without the topics that have been deleted."""
+        for (group, partition, topic_id), progress in self._progress.items():
+            if topic_id == self._topic_id(partition):
+                yield group, partition, progress
+
+    def _never_read(self) -> Iterator[tuple[str, str, str]]:
+        acknowledged: dict[TopicPartition, list[AcknowledgedRecord]] = {}
+        for record in self._ledger.acknowledged:
+            if record.topic_id in (NO_TOPIC_ID, self._topic_id(record.partition)):
+                acknowledged.setdefault(record.partition, []).append(record)
+        for group, partition, progress in self._present():
+            # A member still delivers what it has fetched, even if the log has deleted that since.
+            deleted = range(max(progress.next, self._fetched(group, partition)), self._start_of(partition))
+            values = set(progress.got.values())
+            for record in acknowledged.get(partition, ()):
+                is_owed = record.offset >= progress.first and record.value not in values
+                if is_owed and (cause := self._why_never_read(record, progress, deleted)):
+                    yield group, NEVER_READ, cause
+
+    def _why_never_read(self, record: AcknowledgedRecord, progress: Progress, deleted: range) -> str:
+        """Empty if the group may still get it, or if it is gone from the log for another reason."""
+        if record.offset in deleted:
+            return self._why_deleted(record)
+        for gap in progress.gaps:
+            if record.offset in gap.offsets:
+                return self._why_deleted(record) if record.offset < gap.start else gap.cause
+        return CUT_BACK if record.offset in progress.got and self._is_in_log(record) else ""
+
+    def _is_in_log(self, record: AcknowledgedRecord) -> bool:
+        """Whether the record has taken the offset of an earlier one, which the group had read."""
+        replica = leading_replica(self._world, self._servers.service, record.partition, self._timeline.memory)
+        for batch in replica.log.batches if replica else ():
+            for offset, stored in zip(batch.offsets(), batch.records, strict=True):
+                if offset == record.offset:
+                    return stored.value == record.value
+        return False
+
+    def _fetched(self, group: str, partition: TopicPartition) -> int:
+        clients = (client_of(self._world, name, self._servers.service) for name in self._servers.clients)
+        consumers = (client.consumer for client in clients if client is not None and client.consumer.group == group)
+        return max((consumer.next_to_fetch(partition) for consumer in consumers), default=UNKNOWN)
+
+    def _read_twice(self) -> Iterator[tuple[str, str, str]]:
+        sent = self._ledger.times_sent()
+        for group, partition, progress in self._present():
+            for cause in progress.repeats.values():
+                yield group, READ_TWICE, cause
+            for value, offsets in Counter(progress.got.values()).items():
+                if value and offsets > sent.get((partition.topic, value), offsets):
+                    yield group, READ_TWICE, WRITTEN_TWICE

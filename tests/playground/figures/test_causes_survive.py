@@ -1,0 +1,122 @@
+"""A cause must survive a test: without what a sentence blames, or with what it advises, the harm is gone."""
+
+import pytest
+from helpers.blame import MUCH_SMALLER, harms_of, random_script, random_weak_script, without
+from helpers.measured import flowing, report, scenario_of, script
+from helpers.tiers import cases
+
+from playground.runs.playing.run import Run
+from playground.runs.playing.suspects import violations, with_suspects_tested
+from playground.runs.scenarios.scenario import load
+from playground.runs.scenarios.what_if import edited
+
+BROKER = 'services=["broker"]'
+RING = 'services=["ring"]'
+LAST_WRITE_WINS = "ring.conflicts=last_write_wins"
+SHIPPED = (
+    "broker-controller-failover", "broker-cut-off-replica", "broker-isr-shrink-expand", "broker-last-replica-standing",
+    "broker-leader-crash", "broker-slow-follower", "broker-thin-link", "one-cut-five-reactions", "one-service-stops",
+    "paxos-vs-raft", "raft-and-ring-crash", "raft-minority-leader", "raft-power-loss", "raft-ring-and-broker-crash",
+    "raft-slow-disk-leader", "ring-cascade", "ring-crash-hinted-handoff", "two-designs-acks-all-and-acks-1",
+)  # fmt: skip
+
+
+def survivors(run):
+    """The sentences whose harm is still there without the faults that they blame."""
+    recording = run.recording_before_settling
+    trials = ((harm, without(recording, harm.sentence)) for harm in harms_of(run))
+    return [harm.sentence for harm, again in trials if again and harm.size(again) > MUCH_SMALLER * harm.size(run)]
+
+
+# ---------------------------------------------------------------- properties
+
+
+@pytest.mark.parametrize("seed", cases(slow=[45], long=range(100, 160)))
+def test_without_the_blamed_faults_of_a_random_script_the_harm_is_much_smaller(seed):
+    assert survivors(Run(scenario_of(random_script(seed))).play()) == []
+
+
+@pytest.mark.parametrize("name", cases(slow=["raft-no-leader-stays"], long=SHIPPED))
+def test_without_the_blamed_faults_of_a_scenario_the_harm_is_much_smaller(name):
+    assert survivors(Run(load(name)).play()) == []
+
+
+@pytest.mark.parametrize("seed", cases(slow=[0], long=range(1, 30)))
+def test_with_the_advised_settings_the_harm_is_much_smaller(seed):
+    scenario = scenario_of(random_weak_script(seed))
+    result = with_suspects_tested(Run(scenario).play().result(), scenario)
+    for finding in (finding for finding in result.by_design if finding.prevention):
+        again = Run(edited(scenario, [finding.prevention, *finding.further_preventions])).play().result()
+        assert violations(again, finding.checks) <= MUCH_SMALLER * violations(result, finding.checks), finding
+
+
+@pytest.mark.parametrize("seed", cases(slow=[45], long=range(200, 230)))
+def test_the_report_of_two_faults_on_all_three_systems_fits_80_by_24_cells(seed):
+    steps = [line for line in random_script(seed).splitlines() if not line.startswith("set ")]
+    lines = report(script("\n".join((*steps[:4], "wait 2s")))[1]).splitlines()
+    assert len(lines) <= 24
+    assert max(len(line) for line in lines if "repeat:" not in line) <= 80
+
+
+# ---------------------------------------------------------------- incidents
+
+
+@pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 6)))
+def test_a_slow_broker_is_named_before_what_it_leads_to(seed):
+    _, result = script("slow-node n4 50ms\nwait 4s", BROKER, seed=seed)
+    assert result.figures["broker"].outage.cause.startswith("n4 is slow")
+
+
+@pytest.mark.slow
+def test_the_gravest_cause_comes_first_with_its_partitions():
+    _, result = script("set nodes=6\nset zones=3\nkill n4 n5 n6\nwait 2s", BROKER)
+    cause = result.figures["broker"].outage.cause
+    assert cause.startswith(
+        "n4, n5 and n6 are down, so orders/3 has no replica left to lead, and orders/2 and orders/4"
+    )
+
+
+@pytest.mark.slow
+def test_an_overload_that_outlasts_its_load_is_put_down_to_retries():
+    run = Run(scenario_of("load 3 for 1500ms\nwait 3s", RING, "nodes=3", "service_time=8ms", "workload.rate=10"))
+    run.play_to(5_500_000)
+    assert "overloaded, and kept so by retries" in run.figures()["ring"].outage.cause
+
+
+@pytest.mark.slow
+def test_a_group_waits_for_a_dead_member_only_until_its_session_ends():
+    settings = (BROKER, "nodes=3", "broker.client.session_timeout=2s", "broker.client.process_time=60ms")
+    _, result = script("kill c2\nwait 5s", *settings)
+    waiting, busy = result.figures["broker"].groups["billing"].behind.phases
+    assert waiting.cause.startswith("c2 is down, so the group waits for c2")
+    assert 2_500_000 < waiting.until < 3_100_000  # The kill is at 1 s, and the last heartbeat a little before it.
+    assert busy.cause.startswith("c1 is busy")
+
+
+def test_under_last_write_wins_a_write_that_a_later_one_has_replaced_is_not_lost():
+    _, result = script("wait 1500ms", RING, LAST_WRITE_WINS, "workload.keys=5")
+    assert (result.figures["ring"].lost_writes, result.figures["ring"].stale_reads, result.by_design) == (0, 0, ())
+
+
+def test_an_update_of_a_value_that_has_changed_since_it_was_read_loses_a_write():
+    steps = "put x 0 on c1\nget x on c1\nget x on c2\nput x 1 on c1\nput x 2 on c2"
+    _, result = script(steps, RING, LAST_WRITE_WINS, "ring.sloppy_quorum=false")
+    assert result.figures["ring"].lost_writes == 1
+    assert "last-write-wins drops one of two concurrent writes" in flowing(result)
+
+
+def test_a_wrong_clock_is_known_from_the_stamps():
+    _, result = script("put x old\nskew app1 -5s\nput x new", RING, LAST_WRITE_WINS, "ring.sloppy_quorum=false")
+    (finding,) = result.by_design
+    assert finding.explanation.startswith("app1's clock is 5 s behind and clients stamp the writes")
+
+
+@pytest.mark.slow
+def test_of_two_weaknesses_the_one_is_named_without_which_the_harm_is_gone():
+    text = "wait 1s\nkill n1 n2 n3\nremove node n1 --force\nwait 1500ms"
+    _, result = script(text, RING)
+    (untested,) = result.by_design
+    assert (len(untested.suspects), untested.prevention) == (2, "")
+    (finding,) = with_suspects_tested(result, scenario_of(text, RING)).by_design
+    assert (finding.prevention, finding.suspects) == ("ring.sloppy_quorum=false", ())
+    assert "forced" not in finding.explanation
