@@ -28,13 +28,14 @@ async def test_unanswered_in_a_task(cluster):
 async def write(cluster):
     await cluster.raft.put("x", 1)
 
+# To draw a number, Hypothesis would first search all our modules for constants, which takes seconds.
 @settings(database=None, derandomize=True)
-@given(number=st.integers(0, 3))
-async def test_property(cluster, number):
-    assume(number != 1)
+@given(first=st.booleans(), second=st.booleans())
+async def test_property(cluster, first, second):
+    assume(first or not second)
     assert cluster.now == 0
     await cluster.sleep(0.001)
-    assert number < 2
+    assert not first
 
 @pytest.fixture
 def helper(cluster):
@@ -59,7 +60,7 @@ def test_a_report_has_the_users_lines_the_smallest_example_and_the_smallest_sche
     output = run("pytest -q --tb=short test_own.py", tmp_path, **ONLY_OUR_PLUGIN).stdout
     assert "4 failed, 1 error" in output, output
     assert set(re.findall(r"^(\S+):\d+: in ", output, re.MULTILINE)) == {"test_own.py"}
-    assert "number=2," in output
+    assert re.search(r"first=True,\nE +second=False,", output)
     assert "the fixture `helper` cannot use it" in output
     assert re.search(r"shrunk from \d+ commands to 1:\n  at \S+ (kill|restart) n\d\n", output)
     assert output.count("\npage: ") == 4
