@@ -55,7 +55,7 @@ def followed_lines(number: int, steps: Sequence[Step], is_followed: bool, where:
 
 def with_time_to_follow(lines: Sequence[Line], spec: Spec) -> Iterator[Line]:
     """The lines, with a wait after a followed one that is the last, or that the next followed one would cut short."""
-    duration = max(TO_THE_OUTCOME, longest_reaction(spec)) if spec.production else TO_THE_OUTCOME
+    duration = TO_THE_OUTCOME + (longest_reaction(spec) if spec.production else 0)
     for line, later in zip(lines, (*lines[1:], None), strict=True):
         yield line
         is_cut_short = later is None or (later.is_followed and isinstance(later.step, Now | RollingRestart))

@@ -168,7 +168,7 @@ async def test_a_followed_change_of_nodes_is_told_for_the_selected_system_under_
         for service, line in (("broker", "remove node n3"), ("raft", "add node n6")):
             app.main.selection.look_at(service)
             assert answer(app, f"follow {line}").endswith(f"following {line}")
-            followed = app.main.run.following.follower.followed()
+            followed = app.main.run.following.followed
             assert (followed.service, followed.title) == (service, line)
 
 

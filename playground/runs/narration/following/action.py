@@ -15,7 +15,6 @@ from playground.runs.narration.story.monitor import Monitor
 from playground.session.language import Ask, parse, write
 from playground.session.plugin.followed import Followed
 from playground.session.plugin.following import Reaction, Trail, notes
-from playground.session.recording import Intervention
 from playground.session.session import Session
 
 MOST_NOTES = 12
@@ -154,6 +153,9 @@ class ActionFollower(BaseFollower):
         if self.is_over:
             return
         trail.tell_gathered()
+        if self._ending is not None and not self.steps and trail.world.now == self.began and self._title():
+            # A command that injects no fault has no step of its own, and the service may have none before the outcome.
+            trail.tell(f'Gave the command "{self._title()}".', tone="waiting")
         self.is_only_watching = False
         if trail.is_gathering:
             return
@@ -180,15 +182,15 @@ class ActionFollower(BaseFollower):
 
     def followed(self, steps: int | None = None) -> Followed:
         """The walk now, with only its first `steps` steps if that is given, and no packet of a later step."""
-        first = self._session.interventions[self._first_command : self._first_command + 1]
-        title = _title(first[0]) if first and first[0].at == self.began else self._trail.service
-        return self._followed(title, self._reaction.remarks(), steps)
+        return self._followed(self._title() or self._trail.service, self._reaction.remarks(), steps)
 
-
-def _title(first: Intervention) -> str:
-    """A node is added or removed by a request to one service, but all of them react."""
-    if first.is_request and isinstance(ask := parse(first.text), Ask):
-        whole = replace(ask, service=None, client=None)
-        if changes_nodes(whole):
-            return write(whole)
-    return first.text
+    def _title(self) -> str:
+        """The command with which the walk has begun; empty if it has begun without one."""
+        given = self._session.interventions[self._first_command : self._first_command + 1]
+        if not given or given[0].at != self.began:
+            return ""
+        if given[0].is_request and isinstance(ask := parse(given[0].text), Ask):
+            whole = replace(ask, service=None, client=None)
+            if changes_nodes(whole):  # It is a request to one service, but all of them react.
+                return write(whole)
+        return given[0].text

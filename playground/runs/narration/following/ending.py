@@ -11,7 +11,6 @@ from playground.runs.commands.shortfalls import trouble_of
 from playground.runs.narration.story.monitor import ServiceMonitor
 from playground.runs.narration.story.outcome import Got, Outcome
 from playground.session.plugin.followed import Step, Tone
-from playground.session.production import longest_reaction
 from playground.session.session import Session
 from playground.status.response import Stage
 from playground.status.words import listed
@@ -39,8 +38,9 @@ class Ending:
         self._world = session.world
         self._watched = watched
         self._servers = watched.timeline.servers
-        self._slowest = longest_reaction(session.spec) if session.spec.production else 0
-        """With real timeouts, a service may take this long to take its next step."""
+        real = watched.system.production if session.spec.production else None
+        self._slowest = real.longest_reaction if real is not None else 0
+        """With real timeouts, the service's last step may come this long after the action."""
         self._next_look = 0
 
     def answers(self, at: int) -> bool:
@@ -66,8 +66,8 @@ class Ending:
         if is_finished and stage is Stage.DONE and not outcome.needs_help:
             return True
         patience = PATIENCE_WHILE_STUCK if stage is Stage.STUCK else PATIENCE
-        if not (is_finished and stage is Stage.STUCK):
-            patience = max(patience, self._slowest)
+        if watched_for < self._slowest and not (is_finished and stage is Stage.STUCK):
+            return False
         return (is_finished or is_resting) and now - last_step_at >= patience
 
     def step(self, safety: str) -> Step:
