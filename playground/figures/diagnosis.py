@@ -7,10 +7,9 @@ from collections.abc import Collection, Hashable, Iterable, Sequence
 from functools import cached_property
 from typing import NamedTuple
 
-from playground.status.faults import absences, hindrances, overloaded, queue_time, so, together
+from playground.status.faults import absences, hindrances, overloads, queue_time, so, together
 from playground.status.phases import Phase, Phases
 from playground.status.state import WHOLE, ServiceState
-from playground.status.words import they
 
 NEARLY_ALL = 0.75
 """A shard belongs to an outage if it was down for this share of its time."""
@@ -115,8 +114,8 @@ class Diagnosis:
         missing = absences(servers, servers.missing(servers.names))
         if full := servers.full_disks(servers.names):
             return Symptom(together([full, *late, *missing]))
-        if not late and (busy := overloaded(servers, needed, state.timeline.patience)):
-            return Symptom(self._overload(busy), is_hindered=True)
+        if not late and (busy := overloads(servers, needed, state.timeline.patience)):
+            return Symptom(self._with_retries(together([*busy, *missing]), needed), is_hindered=True)
         if late:
             is_queued = any(queue_time(state.world.node(name)) >= state.timeline.patience for name in needed)
             faults = [*late, *missing]
@@ -126,13 +125,10 @@ class Diagnosis:
             return Symptom(state.timeline.decided_by(cause, state.client_timeout), is_clients_turn=True)
         return Symptom(servers.broken_link(servers.names))
 
-    def _overload(self, busy: Sequence[str]) -> str:
+    def _with_retries(self, cause: str, needed: Sequence[str]) -> str:
         """Once a queue is longer than the clients wait, each request in it comes again, and the queue feeds itself."""
         state = self._state
-        cause = they(busy, "is overloaded", "are overloaded")
-        if len(busy) > 1 and 2 * len(busy) > len(state.servers):  # Which ones they are changes from look to look.
-            cause = "the servers are overloaded"
-        longest = max(queue_time(state.world.node(name)) for name in busy)
+        longest = max(queue_time(state.world.node(name)) for name in needed)
         if state.retry_time is None or longest < state.retry_time:
             return cause
         cause = f"{cause}, and kept so by retries: requests queue for longer than clients wait"

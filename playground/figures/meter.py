@@ -16,7 +16,7 @@ from algorithms.units import SECOND
 from nodes.faults import Kill, Pause, PowerLoss, Restart, StopService
 from nodes.observation import Crashed, Injected, Observation, Turn
 from playground.checks.stale_reads import READS, WRITES, StaleReads
-from playground.figures.diagnosis import Diagnosis
+from playground.figures.diagnosis import Diagnosis, Symptoms
 from playground.figures.downtimes import Downtimes
 from playground.figures.latencies import Latencies, Percentile
 from playground.figures.outages import Outages
@@ -25,6 +25,7 @@ from playground.figures.requests import DEADLINE, End, Kind, OpenRequest, Reques
 from playground.session.plugin.registry import system_of
 from playground.session.workload import WorkloadSpec
 from playground.status.backlog import LONG_UNREAD, Unread, time_behind
+from playground.status.state import WHOLE
 from playground.status.timeline import Timeline
 from playground.status.values import Health
 
@@ -83,6 +84,9 @@ class ServiceMeter:
         self.ends: Counter[End] = Counter()
         """Of the requests that count. `WAITING` ones were overdue when their clients stopped."""
         self._slow = 0
+        self._hindrances = Symptoms()
+        """The faults that were in force while requests were slow."""
+        self._hindered_for = 0
         self._in_time = 0
         self._too_late = 0
         self._longest_plain_wait = 0
@@ -134,8 +138,11 @@ class ServiceMeter:
 
     def _look(self, now: int) -> None:
         troubled = [outages for outages in (self.outages, *self.client_outages.values()) if outages.wants_look(now)]
+        # Under overload, answers keep coming and each one is late, so no stretch without a success grows long.
+        oldest = next(iter(self.open.values()), None)
+        slow = oldest if oldest is not None and now - oldest.began >= self.patience else None
         # Asking that is cheap, so ask again soon. Only a diagnosis is costly.
-        if not (troubled or self._is_disturbed or self._downtimes):
+        if not (troubled or slow or self._is_disturbed or self._downtimes):
             self._next_look = now + LOOK // 5
             return
         self._next_look = now + LOOK
@@ -144,6 +151,11 @@ class ServiceMeter:
         self._downtimes.look(diagnosis, now)
         for outages in troubled:
             outages.look(diagnosis, now)
+        if slow is not None:
+            symptom = diagnosis.of_shard(next(iter(slow.shards), WHOLE), slow.is_read, [slow.client])
+            if symptom.is_hindered:
+                self._hindrances.add(symptom, diagnosis, now)
+                self._hindered_for += LOOK
 
     def _begin(self, turn: Turn, number: int, command: Record, is_asked: bool) -> None:
         client = turn.node
@@ -313,7 +325,8 @@ class ServiceMeter:
             unknown=ends[End.UNKNOWN],
             waiting=waiting,
             slow=self._slow,
-            hindrance=outages.hindrances.main.cause,
+            hindrance=self._hindrances.main.cause,
+            hindered_for=self._hindered_for,
             error=max(self._errors, key=self._errors.__getitem__, default=""),
             longest_wait=max([longest_ended, *waits]) if requests or waits else None,
             longest_full_outage=full if requests else None,

@@ -104,8 +104,6 @@ class Outages:
         """The times of the outages for which `_ended` had no room."""
         self._revoked: deque[Outage] = deque(maxlen=MOST_OUTAGES)
         """The stretches that counted as outages for a time, and no longer did at their end."""
-        self.hindrances = Symptoms()
-        """The faults that were in force while requests were slow."""
         self._looked_at = 0
         self._shard_count = 0
         self._down: tuple[str, ...] = ()
@@ -199,8 +197,6 @@ class Outages:
                 if now - stretch.since >= self._patience and not stretch.had_witness:
                     stretch.had_witness = self._has_second_witness(stretch, stretch.until(now))
                 stretch.symptoms.add(symptom, diagnosis, now)
-                if symptom.is_hindered and stretch.open and now - stretch.since >= self._patience:
-                    self.hindrances.add(symptom, diagnosis, now)
 
     def _is_forgotten(self, stretch: Stretch, now: int) -> bool:
         """Whether nobody has asked for a while. Two failures are one outage if the shard was down between them."""

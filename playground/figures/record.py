@@ -116,6 +116,8 @@ class ServiceFigures(Record, frozen=True):
     """The records that a group has got more than once."""
     misread: tuple[Misread, ...] = ()
     """Both kinds by group, with their causes."""
+    hindered_for: int = 0
+    """About how long requests were slow while some `hindrance` was in force."""
 
     @property
     def unread(self) -> Unread | None:

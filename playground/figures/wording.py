@@ -129,6 +129,8 @@ def of_requests(service: str, figures: ServiceFigures) -> Iterator[str]:
     is_troubled = figures.failed or figures.waiting or (figures.slow and figures.hindrance)
     if is_troubled and not outages and not figures.cut_off:
         yield f"{service}: no outage, but {_troubled(figures)}{_because(figures.hindrance, figures)}"
+    elif is_troubled and outages and figures.hindered_for >= max(SECOND, 2 * (figures.total_outage or 0)):
+        yield f"{service}: also, {_troubled(figures)}{_because(figures.hindrance, figures)}"
     for client, own in figures.cut_off.items():
         extent = extent_of(own, figures.shard_noun)
         what = f"unserved ({extent})" if extent else "unserved"

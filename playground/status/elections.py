@@ -8,7 +8,7 @@ from functools import cached_property
 from typing import Any, ClassVar, NamedTuple
 
 from playground.io import wording
-from playground.status.faults import absences, hindrances, so, together
+from playground.status.faults import absences, hindrances, overloads, so, together
 from playground.status.patience import VERY_LONG
 from playground.status.servers import Servers
 from playground.status.state import WHOLE, Leader, ServiceState
@@ -233,7 +233,8 @@ class ElectionState(ServiceState):
     def _faults_of_voters(self) -> list[str]:
         """What can depose a leader that reaches a quorum, or keep voters from agreeing on one."""
         cut = self.servers.broken_link(self.eligible)
-        return [*([cut] if cut else ()), *hindrances(self.servers, self.eligible)]
+        faults = [*([cut] if cut else ()), *hindrances(self.servers, self.eligible)]
+        return faults or overloads(self.servers, self.eligible, self.timeline.patience)
 
     def _led(self) -> Status:
         """The status while a leader works. Of several troubles, the first one below is told."""

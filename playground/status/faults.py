@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
+from itertools import combinations
 
 from algorithms.machine import counted
 from nodes.network import Link
@@ -49,10 +50,13 @@ def queue_time(node: Node) -> int:
     return 0 if node.paused else len(node.inbox) * node.service_time
 
 
-def overloaded(servers: Servers, among: Iterable[str], patience: int) -> list[str]:
-    """The nodes that work at their usual speed, and whose queue alone makes a request slow."""
+def overloads(servers: Servers, among: Iterable[str], patience: int) -> list[str]:
+    """A clause for the nodes that work at their usual speed, and whose queue alone makes a request slow."""
     nodes = (servers.world.node(name) for name in among if servers.runs(name))
-    return [node.name for node in nodes if not _is_slow(node) and queue_time(node) >= patience]
+    busy = [node.name for node in nodes if not _is_slow(node) and queue_time(node) >= patience]
+    if len(busy) > 1 and 2 * len(busy) > len(servers):  # Which ones they are changes from look to look.
+        return ["the servers are overloaded"]
+    return [they(busy, "is overloaded", "are overloaded")] if busy else []
 
 
 def hindrances(servers: Servers, among: Sequence[str], clients: Collection[str] = ()) -> list[str]:
@@ -81,13 +85,16 @@ def weak_links(servers: Servers, among: Sequence[str]) -> list[str]:
             lossy.append(link)
         elif link.extra or link.limit or link.latency != link.usual:
             slow.append(link)
-    return [_links_in_words(links, quality) for quality, links in (("lossy", lossy), ("slow", slow)) if links]
+    own = [name for name in among if name in servers]
+    return [_links_in_words(links, quality, own) for quality, links in (("lossy", lossy), ("slow", slow)) if links]
 
 
-def _links_in_words(links: Sequence[Link], quality: str) -> str:
+def _links_in_words(links: Sequence[Link], quality: str, servers: Sequence[str]) -> str:
     pairs = list(dict.fromkeys(tuple(sorted((link.source, link.target))) for link in links))
     if len(pairs) == 1:
         return f"the link between {listed(pairs[0])} is {quality}"
+    if len(servers) > 2 and {*combinations(sorted(servers), 2)} <= {*pairs}:
+        return f"all links are {quality}"
     ends = Counter(name for pair in pairs for name in pair)
     busiest = [name for name, _ in ends.most_common(MOST_ENDS)]
     for count in range(1, len(busiest) + 1):

@@ -14,7 +14,7 @@ from playground.status.backlog import NEVER_READ, READ_TWICE
 MUCH_SMALLER = 0.25
 SERVERS = ("n1", "n2", "n3", "n4", "n5")
 OF_LINKS = re.compile(r"links? |split|cut off|cannot (reach|hear|talk)")
-OF_MANY = re.compile(r"\d+ more|split|\d+ links|no (server|node|broker|voter) (is running|runs)|every server")
+OF_MANY = re.compile(r"\d+ more|split|(\d+|all) links|no (server|node|broker|voter) (is running|runs)|every server")
 
 
 class Harm(NamedTuple):

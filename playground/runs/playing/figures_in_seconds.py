@@ -37,13 +37,18 @@ class Figures(_ReleasedFigures):
     longest_full_outage: Measured = None
     unread_for: Measured = None
     peak_lag: Counted = None
+    outage_count: Counted = None
+    total_outage: Measured = None
+    served_in_time: Measured = None
+    never_read: Counted = None
+    read_twice: Counted = None
     at_least: tuple[str, ...] = ()
 
 
 def in_seconds(measured: ServiceFigures) -> Figures:
     """The same figures, of which the times were in microseconds."""
     values = asdict(measured)
-    for time in ("longest_outage", "longest_full_outage", "latency_p50", "latency_p99", "unread_for"):
+    for time in ("longest_outage", "longest_full_outage", "total_outage", "latency_p50", "latency_p99", "unread_for"):
         values[time] = values[time] and values[time] / SECOND
     figures = Figures(*(values[name] for name in Figures._fields))
     vars(figures).update({name: values[name] for name in Figures.__annotations__})

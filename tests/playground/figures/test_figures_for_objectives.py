@@ -4,6 +4,7 @@ import pytest
 from helpers.measured import MS, SECOND, MadeUp, feed, figures_after, flowing, report, scenario_of, script
 
 from algorithms.machine import Failed, Ok
+from nodes.faults import Kill, SlowNode
 from playground.io.errors import BadInput
 
 RAFT = 'services=["raft"]'
@@ -54,3 +55,13 @@ def test_an_outage_is_as_long_if_its_partitions_are_asked_rarely():
     settings = ('services=["broker"]', "nodes=4", "broker.num_partitions=16", "workload.rate=1")
     outage = figures_after(scenario_of(steps, *settings))["broker"].longest_outage
     assert 4_900 * MS < outage < 6_000 * MS
+
+
+@pytest.mark.parametrize(
+    ("fault", "took", "cause"),
+    [(SlowNode("n1", MS), 150, "n1 is slow"), (SlowNode("n1", MS), 90, ""), (Kill("n1"), 150, "")],
+)
+def test_a_hindrance_is_named_while_requests_are_slow_even_if_answers_keep_coming(fault, took, cause):
+    meter = MadeUp(fault).meter()
+    feed(meter, [("c1", at, at + took, Ok()) for at in range(0, 800, 20)])
+    assert meter.figures(SECOND).hindrance == cause

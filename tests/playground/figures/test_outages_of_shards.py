@@ -144,19 +144,6 @@ def test_the_servers_are_looked_at_from_a_quarter_of_the_patience_until_nobody_a
     assert not outages.wants_look(1_011 * MS)
 
 
-@pytest.mark.parametrize(
-    ("ask", "at", "fault", "cause"),
-    [
-        (Ask(0), 100, SLOW_LINK, "the link between n1 and n2 is slow"),
-        (Ask(0), 99, SLOW_LINK, ""),
-        (Ask(0, 10, End.FAILED), 100, SLOW_LINK, ""),
-        (Ask(0), 100, Kill("n1"), ""),
-    ],
-)
-def test_a_hindrance_is_a_fault_that_makes_answers_late_while_a_request_is(ask, at, fault, cause):
-    assert played([ask], {at: look("", fault)}).hindrances.main.cause == cause
-
-
 def test_of_too_many_outages_the_shorter_half_is_forgotten():
     outages = Outages(100 * MS, is_sharded=False)
     for number in range(MOST_OUTAGES + 1):

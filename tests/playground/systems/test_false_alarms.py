@@ -8,6 +8,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from helpers.measured import scenario_of
 from helpers.tiers import cases
 
 from algorithms.machine import Rule
@@ -288,3 +289,14 @@ def test_a_record_with_acks_1_is_lost_only_when_its_leader_is(fault, verdict):
         session.do(f"{fault} {leader}")
         session.run_until(session.world.now + 5_000_000)
     assert {each.name: each.verdict for each in checker.results(session.world)}["lost-write"] == verdict
+
+
+@pytest.mark.slow
+def test_a_read_that_was_held_until_the_election_is_not_taken_for_its_later_copy():
+    """etcd's servers hold a read while there is no leader, and its client sends it again to another server."""
+    settings = 'set services=["raft"]\nset nodes=3\nset workload.raft.keys=1\nset workload.raft.rate=60\n'
+    scenario = scenario_of(f"use production\n{settings}at 0s kill leader for 100ms\nwait 2500ms\n")
+    assert run(scenario, 22).verdict == "pass"
+    target = "playground.systems.replicated.checks.invariants:ReadInvariants._begin_tenure"
+    with planted(Mutation("no-exemption", "", "", "", Rule("", ""), target, "in copies", "in ()", ())):
+        assert [check.name for check in run(scenario, 22).checks if check.verdict == "fail"] == ["lemmas"]

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from algorithms.broker.errors import Error
 from algorithms.broker.metadata import PartitionRecord
-from playground.status.faults import absences, hindrances, overloaded, so, together
+from playground.status.faults import absences, hindrances, overloads, so, together
 from playground.status.state import WHOLE
 from playground.status.words import they
 from playground.systems.broker.language.verbs import write_partition
@@ -107,9 +107,7 @@ def _faults(state: BrokerState, needs: Sequence[Need]) -> list[str]:
     found = absences(servers, [name for name in state.world.names if name in gone])
     found += gaps[:1]
     found += hindrances(servers, involved)
-    if busy := overloaded(servers, involved, state.timeline.patience):
-        found.append(they(busy, "is overloaded", "are overloaded"))
-    return found
+    return found + overloads(servers, involved, state.timeline.patience)
 
 
 def _why_waiting(state: BrokerState, stuck: Sequence[PartitionRecord]) -> str:

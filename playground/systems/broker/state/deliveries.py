@@ -99,7 +99,7 @@ class GroupDeliveries:
         self._commits: dict[str, int] = {}
         """By client: its newest automatic commit, until that has ended."""
         self._why_uncommitted: dict[str, str] = {}
-        """By client whose last commit has failed: a clause with the brokers' faults at that time."""
+        """By client that could not commit what it has read: a clause that says why."""
         self._expired: set[str] = set()
         """The groups whose committed offsets have expired."""
         self._deletions: dict[TopicPartition, list[Deletion]] = {}
@@ -120,12 +120,19 @@ class GroupDeliveries:
             self._reading.pop(seen.node, None)
             return
         self._follow_positions(seen, client)
+        self._follow_effects(seen, client)
+
+    def _follow_effects(self, seen: Turn, client: BrokerClient) -> None:
         is_own_poll = False  # A plain read of a partition is answered in the same form, but not to the group.
         for effect in seen.effects:
             if type(effect) is Invoke:
                 is_own_poll = type(effect.command) is Poll
                 if type(effect.command) is CommitOffsets:
                     self._commits[seen.node] = effect.request_id
+            elif type(effect) is Note and effect.rule == rules.POLL_LIMIT.id:
+                cause = f"{seen.node} took too long between two polls"
+                cause = self._timeline.decided_by(cause, "client.max_poll_interval", seen.node)
+                self._why_uncommitted[seen.node] = cause
             elif type(effect) is Answer and effect.request_id == self._commits.get(seen.node):
                 self._take_commit(seen.node, effect.result)
             elif type(effect) is Answer and type(effect.result) is Polled and is_own_poll:
@@ -171,9 +178,16 @@ class GroupDeliveries:
         self._reading[turn.node] = reading
         for view in client.consumer.consumed_view():
             if sought is not None and view.partition == sought.partition:
-                self._jump(client, view, f"{turn.node} was told to seek")
+                self._seek(turn.node, client, view)
             elif view.partition in reading and view.partition not in before:
                 self._jump(client, view, self._why_there(client, view))
+
+    def _seek(self, name: str, client: BrokerClient, view: ConsumedPartition) -> None:
+        """An application that seeks back asks for these records anew, so getting them is no harm."""
+        progress = self._progress_in(client, view.partition, view.position)
+        progress.got = {offset: value for offset, value in progress.got.items() if offset < view.position}
+        progress.next = min(progress.next, view.position)
+        self._jump(client, view, f"{name} was told to seek past them")
 
     def _jump(self, client: BrokerClient, view: ConsumedPartition, cause: str) -> None:
         progress = self._progress_in(client, view.partition, view.position)

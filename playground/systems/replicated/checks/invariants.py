@@ -93,8 +93,15 @@ class ReadInvariants(ProtocolInvariants[S]):
             self._has_led[node] = state.leading
             self.tenures.pop(node, None)
             if state.leading is not None:
-                self.tenures[node] = Tenure(state)
-                self.tenures[node].follow(state)
+                self._begin_tenure(node, state)
+
+    def _begin_tenure(self, node: str, state: S) -> None:
+        """A server may have held reads while there was no leader. Every round of its tenure comes after those."""
+        tenure = self.tenures[node] = Tenure(state)
+        for identity, copies in self._reads[node].items():
+            for _ in copies:
+                tenure.take_read(identity)
+        tenure.follow(state)
 
     def _answers(self, node: str, state: S, response: ClientResponse, is_passed_back: bool) -> None:
         """An answer that a follower passes back is not from its own store. It was checked on the leader."""

@@ -26,7 +26,7 @@ TOKEN_GAP, KEY_GAP, CLEARANCE = 8, 6, 3
 """The least distance between two tokens, between two keys, and between a key and a token, so that a small picture shows
 their order."""
 
-CLOCKWISE = "Positions go from 0 to 99, and keys are stored clockwise from theirs."
+CLOCKWISE = "Positions go from 0 to 99, and a key is stored clockwise from its position."
 
 
 def _distance(one: Point, other: Point) -> int:
