@@ -46,7 +46,7 @@ BARE_WORDS = {
     r"\blongest[ _-]outage\b": "outage",
     r"\b(unread|peak|lost|stale|full|total|never|read)[ _](for|lag|writes|reads|outage|read|twice)\b": r"\1-\2",
     r"\bserved[ _-](?:with)?in[ _-](\d+)[ _-]?(m?s)\((\w+)\)": r"served-within(\3, \1\2)",
-    r"\bserved(?![\w(])": "availability",
+    r"\bserved(?![\w(-])": "availability",
     r"\blatency[ _-](p\d+)(?:/p\d+)?\((\w+)\)": r"latency(\2, \1)",
     r"\blatency\((\w+)\)": r"latency(\1, p99)",
     r"\brecovery\((\w+)\)": r"recovery(\1, elections)",

@@ -220,7 +220,10 @@ OUTAGES = {"longest_outage", "longest_full_outage", "total_outage"}
         pytest.param([("c1", 0, 1, OK), ("c1", 999, None, OK)], 1, {"longest_wait"}, id="a wait equals the longest"),
         pytest.param([("c1", 0, 300, OK), ("c1", 950, None, OK)], 300, set(), id="a shorter wait"),
         pytest.param(
-            [("c1", 0, 300, OK), ("c1", 800, None, OK)], 300, {"latency_p50", "latency_p99"}, id="a shorter outage"
+            [("c1", 0, 300, OK), ("c1", 800, None, OK)],
+            300,
+            {"latency_p50", "latency_p99", "total_outage"},
+            id="a shorter outage",
         ),
         pytest.param(
             [("c1", 0, 1, OK), ("c1", 2, 3, OK), ("c1", 600, None, OK)],
