@@ -44,6 +44,8 @@ class Found(NamedTuple):
     outage: Outage
     shard: str
     symptom: Symptom
+    waited: Outage | None
+    """The outage as far as requests have lived through it; None if they alone would not have shown one."""
 
 
 class Stretch:
@@ -207,8 +209,8 @@ class Outages:
         stretch = self._stretches.pop(part)
         if found := self._outage_of(part, stretch, now):
             self._keep(found)
-        elif stretch.had_witness and (revoked := self._outage_of(part, stretch, now, is_witnessed=True)):
-            self._revoked.append(revoked.outage)
+        elif stretch.had_witness:
+            self._revoked += _waits_in([self._outage_of(part, stretch, now, is_witnessed=True)])
 
     def _keep(self, found: Found | None) -> None:
         if found is not None:
@@ -243,7 +245,10 @@ class Outages:
             shards = ()
         else:
             shards = (shard,)
-        return Found(self._outage(since, until, shards, symptom, only), shard, symptom)
+        outage = self._outage(since, until, shards, symptom, only)
+        waited = replace(outage, since=stretch.since, until=stretch.until(now))
+        is_shown_by_requests = waited.length >= self._patience and (self._is_sharded or bool(only))
+        return Found(outage, shard, symptom, waited if is_shown_by_requests else None)
 
     def _time_of(self, stretch: Stretch, now: int) -> tuple[int, int]:
         """The requests give the time, unless the state has shown the part down for longer than a slow one takes."""
@@ -282,7 +287,8 @@ class Outages:
         if not time or len(time) < self._shortest_full(asked) * self._patience:
             return None
         symptom = self._full_symptoms.main
-        return Found(self._outage(time.start, time.stop, symptom.shards, symptom), WHOLE, symptom)
+        outage = self._outage(time.start, time.stop, symptom.shards, symptom)
+        return Found(outage, WHOLE, symptom, waited=outage)
 
     def _shortest_full(self, asked: int) -> int:
         """In units of the patience. Among the requests to many shards, two slow ones in a row are common."""
@@ -319,7 +325,8 @@ class Outages:
         return found
 
     def certain(self, now: int) -> list[Outage]:
-        """As `all`, but an open one ends where it is known to have lasted. So its length never falls.
+        """The outages as clients have waited through them. An open one ends where it is known to have lasted, so its
+        length never falls.
 
         A request that has only just begun may get a prompt answer, and the outage then ends with the last failure.
         One that loses its second witness stays, as when its client is then cut off: that client did wait so long.
@@ -329,8 +336,8 @@ class Outages:
             has_overdue = any(now - began >= self._patience for began in stretch.open.values())
             until = now if has_overdue else stretch.last_end
             unfinished.append(self._outage_of(part, stretch, until, is_witnessed=stretch.had_witness))
-        still_open = [replace(found.outage, is_open=True) for found in unfinished if found is not None]
-        return [*(found.outage for found in self._ended), *self._revoked, *still_open]
+        still_open = [replace(outage, is_open=True) for outage in _waits_in(unfinished)]
+        return [*_waits_in(self._ended), *self._revoked, *still_open]
 
     def longest(self, now: int) -> Outage | None:
         """The longest outage so far, with all shards that were down with it."""
@@ -376,7 +383,7 @@ class Outages:
 
     def _is_apart(self, found: Found, explained: Sequence[Outage]) -> bool:
         """After an outage, each client needs its own time to find the way again. That is no outage of its own."""
-        outage, shard, symptom = found
+        outage, shard, symptom, _ = found
         if outage.length < LONG * self._patience or (symptom.is_hindered and outage.is_partial):
             return False
         # For a while, all requests of a client may happen to need the shards that are down.
@@ -390,6 +397,10 @@ class Outages:
         alone = outage.length - covered
         # A client's retries may outlast the service's outage, but hardly by more than the outage itself.
         return alone >= VERY_LONG * self._patience or (alone >= LONG * self._patience and alone > covered)
+
+
+def _waits_in(found: Iterable[Found | None]) -> list[Outage]:
+    return [one.waited for one in found if one is not None and one.waited is not None]
 
 
 def _width(outage: Outage) -> int:

@@ -1,4 +1,4 @@
-"""Finds out which of several weaknesses has done the harm, by running the script again with each one prevented.
+"""Finds out which of several weaknesses has done the harm, by running the scenario again with each one prevented.
 
 One run often cannot tell. If acks=1 and unclean elections are both allowed, either may have lost a record, and advice
 against the wrong one would change nothing. That is rare enough to afford a few more runs.
@@ -24,14 +24,14 @@ MOST_TURNS = 500_000
 
 
 def with_suspects_tested(result: RunResult, scenario: Scenario) -> RunResult:
-    """The result of a script, in which each finding names only the weaknesses that further runs have confirmed."""
+    """The same result, in which each finding names only the weaknesses that further runs have confirmed."""
     if result.interrupted or result.turns > MOST_TURNS:
         return result
     return replace(result, by_design=tuple(_tested(finding, result, scenario) for finding in result.by_design))
 
 
 def _tested(finding: DesignFinding, result: RunResult, scenario: Scenario) -> DesignFinding:
-    if not (finding.suspects and finding.is_accepted):
+    if not finding.suspects:
         return finding
     preventable = [suspect for suspect in finding.suspects if suspect.prevention]
     preventions = dict.fromkeys(suspect.prevention for suspect in preventable)
@@ -51,7 +51,7 @@ def _helps(settings: Sequence[str], finding: DesignFinding, result: RunResult, s
     try:
         with Run.guarded(edited(scenario, settings), result.seed, given=result.given) as run:
             again = run.play().result()
-    except BadInput:  # The script cannot run with these settings, so they are no advice.
+    except BadInput:  # The scenario cannot run with these settings, so they are no advice.
         return False
     return violations(again, finding.checks) <= MUCH_SMALLER * violations(result, finding.checks)
 

@@ -64,14 +64,18 @@ class DesignFinding(Record, frozen=True):
         else:
             yield f"The design of {self.service} allows this: {self.explanation}."
             yield f"  To accept it, add under [expect]: may_fail = {json.dumps(self.checks)}"
-        if self.prevention and self.is_accepted:
-            options = " ".join(f"--set {setting}" for setting in (self.prevention, *self.further_preventions))
-            yield f"  To prevent it: {options}"
-        elif self.prevention:
-            path, _, value = self.prevention.partition("=")
-            table, _, key = path.rpartition(".")
-            value = value if value in ("true", "false") else json.dumps(value)
-            yield f"  To prevent it, add under [cluster.{table}]: {key} = {value}"
+        settings = (self.prevention, *self.further_preventions) if self.prevention else ()
+        if settings and self.is_accepted:
+            yield f"  To prevent it: {' '.join(f'--set {setting}' for setting in settings)}"
+        else:
+            yield from (f"  To prevent it, add under {_in_toml(setting)}" for setting in settings)
+
+
+def _in_toml(setting: str) -> str:
+    path, _, value = setting.partition("=")
+    table, _, key = path.rpartition(".")
+    value = value if value in ("true", "false") else json.dumps(value)
+    return f"[cluster.{table}]: {key} = {value}"
 
 
 def weaknesses_of(spec: Spec, commands: Sequence[Command]) -> Iterator[tuple[str, Weakness]]:

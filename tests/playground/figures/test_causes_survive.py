@@ -4,10 +4,12 @@ import pytest
 from helpers.blame import MUCH_SMALLER, harms_of, random_script, random_weak_script, without
 from helpers.measured import flowing, report, scenario_of, script
 from helpers.tiers import cases
+from msgspec.structs import replace
 
 from playground.runs.playing.run import Run
 from playground.runs.playing.suspects import violations, with_suspects_tested
-from playground.runs.scenarios.scenario import load
+from playground.runs.scenarios.built_in import built_in
+from playground.runs.scenarios.scenario import Expectations, load
 from playground.runs.scenarios.what_if import edited
 
 BROKER = 'services=["broker"]'
@@ -41,13 +43,29 @@ def test_without_the_blamed_faults_of_a_scenario_the_harm_is_much_smaller(name):
     assert survivors(Run(load(name)).play()) == []
 
 
-@pytest.mark.parametrize("seed", cases(slow=[0], long=range(1, 30)))
-def test_with_the_advised_settings_the_harm_is_much_smaller(seed):
-    scenario = scenario_of(random_weak_script(seed))
+def useless_advice(scenario):
+    """The findings whose harm is still there with the settings that they advise."""
     result = with_suspects_tested(Run(scenario).play().result(), scenario)
     for finding in (finding for finding in result.by_design if finding.prevention):
         again = Run(edited(scenario, [finding.prevention, *finding.further_preventions])).play().result()
-        assert violations(again, finding.checks) <= MUCH_SMALLER * violations(result, finding.checks), finding
+        if violations(again, finding.checks) > MUCH_SMALLER * violations(result, finding.checks):
+            yield finding
+
+
+@pytest.mark.parametrize("seed", cases(slow=[0], long=range(1, 30)))
+def test_with_the_advised_settings_the_harm_of_a_random_script_is_much_smaller(seed):
+    assert list(useless_advice(scenario_of(random_weak_script(seed)))) == []
+
+
+def scenarios_that_show_a_weakness():
+    return (name for name in built_in() if load(name).expect.fails and name != "ring-concurrent-writes-lww")
+
+
+@pytest.mark.parametrize("name", cases(quick=["ring-concurrent-writes-lww"], long=scenarios_that_show_a_weakness()))
+def test_with_the_advised_settings_the_harm_of_a_scenario_is_much_smaller(name):
+    """A scenario that expects its failure gets no advice, so that expectation is taken away."""
+    scenario = load(name)
+    assert list(useless_advice(replace(scenario, expect=Expectations(scenario.expect.settle)))) == []
 
 
 @pytest.mark.parametrize("seed", cases(slow=[45], long=range(200, 230)))

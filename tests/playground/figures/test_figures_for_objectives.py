@@ -1,11 +1,12 @@
 """The number of outages, their total time and the share served within a deadline, in runs that theory predicts."""
 
 import pytest
-from helpers.measured import MS, SECOND, MadeUp, feed, figures_after, flowing, report, scenario_of, script
+from helpers.measured import MS, SECOND, MadeUp, feed, flowing, report, scenario_of, script
 
 from algorithms.machine import Failed, Ok
 from nodes.faults import Kill, SlowNode
 from playground.io.errors import BadInput
+from playground.runs.playing.run import Run
 
 RAFT = 'services=["raft"]'
 THREE_TIMES = "kill n1 n2 for 1500ms\nwait 1s\n" * 3
@@ -53,8 +54,12 @@ def test_a_deadline_must_be_a_time(deadline):
 def test_an_outage_is_as_long_if_its_partitions_are_asked_rarely():
     steps = "kill n2 n3 for 5s\nwait 1s"
     settings = ('services=["broker"]', "nodes=4", "broker.num_partitions=16", "workload.rate=1")
-    outage = figures_after(scenario_of(steps, *settings))["broker"].longest_outage
-    assert 4_900 * MS < outage < 6_000 * MS
+    run = Run(scenario_of(steps, *settings))
+    run.play_to(7 * SECOND)
+    assert 4_900 * MS < run.figures()["broker"].longest_outage < 6_000 * MS
+    # A tile says how long clients have waited, and nobody has waited before the first request.
+    first_request = min(one.began for one in run.experiences()["broker"].requests if one.is_troubled(100 * MS))
+    assert min(each.since for each in run.measurements["broker"].meter.outages.certain(7 * SECOND)) == first_request
 
 
 @pytest.mark.parametrize(
