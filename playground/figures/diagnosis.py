@@ -144,9 +144,12 @@ class Symptoms:
         self._faults: dict[str, Hashable] = {}
         """By cause, in the order in which they showed: the faults at that look."""
         self._phases = Phases()
+        self._phases_of_servers = Phases()
 
     def add(self, symptom: Symptom, diagnosis: Diagnosis, now: int) -> None:
         self._phases.add(symptom.cause, now)
+        if not symptom.is_cut_off:
+            self._phases_of_servers.add(symptom.cause, now)
         if symptom.cause and symptom.cause not in self._faults:
             self._faults[symptom.cause] = diagnosis.faults
         self._counts[symptom] += 1
@@ -164,7 +167,8 @@ class Symptoms:
         If the servers are to blame, it is one of theirs.
         """
         main = self._commonest()
-        phases = self._phases.told(main.cause, with_first=bool(main.earlier_cause))
+        seen = self._phases_of_servers if self.is_down else self._phases
+        phases = seen.told(main.cause, with_first=bool(main.earlier_cause))
         told = {main.cause, *(phase.cause for phase in phases)}
         explained = sum(count for symptom, count in self._counts.items() if symptom.cause in told)
         if len({*self._faults.values()}) >= MANY_FAULTS and 2 * explained < self._counts.total():

@@ -118,23 +118,36 @@ def sentences_of(service: str, figures: ServiceFigures) -> Iterator[str]:
         yield from of_misread(service, figures, kind)
 
 
+class Trouble(NamedTuple):
+    """A sentence on requests, and the outage that it tells of, if it does."""
+
+    sentence: str
+    outage: Outage | None = None
+
+
 def of_requests(service: str, figures: ServiceFigures) -> Iterator[str]:
-    """Its outages, or else its slow and failed requests; and then the clients that fared worse than the others."""
+    """The sentences of its `troubles`."""
+    return (trouble.sentence for trouble in troubles(service, figures))
+
+
+def troubles(service: str, figures: ServiceFigures) -> Iterator[Trouble]:
+    """Its outages, its slow and failed requests, and then the clients that fared worse than the others."""
     outages = sorted(filter(None, (figures.outage, figures.wider_outage)), key=lambda one: one.since)
     for _, alike in groupby(outages, _causes):
         first, *later = alike
         times = [f"{what_is_down(first, figures.shard_noun)} {_time_of(first)}"]
         times += (f"{extent_of(each, figures.shard_noun) or 'all'} {_time_of(each)}" for each in later)
-        yield f"{service}: {', and '.join(times)}{_because(_causes(first), figures)}"
+        longest = max((first, *later), key=lambda one: one.length)
+        yield Trouble(f"{service}: {', and '.join(times)}{_because(_causes(first), figures)}", longest)
     is_troubled = figures.failed or figures.waiting or (figures.slow and figures.hindrance)
     if is_troubled and not outages and not figures.cut_off:
-        yield f"{service}: no outage, but {_troubled(figures)}{_because(figures.hindrance, figures)}"
+        yield Trouble(f"{service}: no outage, but {_troubled(figures)}{_because(figures.hindrance, figures)}")
     elif is_troubled and outages and figures.hindered_for >= max(SECOND, 2 * (figures.total_outage or 0)):
-        yield f"{service}: also, {_troubled(figures)}{_because(figures.hindrance, figures)}"
+        yield Trouble(f"{service}: also, {_troubled(figures)}{_because(figures.hindrance, figures)}")
     for client, own in figures.cut_off.items():
         extent = extent_of(own, figures.shard_noun)
         what = f"unserved ({extent})" if extent else "unserved"
-        yield f"{service}: {client} {what} {_time_of(own)}{_because(_causes(own), figures)}"
+        yield Trouble(f"{service}: {client} {what} {_time_of(own)}{_because(_causes(own), figures)}", own)
 
 
 def of_lag(service: str, figures: ServiceFigures) -> Iterator[str]:

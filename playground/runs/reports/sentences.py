@@ -11,7 +11,7 @@ from algorithms.machine import counted
 from algorithms.units import MS, SECOND
 from playground.checks.verdict import CheckResult, in_total
 from playground.figures.record import ServiceFigures
-from playground.figures.wording import of_lag, of_misread, of_requests, value_of
+from playground.figures.wording import of_lag, of_misread, troubles, value_of
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.chaos.drawing import AT_THE_BUDGET
@@ -136,10 +136,7 @@ def why_lines(result: RunResult) -> Iterator[str]:
 def ranked_causes(result: RunResult) -> Iterator[tuple[Urgency, str]]:
     """The `why_lines`, each with its urgency."""
     for service, figures in result.figures.items():
-        urgency = Urgency.FAIL_OVER if _has_only_failed_over(figures) else Urgency.MAIN
-        for sentence in of_requests(service, figures):
-            yield urgency, sentence
-            urgency = Urgency.DETAIL
+        yield from _ranked_troubles(service, figures)
         for sentence in of_lag(service, figures):
             is_worst = (figures.unread_for or 0) > (figures.longest_outage or 0)
             yield Urgency.MAIN if is_worst else Urgency.DETAIL, sentence
@@ -161,10 +158,18 @@ def _removals(result: RunResult) -> Iterator[str]:
         yield f"{setting.partition('.')[0]}: removes {nodes} as dead ({setting}): {counts}."
 
 
-def _has_only_failed_over(figures: ServiceFigures) -> bool:
-    """Whether its worst was a short outage that has ended."""
-    is_short = figures.outage and not figures.outage.is_open and figures.outage.length < LONG_WAIT
-    return bool(is_short) and not figures.cut_off
+def _ranked_troubles(service: str, figures: ServiceFigures) -> Iterator[tuple[Urgency, str]]:
+    """Only the one that lasted longest can be a main sentence."""
+    found = list(troubles(service, figures))
+    worst = max(found, key=lambda each: each.outage.length if each.outage else figures.hindered_for, default=None)
+    for trouble in found:
+        outage = trouble.outage
+        if outage and not outage.is_open and outage.length < LONG_WAIT:
+            yield Urgency.FAIL_OVER, trouble.sentence
+        elif trouble is worst and (outage or figures.failed):
+            yield Urgency.MAIN, trouble.sentence
+        else:
+            yield Urgency.DETAIL, trouble.sentence
 
 
 def shortfall_lines(result: RunResult, verbose: bool) -> list[str]:

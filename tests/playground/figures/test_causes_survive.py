@@ -6,6 +6,7 @@ from helpers.measured import flowing, report, scenario_of, script
 from helpers.tiers import cases
 from msgspec.structs import replace
 
+from playground.figures.wording import sentences_of
 from playground.runs.playing.run import Run
 from playground.runs.playing.suspects import violations, with_suspects_tested
 from playground.runs.scenarios.built_in import built_in
@@ -68,10 +69,17 @@ def test_with_the_advised_settings_the_harm_of_a_scenario_is_much_smaller(name):
     assert list(useless_advice(replace(scenario, expect=Expectations(scenario.expect.settle)))) == []
 
 
-@pytest.mark.parametrize("seed", cases(slow=[45], long=range(200, 230)))
-def test_the_report_of_two_faults_on_all_three_systems_fits_80_by_24_cells(seed):
+def two_faults(seed):
     steps = [line for line in random_script(seed).splitlines() if not line.startswith("set ")]
-    lines = report(script("\n".join((*steps[:4], "wait 2s")))[1]).splitlines()
+    return "\n".join((*steps[:4], "wait 2s"))
+
+
+STRANDED = "isolate app1\nkill leader\nwait 1500ms"
+
+
+@pytest.mark.parametrize("text", cases(slow=[STRANDED], long=map(two_faults, range(200, 230))))
+def test_the_report_of_two_faults_on_all_three_systems_fits_80_by_24_cells(text):
+    lines = report(script(text)[1]).splitlines()
     assert len(lines) <= 24
     assert max(len(line) for line in lines if "repeat:" not in line) <= 80
 
@@ -82,7 +90,7 @@ def test_the_report_of_two_faults_on_all_three_systems_fits_80_by_24_cells(seed)
 @pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 6)))
 def test_a_slow_broker_is_named_before_what_it_leads_to(seed):
     _, result = script("slow-node n4 50ms\nwait 4s", BROKER, seed=seed)
-    assert result.figures["broker"].outage.cause.startswith("n4 is slow")
+    assert "n4 is slow, so " in next(sentences_of("broker", result.figures["broker"]))
 
 
 @pytest.mark.slow

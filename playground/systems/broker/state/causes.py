@@ -111,16 +111,33 @@ def _faults(state: BrokerState, needs: Sequence[Need]) -> list[str]:
 
 
 def _why_waiting(state: BrokerState, stuck: Sequence[PartitionRecord]) -> str:
-    """The timeout after which these partitions go on. A missing leader matters more than a missing follower."""
+    """The timeouts after which these partitions go on. A missing broker matters more than a cut between two others."""
+    servers = state.servers
+    cut = [record for record in stuck if _waits_for_shrinking(state, record)]
+    gap = servers.gap(cut[0].leader, *state.awaited(cut[0])) if cut else ""
+    others = [record for record in stuck if record not in cut]
+    if not others:
+        return state.timeline.decided_by(f"{gap}, and the in-sync replicas have not shrunk yet", "replica_lag_time_max")
+    cause = _why_not_replaced(state, others)
+    # Without the missing broker's fault, a cut between two others would still hold up partitions.
+    is_apart = bool(cut) and not {*state.awaited(cut[0])} & {*state.gone}
+    return f"{cause}; also, {gap}" if is_apart else cause
+
+
+def _waits_for_shrinking(state: BrokerState, record: PartitionRecord) -> bool:
+    """Whether its leader cannot reach a follower that the controller can, so that no fencing will end the wait."""
+    leader = record.leader
+    is_led = state.servers.runs(leader) and leader not in state.gone and leader not in state.restarting
+    return is_led and not {*state.awaited(record)} <= {*state.gone}
+
+
+def _why_not_replaced(state: BrokerState, stuck: Sequence[PartitionRecord]) -> str:
     servers = state.servers
     record = next(iter(state.leaderless()), stuck[0])
     if record.leader in state.restarting:
         cause = f"{record.leader} has restarted, and no new leader is named yet"
         return state.timeline.decided_by(cause, "broker_session_timeout")
     awaited = state.awaited(record) if servers.runs(record.leader) else [record.leader]
-    if servers.runs(record.leader) and record.leader not in state.gone and not {*awaited} <= {*state.gone}:
-        cause = f"{servers.gap(record.leader, *awaited)}, and the in-sync replicas have not shrunk yet"
-        return state.timeline.decided_by(cause, "replica_lag_time_max")
     missing = state.unfenced or awaited
     cause = f"{together(absences(servers, missing))}, and not yet fenced by the controller"
     if late := _late_controller(state, missing):
