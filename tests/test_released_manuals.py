@@ -12,7 +12,12 @@ from helpers.tiers import cases
 BEFORE_0_4_0 = {"f575810", "0be8155", "49eb6c43", "28f93e45"}
 LEFT = commands_left()
 SEARCHES = ("playground test", "playground explore", "playground sweep")
-MANY_RUNS = ("examples/README.md", "docs/guide/reports-and-verdicts.md", "docs/guide/your-own-nodes.md")
+MANY_RUNS = (
+    "examples/README.md",
+    "docs/guide/reports-and-verdicts.md",
+    "docs/guide/what-if.md",
+    "docs/guide/your-own-nodes.md",
+)
 
 
 def takes_long(page):

@@ -15,7 +15,7 @@ from real_systems.experiment import all_experiments
 NAMES = [experiment.name for experiment in all_experiments()]
 LEAST_RUNS = 5
 QUICK = ("etcd-majority-returns",)
-SLOW = ("kafka-leader-back-after-1s", "kafka-leader-paused", "cassandra-two-killed-quorum")
+SLOW = ("kafka-leader-back-after-1s", "cassandra-two-killed-quorum")
 """These vary so little between runs that one seed stands for the median."""
 
 
