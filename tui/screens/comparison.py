@@ -8,7 +8,7 @@ from typing import NamedTuple
 from playground.debug.reports.comparison_table import MAIN, ComparisonTable
 from playground.debug.travel.branches import Branch
 from playground.debug.travel.comparison import Divergence, divergence
-from playground.debug.travel.differences import Column, RunFigures, measured
+from playground.debug.travel.differences import OBJECTIVES, Column, RunFigures, measured
 from playground.debug.travel.keyframes import Keyframes
 from playground.io.amounts import duration
 from playground.session.events.sentences import sentence
@@ -96,7 +96,7 @@ class Pair:
         table = ComparisonTable(columns)
         self.same = table.same_in_all()
         rows = sorted(
-            table.rows,
+            (row for row in table.rows if row.figure not in OBJECTIVES),  # They would crowd out the tiles.
             key=lambda row: (not row.shows_harm, not row.figure.startswith(MAIN), row.service != service),
         )
         self.rows = [(f"{row.service}: {row.label}", *(cell.text for cell in row.cells)) for row in rows]
