@@ -202,6 +202,7 @@ MOVED = {
     "playground.cli.handlers.check:judge_file": ":check_file",
     "playground.cli.handlers.shrink:Shrunk": ":ShrinkResult",
     "playground.debug.reports.page:Observed": ":RunTrace",
+    "playground.debug.reports.page:Observers": "playground.debug.reports.trace",
     "playground.io.output_file:BEGINNINGS": "cluster_playground.retired",
     "playground.io.ranges:MS": "algorithms.units",
     "playground.runs.chaos.fault_kinds:FaultKind": "cluster_playground.earlier_faults",

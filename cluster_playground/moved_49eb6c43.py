@@ -149,7 +149,9 @@ OF_0_2_0 = {
     "playground.systems.broker.log": "playground.systems.broker.story.events playground.systems.broker.lookup",
     "playground.systems.broker.offline": "cluster_playground.earlier_ledgers",
     "playground.systems.broker.overview": "playground.systems.broker.lookup playground.systems.broker.state.settling",
-    "playground.systems.broker.picture": "playground.systems.broker.state.service",
+    "playground.systems.broker.picture": (
+        "playground.systems.broker.state.service playground.systems.broker.state.partitions"
+    ),
     "playground.systems.broker.section": "playground.systems.broker.report",
     "playground.systems.broker.sentences": "playground.systems.broker.story.events",
     "playground.systems.broker.settling": "playground.systems.broker.state.settling",

@@ -122,7 +122,7 @@ def test_a_request_that_outlasts_the_outage_is_not_called_served():
             longest = max([longest, *overdue])
             words = service.outcome().clients.wordings[0]
             assert not (overdue and "All are served" in words)
-        assert longest > service.meter.figures(board.run.now).longest_outage + 100 * MS
+        assert longest > max(outage.length for outage in service.meter.outages.certain(board.run.now)) + 100 * MS
         assert float(re.search(r"waited for ([\d.]+) s", words)[1]) >= round(longest / 1e6, 1)
 
 

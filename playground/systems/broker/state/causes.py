@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from algorithms.broker.errors import Error
 from algorithms.broker.metadata import PartitionRecord
@@ -11,9 +11,7 @@ from playground.status.faults import absences, hindrances, overloads, so, togeth
 from playground.status.state import WHOLE
 from playground.status.words import they
 from playground.systems.broker.language.verbs import write_partition
-
-if TYPE_CHECKING:
-    from playground.systems.broker.state.service import BrokerState
+from playground.systems.broker.state.partitions import PartitionState
 
 UNSTEADY = 5
 """Several elections within so many session timeouts are no single fail-over."""
@@ -37,7 +35,7 @@ class Lack(NamedTuple):
     """What follows `orders/3 has`, if others are down for another reason."""
 
 
-def down_partitions(state: BrokerState, is_read: bool) -> dict[str, str]:
+def down_partitions(state: PartitionState, is_read: bool) -> dict[str, str]:
     """The partitions that serve no reads, or no writes. They share one reason, since they make one outage."""
     servers = state.servers
     if not any(map(servers.runs, state.states)):
@@ -52,7 +50,7 @@ def down_partitions(state: BrokerState, is_read: bool) -> dict[str, str]:
     return dict.fromkeys(map(write_partition, partitions), _cause(state, stuck, thin))
 
 
-def _cause(state: BrokerState, stuck: Sequence[PartitionRecord], thin: Sequence[PartitionRecord]) -> str:
+def _cause(state: PartitionState, stuck: Sequence[PartitionRecord], thin: Sequence[PartitionRecord]) -> str:
     """The gravest comes first. What lasts only until a timeout is told if there is nothing worse."""
     if stuck and not state.can_fail_over:
         faults = absences(state.servers, state.servers.missing(state.voters))
@@ -70,7 +68,7 @@ def _cause(state: BrokerState, stuck: Sequence[PartitionRecord], thin: Sequence[
     return so(faults, together(clauses))
 
 
-def _lacks(state: BrokerState, stuck: Sequence[PartitionRecord], thin: Sequence[PartitionRecord]) -> Iterator[Lack]:
+def _lacks(state: PartitionState, stuck: Sequence[PartitionRecord], thin: Sequence[PartitionRecord]) -> Iterator[Lack]:
     offline = [record for record in stuck if not record.leader]
     dead = [record for record in offline if not any(map(state.servers.runs, record.replicas))]
     needs = [Need(record.replicas, state.leader) for record in dead]
@@ -87,7 +85,7 @@ def _lacks(state: BrokerState, stuck: Sequence[PartitionRecord], thin: Sequence[
     yield Lack(thin, needs, alone=f"{too_few} are in sync ({error})", having=f"{too_few} in sync ({error})")
 
 
-def _faults(state: BrokerState, needs: Sequence[Need]) -> list[str]:
+def _faults(state: PartitionState, needs: Sequence[Need]) -> list[str]:
     """What is wrong with the brokers that are needed, or between them and their partners."""
     servers = state.servers
     gone: set[str] = set()
@@ -110,7 +108,7 @@ def _faults(state: BrokerState, needs: Sequence[Need]) -> list[str]:
     return found + overloads(servers, involved, state.timeline.patience)
 
 
-def _why_waiting(state: BrokerState, stuck: Sequence[PartitionRecord]) -> str:
+def _why_waiting(state: PartitionState, stuck: Sequence[PartitionRecord]) -> str:
     """The timeouts after which these partitions go on. A missing broker matters more than a cut between two others."""
     servers = state.servers
     cut = [record for record in stuck if _waits_for_shrinking(state, record)]
@@ -124,14 +122,14 @@ def _why_waiting(state: BrokerState, stuck: Sequence[PartitionRecord]) -> str:
     return f"{cause}; also, {gap}" if is_apart else cause
 
 
-def _waits_for_shrinking(state: BrokerState, record: PartitionRecord) -> bool:
+def _waits_for_shrinking(state: PartitionState, record: PartitionRecord) -> bool:
     """Whether its leader cannot reach a follower that the controller can, so that no fencing will end the wait."""
     leader = record.leader
     is_led = state.servers.runs(leader) and leader not in state.gone and leader not in state.restarting
     return is_led and not {*state.awaited(record)} <= {*state.gone}
 
 
-def _why_not_replaced(state: BrokerState, stuck: Sequence[PartitionRecord]) -> str:
+def _why_not_replaced(state: PartitionState, stuck: Sequence[PartitionRecord]) -> str:
     servers = state.servers
     record = next(iter(state.leaderless()), stuck[0])
     if record.leader in state.restarting:
@@ -145,7 +143,7 @@ def _why_not_replaced(state: BrokerState, stuck: Sequence[PartitionRecord]) -> s
     return state.timeline.decided_by(cause, "broker_session_timeout")
 
 
-def _late_controller(state: BrokerState, missing: Sequence[str]) -> list[str]:
+def _late_controller(state: PartitionState, missing: Sequence[str]) -> list[str]:
     """The faults that delay a fencing, if its timeout no longer explains the wait.
 
     A new controller begins every session anew, so one that is replaced again and again never fences anybody.

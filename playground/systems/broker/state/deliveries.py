@@ -273,7 +273,8 @@ class GroupDeliveries:
     # ------------------------------------------------------------ counting
 
     def misread(self) -> list[Misread]:
-        counts = Counter((*self._never_read(), *self._read_twice()))
+        sent = self._ledger.times_sent()
+        counts = Counter((*self._never_read(sent), *self._read_twice(sent)))
         return [Misread(group, kind, count, cause) for (group, kind, cause), count in counts.most_common()]
 
     def _present(self) -> Iterator[tuple[str, TopicPartition, Progress]]:
@@ -282,7 +283,7 @@ class GroupDeliveries:
             if topic_id == self._topic_id(partition):
                 yield group, partition, progress
 
-    def _never_read(self) -> Iterator[tuple[str, str, str]]:
+    def _never_read(self, sent: Counter[tuple[str, str]]) -> Iterator[tuple[str, str, str]]:
         acknowledged: dict[TopicPartition, list[AcknowledgedRecord]] = {}
         for record in self._ledger.acknowledged:
             if record.topic_id in (NO_TOPIC_ID, self._topic_id(record.partition)):
@@ -292,7 +293,10 @@ class GroupDeliveries:
             deleted = range(max(progress.next, self._fetched(group, partition)), self._start_of(partition))
             values = set(progress.got.values())
             for record in acknowledged.get(partition, ()):
-                is_owed = record.offset >= progress.first and record.value not in values
+                # A retry may have put a copy at another offset. Only a value that was sent once tells of that.
+                has_copy = record.value in values and sent[partition.topic, record.value or ""] == 1
+                was_read = record.offset in progress.got and progress.got[record.offset] == record.value
+                is_owed = record.offset >= progress.first and not (was_read or has_copy)
                 if is_owed and (cause := self._why_never_read(record, progress, deleted)):
                     yield group, NEVER_READ, cause
 
@@ -319,8 +323,7 @@ class GroupDeliveries:
         consumers = (client.consumer for client in clients if client is not None and client.consumer.group == group)
         return max((consumer.next_to_fetch(partition) for consumer in consumers), default=UNKNOWN)
 
-    def _read_twice(self) -> Iterator[tuple[str, str, str]]:
-        sent = self._ledger.times_sent()
+    def _read_twice(self, sent: Counter[tuple[str, str]]) -> Iterator[tuple[str, str, str]]:
         for group, partition, progress in self._present():
             for cause in progress.repeats.values():
                 yield group, READ_TWICE, cause
