@@ -111,6 +111,7 @@ def test_a_maelstrom_program_gets_the_long_limit(handler, code, words):
     assert (ran.code, words in ran.both) == (code, True), ran.both
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(("work", "code"), [("compute", 0), ("spin", 1)])
 def test_a_loop_that_only_the_search_reaches_gets_a_second_look(monkeypatch, work, code):
     programs.skip_shrinking(monkeypatch)

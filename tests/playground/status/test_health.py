@@ -103,6 +103,7 @@ QUICK = list(zip(WORK, FAULTS, strict=False))
 """Each kind of service, with another fault."""
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("kind", "fault", "seed"),
     cases(

@@ -35,6 +35,8 @@ def failed(result: RunResult) -> list[tuple[str, str]]:
 
 HEAVY = ("ring-hot-key", "ring-cascade")
 """Each takes as long as fifty others, for its amount of data."""
+LONG_CHAOS = ("broker-random-chaos", "ring-strict-chaos")
+"""CI runs `broker-consumer-protocol-chaos` and `ring-random-chaos` in their place."""
 QUICK = (
     "balancer-scale-out",
     "broker-leader-crash",
@@ -52,8 +54,11 @@ QUICK = (
 
 STORIES = cases(
     quick=[(name, None) for name in QUICK],
-    slow=[(name, None) for name in built_in() if name not in (*QUICK, *HEAVY)],
-    long=((name, seed) for name in built_in() for seed in ([None] if name in HEAVY else OTHER_SEEDS)),
+    slow=[(name, None) for name in built_in() if name not in (*QUICK, *HEAVY, *LONG_CHAOS)],
+    long=[
+        *((name, None) for name in (*HEAVY, *LONG_CHAOS)),
+        *((name, seed) for name in built_in() if name not in HEAVY for seed in OTHER_SEEDS),
+    ],
 )
 """A seed of None is the scenario's own."""
 

@@ -54,6 +54,7 @@ def stale_bounds(history):
     return certain, possible
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("seed", cases(slow=[0, 1], long=range(2, 8)))
 def test_the_figures_agree_with_the_clients_history(seed):
     run, result = script(random_script(random.Random(seed)), *["broker.client.acks=1"][: seed % 2], seed=seed)

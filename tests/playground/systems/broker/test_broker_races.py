@@ -72,6 +72,7 @@ def whole_series(*given):
     return races.races(*given)[0]()
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("race", "checks"),
     [

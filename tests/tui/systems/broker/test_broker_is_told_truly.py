@@ -37,6 +37,7 @@ def after(*actions):
     return hunt
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("actions", "words"),
     [
@@ -73,6 +74,7 @@ def test_the_status_names_what_holds_the_service_back(actions, words):
     assert words in f"{status.headline}: {status.sentence}"
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("actions", "words"),
     [

@@ -139,6 +139,7 @@ def test_the_steps_pass_without_a_bug(steps: str, tmp_path: Path) -> None:
     assert failures(steps, tmp_path) == {}
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(("steps", "target", "old", "new", "check", "words"), BUGS)
 def test_a_check_names_the_planted_bug(
     steps: str, target: str, old: str, new: str, check: str, words: str, tmp_path: Path
