@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from playground.io.errors import BadInput
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run
-from playground.runs.playing.weaknesses import DesignFinding, Suspect
+from playground.runs.playing.weaknesses import DesignFinding, Suspect, explanation_of
 from playground.runs.scenarios.scenario import Scenario
 from playground.runs.scenarios.what_if import edited
 
@@ -65,7 +65,7 @@ def violations(result: RunResult, checks: Sequence[str]) -> int:
 def _blaming(finding: DesignFinding, suspects: Sequence[Suspect], joint: str, settings: Sequence[str]) -> DesignFinding:
     return replace(
         finding,
-        explanation=joint.join(suspect.explanation for suspect in suspects),
+        explanation=explanation_of(suspects, joint),
         prevention=settings[0] if settings else "",
         further_preventions=tuple(settings[1:]),
         suspects=tuple(suspects) if len(suspects) > 1 and not settings else (),

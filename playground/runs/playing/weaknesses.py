@@ -39,6 +39,11 @@ class Suspect(Record, frozen=True):
     prevention: str
 
 
+def explanation_of(suspects: Sequence[Suspect], joint: str) -> str:
+    """Two suspects can have one explanation, as when both the client and a request ask for acks=1."""
+    return joint.join(dict.fromkeys(suspect.explanation for suspect in suspects))
+
+
 class DesignFinding(Record, frozen=True):
     """A weakness that has shown in a run, with the `checks` that it has broken.
 
@@ -116,7 +121,7 @@ def design_findings(
         yield DesignFinding(
             service=service,
             checks=tuple(check.name for check in checks),
-            explanation=", or ".join(suspect.explanation for suspect in suspects),
+            explanation=explanation_of(suspects, ", or "),
             prevention=suspects[0].prevention if is_certain else "",
             is_accepted=spec.script_rules,
             harm=_harm_of(checks, _counted_harm(figures.get(service))),

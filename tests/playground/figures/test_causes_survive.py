@@ -146,3 +146,10 @@ def test_of_two_weaknesses_the_one_is_named_without_which_the_harm_is_gone():
     (finding,) = with_suspects_tested(result, scenario_of(text, RING)).by_design
     assert (finding.prevention, finding.suspects) == ("ring.sloppy_quorum=false", ())
     assert "forced" not in finding.explanation
+
+
+@pytest.mark.slow
+def test_clients_that_inherit_a_weak_setting_are_no_further_suspects():
+    _, result = script("isolate partition-leader(orders/0) for 1500ms", BROKER, "broker.client.acks=1")
+    (finding,) = result.by_design
+    assert (finding.explanation.count("acks=1"), finding.prevention) == (1, "broker.client.acks=all")

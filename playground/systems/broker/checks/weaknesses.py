@@ -25,7 +25,11 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
     settings: Any = service.settings
     client: Any = service.client
     requests = [command.request for command in commands if isinstance(command, Ask)]
-    for source in (workload, *requests, client, *(special.settings for special in service.special)):
+    # The other clients inherit their acks, and with them the setting that helps.
+    deviating = [
+        special.settings for special in service.special if getattr(special.settings, "acks", "") != client.acks
+    ]
+    for source in (workload, *requests, client, *deviating):
         if (acks := getattr(source, "acks", "")) in ("0", "1"):
             explanation = f"with acks={acks}, records can be lost, repeated or reordered"
             yield Weakness((*LOSS, *RETRIES), explanation, "client.acks=all" if source is client else "")
