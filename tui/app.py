@@ -24,7 +24,7 @@ from textual.worker import WorkerFailed
 from playground.checks.verdict import CheckResult
 from playground.io.errors import BUG, BadInput, nearest
 from playground.io.garbage import freeze_loaded_code, with_short_collections
-from playground.io.terminal import Outlet, is_served, say
+from playground.io.terminal import Outlet, say
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.default_cluster import showcase
 from playground.session.failure import crash_handler, how_to_see
@@ -42,6 +42,7 @@ from tui.screens.main import MainScreen
 from tui.screens.restarting import MOST_EARLIER, Replaced, Shown
 from tui.screens.tools import LessonChosen, Loaded
 from tui.terminal.abilities import has_light_background
+from tui.terminal.choice import own_driver
 from tui.widgets.part import Part
 from tui.widgets.themes import first_theme, remember_theme, themes
 
@@ -239,12 +240,7 @@ class PlaygroundApp(App[int]):
         self.notify("q leaves the playground; ctrl+q does so from everywhere.")
 
     def get_driver_class(self) -> type[Driver]:
-        """On Unix, a driver that survives what real terminals send."""
-        if sys.platform != "win32" and not is_served():
-            from tui.terminal.driver import Terminal
-
-            return Terminal
-        return super().get_driver_class()
+        return own_driver() or super().get_driver_class()
 
     # ------------------------------------------------------------ the end
 

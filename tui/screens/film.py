@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import sys
 from typing import ClassVar
 
 from textual.app import App, ComposeResult
@@ -11,7 +10,6 @@ from textual.binding import Binding, BindingType
 from textual.driver import Driver
 from textual.geometry import Size
 
-from playground.io.terminal import is_served
 from playground.search.told import Told
 from playground.session.recording import Recording
 from tui.config import Config, load
@@ -20,6 +18,7 @@ from tui.drawing.glyphs import SETS
 from tui.drawing.style import Look
 from tui.drawing.theme import OWN
 from tui.filming.found import Film
+from tui.terminal.choice import own_driver
 from tui.widgets.part import Part, PartClicked, PartScrolled
 from tui.widgets.themes import themes
 
@@ -55,12 +54,7 @@ class FilmApp(App[bool]):
         yield self._part
 
     def get_driver_class(self) -> type[Driver]:
-        """As for the dashboard."""
-        if sys.platform != "win32" and not is_served():
-            from tui.terminal.driver import Terminal
-
-            return Terminal
-        return super().get_driver_class()
+        return own_driver() or super().get_driver_class()
 
     def action_move(self, steps: int) -> None:
         self.place = max(0, min(self._film.end, self.place + steps))

@@ -4,20 +4,19 @@ from __future__ import annotations
 
 import asyncio
 import os
-import sys
 from typing import ClassVar
 
 from textual.app import App
 from textual.binding import Binding, BindingType
 from textual.driver import Driver
 
-from playground.io.terminal import is_served
 from playground.teaching.practice.quiz import Quiz
 from tui.config import Config, load, over
 from tui.drawing.glyphs import SETS
 from tui.live.signals import Ending
 from tui.screens.practice import Practice
 from tui.terminal.abilities import has_light_background
+from tui.terminal.choice import own_driver
 from tui.widgets.themes import first_theme, themes
 
 
@@ -43,12 +42,7 @@ class PracticeApp(App[None]):
         self.push_screen(self._page, lambda _: self.exit())
 
     def get_driver_class(self) -> type[Driver]:
-        """As for the dashboard."""
-        if sys.platform != "win32" and not is_served():
-            from tui.terminal.driver import Terminal
-
-            return Terminal
-        return super().get_driver_class()
+        return own_driver() or super().get_driver_class()
 
 
 def show_practice(quiz: Quiz, glyphs: str | None) -> int:
