@@ -297,7 +297,8 @@ class ServiceMeter:
         outages = self.outages
         served = ends[End.OK] + ends[End.REFUSED]
         failed = ends[End.FAILED] + ends[End.UNKNOWN]
-        waiting = ends[End.WAITING] + len(self.overdue(now))
+        overdue = self.overdue(now)
+        waiting = ends[End.WAITING] + len(overdue)
         requests = served + failed + waiting
         p50, p99 = self.percentiles(now, 50, 99) or (None, None)
         outage = outages.longest(now)
@@ -313,7 +314,7 @@ class ServiceMeter:
         unread = self.backlog.waits(now) if self.backlog else []
         groups = self._groups(unread)
         times = outages.times(now)
-        decided = self._in_time + self._too_late + sum(one.meets(DEADLINE) is False for one in self.overdue(now))
+        decided = self._in_time + self._too_late + sum(one.meets(DEADLINE) is False for one in overdue)
         figures = ServiceFigures(
             requests=requests,
             served=served,

@@ -13,7 +13,7 @@ from itertools import combinations
 from algorithms.machine import counted
 from nodes.network import Link
 from nodes.node import Node
-from playground.status.servers import Servers
+from playground.status.servers import Servers, has_slow_disk, is_slow, is_slow_link
 from playground.status.words import listed, they
 
 MOST_ENDS = 2
@@ -53,7 +53,7 @@ def queue_time(node: Node) -> int:
 def overloads(servers: Servers, among: Iterable[str], patience: int) -> list[str]:
     """A clause for the nodes that work at their usual speed, and whose queue alone makes a request slow."""
     nodes = (servers.world.node(name) for name in among if servers.runs(name))
-    busy = [node.name for node in nodes if not _is_slow(node) and queue_time(node) >= patience]
+    busy = [node.name for node in nodes if not is_slow(node) and queue_time(node) >= patience]
     if len(busy) > 1 and 2 * len(busy) > len(servers):  # Which ones they are changes from look to look.
         return ["the servers are overloaded"]
     return [they(busy, "is overloaded", "are overloaded")] if busy else []
@@ -63,15 +63,11 @@ def hindrances(servers: Servers, among: Sequence[str], clients: Collection[str] 
     """The faults that make these servers late, or their messages to each other and to these clients."""
     nodes = [servers.world.node(name) for name in among if servers.runs(name)]
     found = weak_links(servers, [*(node.name for node in nodes), *clients])
-    if slow := [node.name for node in nodes if _is_slow(node)]:
+    if slow := [node.name for node in nodes if is_slow(node)]:
         found.append(they(slow, "is slow", "are slow"))
-    if slow := [node.name for node in nodes if node.disk.latency > node.disk.usual_latency]:
+    if slow := [node.name for node in nodes if has_slow_disk(node)]:
         found.append(they(slow, "has a slow disk", "have slow disks"))
     return found
-
-
-def _is_slow(node: Node) -> bool:
-    return node.service_time > node.usual_service_time
 
 
 def weak_links(servers: Servers, among: Sequence[str]) -> list[str]:
@@ -83,7 +79,7 @@ def weak_links(servers: Servers, among: Sequence[str]) -> list[str]:
             continue
         if link.loss:
             lossy.append(link)
-        elif link.extra or link.limit or link.latency != link.usual:
+        elif is_slow_link(link):
             slow.append(link)
     own = [name for name in among if name in servers]
     return [_links_in_words(links, quality, own) for quality, links in (("lossy", lossy), ("slow", slow)) if links]

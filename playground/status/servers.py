@@ -21,9 +21,24 @@ def hindrance(node: Node) -> str:
     """What holds back a node that runs: `disk full`, `slow` or `slow disk`; empty if nothing does."""
     if node.disk.full:
         return "disk full"
-    if node.service_time > node.usual_service_time:
+    if is_slow(node):
         return "slow"
-    return "slow disk" if node.disk.latency > node.disk.usual_latency else ""
+    return "slow disk" if has_slow_disk(node) else ""
+
+
+def is_slow(node: Node) -> bool:
+    """Whether a fault makes it take longer for each message."""
+    return node.service_time > node.usual_service_time
+
+
+def has_slow_disk(node: Node) -> bool:
+    """Whether a fault makes its writes take longer."""
+    return node.disk.latency > node.disk.usual_latency
+
+
+def is_slow_link(link: Link) -> bool:
+    """Whether a fault delays all its packets."""
+    return bool(link.extra or link.limit) or link.latency != link.usual
 
 
 class Servers:
@@ -157,7 +172,7 @@ class Servers:
         weak = self.disturbed_links()
         if any(link.loss for link in weak):
             return "lossy links"
-        return "slow links" if any(link.extra or link.limit or link.latency != link.usual for link in weak) else ""
+        return "slow links" if any(map(is_slow_link, weak)) else ""
 
     def first_timer(self, timer: str, among: Iterable[str]) -> tuple[int, str]:
         """When this timer runs out first on one of these servers, and on which; (0, "") if it is set on none."""

@@ -292,6 +292,10 @@ class Tracer:
         return ""
 
 
+NO_LOST_WRITE = "The checks have found no lost write."
+"""The `safety` of a service whose watcher counts lost writes."""
+
+
 class Reaction(Tracer):
     """Tells how a service reacts to faults and other actions. It is made before the first of them takes effect.
 

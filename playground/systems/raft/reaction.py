@@ -12,7 +12,7 @@ from algorithms.raft.state import State
 from algorithms.replicated import rules as shared
 from nodes.observation import Turn
 from playground.session.plugin.followed import Remark
-from playground.session.plugin.following import Reaction, Trail, notes, said, values
+from playground.session.plugin.following import NO_LOST_WRITE, Reaction, Trail, notes, said, values
 from playground.status.words import listed, they
 from playground.systems.raft.election_steps import ElectionSteps
 from playground.systems.raft.repair_steps import RepairSteps
@@ -29,7 +29,7 @@ TOLD_AS_NOTED = (
 class RaftReaction(Reaction):
     """Joins the steps of elections and of log repair, and says when both are over."""
 
-    safety = "The checks have found no lost write."
+    safety = NO_LOST_WRITE
 
     def __init__(self, trail: Trail) -> None:
         super().__init__(trail)

@@ -12,7 +12,7 @@ from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Record, counted
 from nodes.observation import Turn
 from playground.session.plugin.followed import Remark
-from playground.session.plugin.following import Trail
+from playground.session.plugin.following import NO_LOST_WRITE, Trail
 from playground.session.plugin.sparing import SparingReaction
 from playground.status.timeline import Timeline
 from playground.status.words import they
@@ -28,7 +28,7 @@ from playground.systems.broker.state.service import BrokerState
 class BrokerReaction(SparingReaction):
     """The reaction of the brokers and their consumers."""
 
-    safety = "The checks have found no lost write."
+    safety = NO_LOST_WRITE
 
     def __init__(self, trail: Trail) -> None:
         super().__init__(trail)

@@ -11,7 +11,7 @@ from algorithms.ring.state import State
 from algorithms.ring.table import names_of
 from nodes.observation import Turn
 from playground.session.plugin.followed import Remark
-from playground.session.plugin.following import Trail
+from playground.session.plugin.following import NO_LOST_WRITE, Trail
 from playground.session.plugin.sparing import SparingReaction
 from playground.status.servers import Servers
 from playground.status.timeline import Timeline
@@ -28,7 +28,7 @@ from playground.systems.ring.state import RingState
 class RingReaction(SparingReaction):
     """A ring store's reaction."""
 
-    safety = "The checks have found no lost write."
+    safety = NO_LOST_WRITE
 
     def __init__(self, trail: Trail) -> None:
         super().__init__(trail)
