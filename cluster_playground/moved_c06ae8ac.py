@@ -67,4 +67,8 @@ OF_0_7_0 = {
     "playground.runs.traffic": "playground.runs.checking.traffic",
     "playground.runs.units": "playground.runs.conditions.unit_mistakes",
     "playground.runs.what_if": "playground.runs.scenarios.what_if",
+    "playground.systems.maelstrom.search.cluster": (
+        "playground.systems.maelstrom.search.steps playground.systems.maelstrom.search.endings "
+        "playground.systems.maelstrom.search.host"
+    ),
 }

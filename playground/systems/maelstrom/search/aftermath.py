@@ -8,9 +8,11 @@ from itertools import islice, takewhile
 from algorithms.maelstrom.protocol import Message
 from playground.checks.histories.history import Operation
 from playground.systems.maelstrom.relays import content
-from playground.systems.maelstrom.search.cluster import ASK, CALM, STEP, Broken, Cluster, Endless, Step, Stuck
+from playground.systems.maelstrom.search.cluster import Cluster
+from playground.systems.maelstrom.search.endings import Broken, Endless, Stuck
 from playground.systems.maelstrom.search.narrator import Narrator, Scene
 from playground.systems.maelstrom.search.shrinking import families
+from playground.systems.maelstrom.search.steps import ASK, CALM, STEP, Step
 
 HORIZON = 1_000
 """So many steps are looked at. The simulator needs a command for each, up to the last that is shown."""

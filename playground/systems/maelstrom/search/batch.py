@@ -28,9 +28,11 @@ from playground.systems.maelstrom.guests.supervision import TURN
 from playground.systems.maelstrom.rules.declared import declared_in, requests_of
 from playground.systems.maelstrom.search.aftermath import Aftermath
 from playground.systems.maelstrom.search.clients import FIRST_VALUE, WRITE, Request
-from playground.systems.maelstrom.search.cluster import Abandoned, Broken, Cluster, Onlooker, Step, Stuck
+from playground.systems.maelstrom.search.cluster import Cluster, Onlooker
+from playground.systems.maelstrom.search.consistency_check import check_history, finish
 from playground.systems.maelstrom.search.coverage import Tally
 from playground.systems.maelstrom.search.driver import Driver, Experience
+from playground.systems.maelstrom.search.endings import Abandoned, Broken, Stuck
 from playground.systems.maelstrom.search.following import TIMINGS, Follower, Schedule, Timing, schedule_of
 from playground.systems.maelstrom.search.guests import Guests, guests_of
 from playground.systems.maelstrom.search.leases import Leases
@@ -43,6 +45,7 @@ from playground.systems.maelstrom.search.plan import Plan, Setting, Tolerance
 from playground.systems.maelstrom.search.progress import Progress
 from playground.systems.maelstrom.search.rounds import Rounds
 from playground.systems.maelstrom.search.shrinking import Failing, Shrinker, chosen, repeat
+from playground.systems.maelstrom.search.steps import Step
 from playground.systems.maelstrom.search.story import Story
 from playground.systems.program.process import Refused
 
@@ -203,7 +206,7 @@ class Batch:
         else:
             Packets(driver).play()
         if recovers or cluster.setting.is_faultless:
-            cluster.check_history()
+            check_history(cluster)
             self._progress(cluster).recover()
 
     def _has_phases(self, driver: Driver) -> bool:
@@ -313,7 +316,7 @@ class Batch:
             with closing(cluster), nullcontext() if onlooker else guests.supervision():
                 cluster.start()
                 drive(cluster)
-                cluster.finish()
+                finish(cluster)
         except Broken as failure:
             broken = failure
         except Abandoned as reason:

@@ -1,57 +1,59 @@
 """Carries out the steps of one run. It chooses nothing, so the same steps always give the same run.
 
-A message that no step delivers is lost, and one that two steps deliver is a duplicate. Messages of clients, and
-what a server sends to itself, arrive within the step that sends them. Disks sync at once, unless a step stalls one.
+Messages of clients, and what a server sends to itself, arrive once, within the step that sends them. `links` has the
+rules for all others. Disks sync at once, unless a step stalls one. While no server has anything on its disk, only a
+minority restarts.
+
 Every step has an exact time, at which the simulator can repeat it. A stall and the end of the faults take no time, so
 they can be entered afterwards.
-
-A client's request arrives once. The messages of services may be late, but keep their order. While no server has
-anything on its disk, only a minority restarts.
 """
 
 from __future__ import annotations
 
 from collections import Counter, deque
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from math import inf
-from typing import get_args
 
-from msgspec import Struct
 from msgspec.structs import replace
 
 from algorithms.machine import (
-    Append,
     CancelTimer,
     Effect,
-    Erase,
     Event,
     Received,
-    Save,
     Send,
     SetTimer,
     Started,
     TimerFired,
-    Trim,
 )
-from algorithms.maelstrom.protocol import CONVERGENT, Message
+from algorithms.maelstrom.protocol import Message
 from algorithms.units import MS, SECOND
-from nodes.disk import Image
 from playground.checks.verdict import Finding
 from playground.systems.maelstrom.checks import Agreement
-from playground.systems.maelstrom.client import Call
-from playground.systems.maelstrom.consistency import CONSISTENCY, violation
 from playground.systems.maelstrom.guests.guest import Guest
-from playground.systems.maelstrom.relays import MOMENT
-from playground.systems.maelstrom.search.clients import NAMES, READ, Caller, Clients, Request
+from playground.systems.maelstrom.search.clients import NAMES, Caller, Clients, Request
+from playground.systems.maelstrom.search.endings import Abandoned, Broken, Endless
+from playground.systems.maelstrom.search.host import Host, Timer
+from playground.systems.maelstrom.search.links import Links
 from playground.systems.maelstrom.search.plan import Plan, Setting
-from playground.systems.maelstrom.server import FLOOD, HANDSHAKE, NO_CRASH, WAKE, Lives, Offence, Server
+from playground.systems.maelstrom.search.steps import (
+    ASK,
+    CALM,
+    DELIVER,
+    FIRE,
+    MEMBERS,
+    RESTART,
+    STALL,
+    STEP,
+    WAIT,
+    Packet,
+    Step,
+    Write,
+)
+from playground.systems.maelstrom.server import FLOOD, HANDSHAKE, NO_CRASH, WAKE, Lives, Offence
 from playground.systems.maelstrom.settings import SERVICES_NODE, MaelstromClientSettings, Setup
 from playground.systems.maelstrom.shared import MembersChanged, Shared
 
-DELIVER, FIRE, ASK, RESTART, STALL, WAIT, CALM = "deliver", "fire", "ask", "restart", "stall", "wait", "calm"
-MEMBERS = "members"
-STEP = 100
-"""Virtual microseconds between two steps."""
 MOST_TO_ITSELF = 200
 """The most messages of a server to itself in one step. Beyond that it is probably waiting for another message."""
 MOST_WAKES = 200
@@ -61,129 +63,6 @@ USUAL_NAP, LONGEST_NAP = 500 * MS, 10 * SECOND
 MOST_STEPS = 5_000
 """Of a run, with those that it takes to converge."""
 CLIENT = MaelstromClientSettings(timeout=1_000_000 * SECOND, server="own")
-
-Write = Save | Append | Trim | Erase
-WRITES = frozenset(get_args(Write))
-
-
-class Packet(Struct, eq=False, gc=False):
-    """A message between two servers, or to or from a service. It is the `place`-th on its link, counted from 0."""
-
-    source: str
-    target: str
-    message: Message
-    place: int
-    cause: int
-    """The id of the step that sent it."""
-    sent_at: int
-    deliveries: int = 0
-
-
-class Step(Struct, gc=False):
-    """One chosen event of a run, such as a delivery or a restart. Its `id` stays when other steps are removed."""
-
-    id: int
-    kind: str
-    node: str
-    at: int
-    packet: Packet | None = None
-    timer: str = ""
-    request: Request | None = None
-    amount: int = 0
-    """How long a wait takes or how late a timer is (us), how many of the `unsynced` writes a restart spares, or 1 if a
-    change of members is a join."""
-    unsynced: tuple[Write, ...] = ()
-    client: str = ""
-    call: Call | None = None
-    is_idle: bool = False
-    """Whether a program has woken up, and has neither sent nor saved anything."""
-
-    @property
-    def loses_writes(self) -> bool:
-        return self.amount < len(self.unsynced)
-
-
-class Broken(Exception):
-    """Raised by the step in which a check fails. `cause` tells two failures of one check apart, where that is known."""
-
-    def __init__(self, check: str, finding: Finding, cause: str = "") -> None:
-        self.check, self.finding, self.cause = check, finding, cause
-
-
-class Stuck(Broken):
-    """Raised when a cluster without faults has not got somewhere in time."""
-
-
-class Endless(Broken):
-    """Raised when servers pass a message on without end."""
-
-
-class Abandoned(Exception):
-    """Raised when a run cannot go on, although no check has failed. Its text is a clause that says why."""
-
-
-class Timer(Struct, frozen=True, order=True, gc=False):
-    """When a timer may run out, when it would have without a pause, and when it was set (us)."""
-
-    earliest: int
-    latest: int
-    set_at: int
-
-
-class Host:
-    """A server with its timers and its disk."""
-
-    def __init__(self, lives: Lives) -> None:
-        self.lives, self.name = lives, lives.name
-        self.server = Server(lives)
-        self.status = self.server.status
-        """The server's last status that was checked."""
-        self.timers: dict[str, Timer] = {}
-        self.disk = Image()
-        self.unsynced: list[Write] = []
-        self.is_stalled = self.is_fenced = False
-        """Whether its disk has stopped syncing, and whether its messages wait for a sync."""
-        self.idle_since: int | None = None
-        """For a program whose last wake-up was idle: when it last did something."""
-
-    def write(self, write: Write) -> None:
-        self.unsynced.append(write)
-        if write.sync and self.is_stalled:
-            self.is_fenced = True
-        elif write.sync:
-            self.keep(len(self.unsynced))
-
-    def keep(self, count: int) -> None:
-        """Make the first of the unsynced writes durable, and lose the others."""
-        for write in self.unsynced[:count]:
-            self.disk.do("", write)
-        self.unsynced.clear()
-
-    def gaps(self, effects: Sequence[Effect], after_sending: bool) -> range:
-        """How many unsynced writes a power loss may spare, to tear this turn.
-
-        It then fails between two changes of the disk, or with `after_sending` between a message and the first change.
-        """
-        writes = [effect for effect in effects if type(effect) in WRITES]
-        before = effects[: effects.index(writes[0])] if writes and after_sending else ()
-        sends_first = any(type(effect) is Send for effect in before)
-        if len(writes) + sends_first < 2:
-            return range(0)
-        changes = [
-            count
-            for count, write in enumerate(writes, len(self.unsynced) + 1)
-            if type(write) is not Save or self.disk.cells.get(("", write.cell)) != write.value
-        ]
-        return range(changes[0] - sends_first, changes[-1]) if changes else range(0)
-
-    def close(self) -> None:
-        if self.server.guest is not None:
-            self.server.guest.close()
-
-    @property
-    def has_data(self) -> bool:
-        return bool(self.disk.cells or self.disk.journals or self.unsynced)
-
 
 Onlooker = Callable[["Cluster", str, Event, Sequence[Effect]], None]
 """Called after each turn of a server or a service, before its effects are carried out."""
@@ -215,13 +94,10 @@ class Cluster:
         self.longest_timer = 0
         self.recoveries: list[int] = []
         """For each check of progress that has passed: the longest that a request has taken to succeed (us)."""
-        self.links: dict[tuple[str, str], list[Packet]] = {}
-        """Everything that was ever sent."""
+        self.links = Links()
         self.fresh: deque[Packet] = deque()
         """What was sent since the caller last took packets from here."""
-        self._passed: dict[tuple[str, str], int] = {}
-        """By link: the place of the newest packet that has arrived."""
-        self.turns = self.overtaken = 0
+        self.turns = 0
         self.broken_off = ""
         """Why the run was given up, if it was."""
         self._nothing_due_before = 0.0
@@ -241,20 +117,12 @@ class Cluster:
         for host in self.hosts.values():
             host.close()
 
-    def packets(self) -> Iterator[Packet]:
-        """Everything that was ever sent, link by link."""
-        return (packet for link in self.links.values() for packet in link)
-
     # ------------------------------------------------------------ steps
 
     def deliver(self, packet: Packet) -> bool:
         if not self._keep_time() or not self.can_deliver(packet):
             return False
-        link = packet.source, packet.target
-        passed = self._passed.get(link, -1)
-        self._passed[link] = max(packet.place, passed)
-        self.overtaken += packet.place < passed and not packet.deliveries
-        packet.deliveries += 1
+        self.links.note_arrival(packet)
         self._begin(DELIVER, packet.target).packet = packet
         if packet.target == SERVICES_NODE:
             self._serve(packet)
@@ -264,17 +132,9 @@ class Cluster:
 
     def can_deliver(self, packet: Packet) -> bool:
         """Whether the plan allows the delay, loss, copy or reordering that it takes to deliver this packet now."""
-        allows, passed = self._allows, self._passed.get((packet.source, packet.target), -1)
-        if packet.sent_at < self._jumped_at and not allows.delays:
+        if packet.sent_at < self._jumped_at and not self._allows.delays:
             return False
-        if packet.place == passed + 1 or self._is_calm:
-            return True
-        if SERVICES_NODE in (packet.source, packet.target):  # These links may be slow, and have no other fault.
-            return False
-        if packet.deliveries and (packet.deliveries > 1 or not allows.copies):
-            return False
-        # On a link that keeps its order, the packets that this one skips are lost, and only the newest can come again.
-        return allows.reorders or (allows.loses if packet.place > passed else packet.place == passed)
+        return self._is_calm or self.links.may_be_next(packet, self._allows)
 
     def fire(self, node: str, name: str, late: int = 0) -> bool:
         """Let a timer run out, `late` after its earliest time or else now. The timers of a server keep their order."""
@@ -375,7 +235,7 @@ class Cluster:
         self.next_id += 1
 
     def _restlessness(self) -> str:
-        sent = Counter(packet.message.type_name for packet in self.packets())
+        sent = Counter(packet.message.type_name for packet in self.links.packets())
         mostly = "".join(f', and sent {count:,} messages "{kind}"' for kind, count in sent.most_common(1))
         return f"the servers did not come to rest in {self.most_steps:,} steps{mostly}"
 
@@ -529,36 +389,7 @@ class Cluster:
         _, *calls = offence.sentence.split("\n")
         raise (Endless if offence.is_endless else Broken)(offence.check, finding, cause="".join(calls[-1:]))
 
-    # ------------------------------------------------------------ the end
-
-    def finish(self) -> None:
-        """Check the history. Where reads may be stale, the faults end first, and the servers get time to converge."""
-        if self.plan.settings.workload not in CONVERGENT:
-            self.check_history()
-            return
-        self.heal()
-        # A crash from here on leaves no mark, so the steps up to it count as chosen, and are shrunk like any others.
-        place, began = len(self.steps), self.now
-        try:
-            finding = self._converge()
-        except Endless:
-            self.mark_calm(place, began)
-            raise
-        if finding:
-            self.mark_calm(place, began)
-            raise Broken(CONSISTENCY, finding)
-
-    def check_history(self) -> None:
-        """Raise `Broken` if the answers so far are impossible in the model of the workload."""
-        workload = self.plan.settings.workload
-        # A release that a client sends without waiting for its `acquire` may overtake it, and then proves nothing.
-        if workload in CONVERGENT or (workload == "lock" and self.clients.has_given_up):
-            return
-        if finding := self._violation():
-            raise Broken(CONSISTENCY, finding)
-
-    def _violation(self) -> Finding | None:
-        return violation(self.plan.settings, self.clients.history.operations) if self.clients.succeeded else None
+    # ------------------------------------------------------------ the end of the faults
 
     def heal(self) -> None:
         """Mend the disks. What is under way between servers is lost if that is allowed, and else is `fresh` again."""
@@ -571,38 +402,20 @@ class Cluster:
 
     def bound_to_arrive(self) -> list[Packet]:
         """What is under way on the links that may not lose it."""
-        kept = (packets for link, packets in self.links.items() if not self._allows.loses or SERVICES_NODE in link)
-        return [packet for packets in kept for packet in packets if not packet.deliveries]
+        return self.links.bound_to_arrive(self._allows)
 
     def mark_calm(self, place: int, at: int) -> None:
         """The faults have ended before the step in this place. The later steps follow from the earlier ones."""
         self._enter(CALM, "", place, at)
 
-    def _converge(self) -> Finding | None:
-        """Read from all members after ever longer pauses. Returns what is wrong in the end."""
+    def calm_down(self) -> None:
+        """Lift the plan's limits on time and order, for `run_calmly`. Reads count as final from now on."""
         self._allows = replace(self._allows, delays=True, pauses=True)
-        self._is_calm = self.clients.is_over = True
-        end, pause = self.now + self.plan.settle, 250 * MS
-        while True:
-            self._run_calmly(min(end, self.now + pause))
-            for name in self.shared.members:
-                if not self.ask(name, Request(READ, 0, 0)):
-                    return None
-            self._await_reads()
-            finding, pause = self._violation(), 2 * pause
-            if finding is None or self.now >= end:
-                return finding
+        self._is_calm = True
+        self.clients.is_over = True
 
-    def _await_reads(self) -> None:
-        """A server may sleep before it answers, and a read without an answer would prove nothing."""
-        readers, end = {step.client for step in self.steps[-len(self.shared.members) :]}, self.now + SECOND
-        self._run_calmly(self.now + MOMENT)
-        while (first := self.next_timer()) and first[0] <= end:
-            if not any(caller.call for name, caller in self.clients.callers.items() if name in readers):
-                return
-            self._run_calmly(first[0])
-
-    def _run_calmly(self, until: int) -> None:
+    def run_calmly(self, until: int) -> None:
+        """Let time pass without faults: every message arrives at once, and timers run out in their order."""
         while True:
             while self.fresh:
                 self.deliver(self.fresh.popleft())

@@ -14,8 +14,9 @@ from playground.systems.maelstrom.checks import SAME_STORE
 from playground.systems.maelstrom.evidence import of_servers, of_type
 from playground.systems.maelstrom.rules.declared import requests_of
 from playground.systems.maelstrom.search.clients import CAS
-from playground.systems.maelstrom.search.cluster import ASK, RESTART, STALL, Cluster
+from playground.systems.maelstrom.search.cluster import Cluster
 from playground.systems.maelstrom.search.plan import Plan, Tolerance
+from playground.systems.maelstrom.search.steps import ASK, RESTART, STALL
 from playground.systems.maelstrom.settings import SERVICES_NODE
 
 BOOT = 1
@@ -43,7 +44,7 @@ class Tally(Struct):
         counts.update(leaders=len(cluster.agreement.leaders), stores=cluster.agreement.comparisons)
         links = (packets for link, packets in cluster.links.items() if SERVICES_NODE not in link)
         deliveries = Counter(packet.deliveries for packets in links for packet in packets)
-        counts.update(lost=deliveries[0], copied=deliveries[2], overtaken=cluster.overtaken)
+        counts.update(lost=deliveries[0], copied=deliveries[2], overtaken=cluster.links.overtaken)
         counts.update(
             recoveries=len(cluster.recoveries), sent=deliveries.total(), abandoned=int(bool(cluster.broken_off))
         )

@@ -18,7 +18,8 @@ from nodes.disk import Image
 from playground.systems.maelstrom.local_services import Stored
 from playground.systems.maelstrom.rules.declared import requests_of
 from playground.systems.maelstrom.search.clients import CAS, FIRST_VALUE, READ, WRITE, Caller, Request
-from playground.systems.maelstrom.search.cluster import Cluster, Packet
+from playground.systems.maelstrom.search.cluster import Cluster
+from playground.systems.maelstrom.search.steps import Packet
 from playground.systems.maelstrom.server import NEWS, WAKE
 from playground.systems.maelstrom.settings import SERVICES_NODE
 
@@ -143,7 +144,7 @@ class Driver:
             if not fresh or (until_leads and self.leads(until_leads)):
                 return
             for packet in [fresh.popleft() for _ in range(len(fresh))]:
-                if SERVICES_NODE in (packet.source, packet.target):
+                if packet.is_reliable:
                     if packet.source in group or packet.target in group or not self.allows.delays:
                         self.deliver(packet)
                 elif packet.source in group and packet.target in group and not self.chance(self.loss):
@@ -153,7 +154,7 @@ class Driver:
 
     def deliver(self, packet: Packet) -> None:
         """Deliver the packet. The links of the services lose nothing, so there the earlier packets arrive first."""
-        if SERVICES_NODE not in (packet.source, packet.target):
+        if not packet.is_reliable:
             self.cluster.deliver(packet)
             return
         for earlier in self.cluster.links[packet.source, packet.target][: packet.place + 1]:

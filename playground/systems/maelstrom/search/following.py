@@ -13,21 +13,11 @@ from typing import NamedTuple
 from algorithms.machine import Record
 from algorithms.units import MS, SECOND
 from playground.systems.maelstrom.search.clients import Request
-from playground.systems.maelstrom.search.cluster import (
-    ASK,
-    DELIVER,
-    FIRE,
-    STALL,
-    STEP,
-    WAIT,
-    Broken,
-    Cluster,
-    Packet,
-    Step,
-    Stuck,
-)
+from playground.systems.maelstrom.search.cluster import Cluster
+from playground.systems.maelstrom.search.endings import Broken, Stuck
 from playground.systems.maelstrom.search.plan import Setting
 from playground.systems.maelstrom.search.shrinking import chosen, take
+from playground.systems.maelstrom.search.steps import ASK, DELIVER, FIRE, STALL, STEP, WAIT, Packet, Step
 from playground.systems.maelstrom.server import HANDSHAKE
 
 MOST_ADDED = 30
@@ -98,7 +88,7 @@ def schedule_of(cluster: Cluster, broken: Broken, worked: Iterable[str]) -> Sche
         exception=broken.finding.exception,
         setting=cluster.setting,
         steps=tuple(map(saved, chosen(cluster.steps))),
-        types=tuple(sorted({packet.message.type_name for packet in cluster.packets()})),
+        types=tuple(sorted({packet.message.type_name for packet in cluster.links.packets()})),
         worked=tuple(sorted(worked)),
         is_stuck=isinstance(broken, Stuck),
         ignores_crashes=cluster.plan.ignores_crashes,

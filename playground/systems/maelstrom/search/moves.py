@@ -5,7 +5,8 @@ from __future__ import annotations
 from algorithms.machine import Record
 from nodes.draws import POWER_LOSS
 from playground.systems.maelstrom.client import Call
-from playground.systems.maelstrom.search.cluster import CALM, Cluster, Step
+from playground.systems.maelstrom.search.cluster import Cluster
+from playground.systems.maelstrom.search.steps import CALM, Step
 from playground.systems.maelstrom.server import WAKE
 
 WOKEN = "woken"

@@ -10,7 +10,8 @@ from algorithms.machine import CancelTimer, Effect, Erase, Event, Note, Received
 from algorithms.maelstrom.protocol import Message, Rpc
 from playground.search.told import Timers
 from playground.systems.maelstrom.local_services import Status
-from playground.systems.maelstrom.search.cluster import Cluster, Step, Write
+from playground.systems.maelstrom.search.cluster import Cluster
+from playground.systems.maelstrom.search.steps import Step, Write
 from playground.systems.maelstrom.search.values import Writer
 from playground.systems.maelstrom.server import HANDSHAKE, WAKE
 from playground.systems.maelstrom.settings import SERVICES_NODE

@@ -13,9 +13,10 @@ from math import inf
 from algorithms.machine import Record
 from algorithms.units import MS
 from playground.io.wording import listed
-from playground.systems.maelstrom.search.cluster import FIRE, RESTART, STALL, WAIT, Cluster, Packet, Step
+from playground.systems.maelstrom.search.cluster import Cluster
 from playground.systems.maelstrom.search.plan import Tolerance
 from playground.systems.maelstrom.search.shrinking import counterpart, take
+from playground.systems.maelstrom.search.steps import FIRE, RESTART, STALL, WAIT, Packet, Step
 from playground.systems.maelstrom.search.values import roughly
 from playground.systems.maelstrom.settings import SERVICES_NODE
 
@@ -75,8 +76,8 @@ def _faults_in(run: Cluster) -> set[str]:
     has = {
         "loses_power": any(step.kind == STALL or step.loses_writes for step in run.steps),
         "restarts": any(step.kind == RESTART for step in run.steps),
-        "copies": any(packet.deliveries > 1 for packet in run.packets()),
-        "reorders": run.overtaken > 0 or any(packet.deliveries > 1 for packet in run.packets()),
+        "copies": any(packet.deliveries > 1 for packet in run.links.packets()),
+        "reorders": run.links.overtaken > 0 or any(packet.deliveries > 1 for packet in run.links.packets()),
     }
     return {fault for fault in run.plan.tolerance.faults if has.get(fault, True)}
 

@@ -5,9 +5,8 @@ Each run draws its own rates, and leaves some kinds of faults out (swarm testing
 
 from __future__ import annotations
 
-from playground.systems.maelstrom.search.cluster import Packet
 from playground.systems.maelstrom.search.driver import Driver
-from playground.systems.maelstrom.settings import SERVICES_NODE
+from playground.systems.maelstrom.search.steps import Packet
 
 
 class Packets:
@@ -99,7 +98,7 @@ class Packets:
             )
             fresh.remove(packet)
             is_cut = (packet.source in self._cut_off) != (packet.target in self._cut_off)
-            is_reliable = not driver.allows.loses or SERVICES_NODE in (packet.source, packet.target)
+            is_reliable = not driver.allows.loses or packet.is_reliable
             if not (is_cut or driver.chance(self._holds)) or (is_reliable and not driver.allows.delays):
                 if driver.chance(self._copies):
                     self._late.append(packet)

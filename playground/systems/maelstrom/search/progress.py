@@ -16,8 +16,10 @@ from playground.runs.playing.result import LIVENESS
 from playground.session.language import write_duration
 from playground.systems.maelstrom.retrying import allowance, attempts
 from playground.systems.maelstrom.search.clients import CAS, READ, WRITE, Request
-from playground.systems.maelstrom.search.cluster import Cluster, Stuck, Timer
+from playground.systems.maelstrom.search.cluster import Cluster
 from playground.systems.maelstrom.search.driver import LEADING, Experience
+from playground.systems.maelstrom.search.endings import Stuck
+from playground.systems.maelstrom.search.host import Timer
 from playground.systems.maelstrom.server import WAKE
 
 LONGEST_WAIT = 2_000

@@ -22,9 +22,10 @@ from playground.session.language.values import Ask, PluginRequest
 from playground.session.spec import DiskSpec, NetworkSpec, Spec
 from playground.systems.maelstrom.members import ADD, REMOVE
 from playground.systems.maelstrom.search.clients import NAMES
-from playground.systems.maelstrom.search.cluster import ASK, CALM, CLIENT, DELIVER, FIRE, MEMBERS, RESTART, STALL, STEP
+from playground.systems.maelstrom.search.cluster import CLIENT
 from playground.systems.maelstrom.search.moves import WOKEN, Move
 from playground.systems.maelstrom.search.plan import Plan, Setting
+from playground.systems.maelstrom.search.steps import ASK, CALM, DELIVER, FIRE, MEMBERS, RESTART, STALL, STEP
 from playground.systems.maelstrom.settings import SERVICES_NODE
 from playground.systems.maelstrom.specs import hosted
 

@@ -32,11 +32,11 @@ from playground.systems.maelstrom.hosting import CODE, CONFINED, PROGRAMS, class
 from playground.systems.maelstrom.options import kinds_named
 from playground.systems.maelstrom.rules.rulebook import Sources
 from playground.systems.maelstrom.search.batch import Lead, Result, Searcher, Task, run_batch
-from playground.systems.maelstrom.search.cluster import CALM
 from playground.systems.maelstrom.search.coverage import Tally, evidence_of
 from playground.systems.maelstrom.search.following import Schedule
 from playground.systems.maelstrom.search.plan import Plan, Tolerance
 from playground.systems.maelstrom.search.realization import is_stuck, realized
+from playground.systems.maelstrom.search.steps import CALM
 from playground.systems.maelstrom.search.unrepeated import unrepeated
 from playground.systems.maelstrom.settings import MaelstromSettings
 from playground.systems.maelstrom.specs import hosted, settings_of

@@ -17,7 +17,10 @@ from playground.checks.histories.history import Operation
 from playground.checks.verdict import Finding
 from playground.systems.maelstrom.relays import MOMENT
 from playground.systems.maelstrom.search.clients import CAS, FIRST_VALUE, READ, WRITE, Request
-from playground.systems.maelstrom.search.cluster import (
+from playground.systems.maelstrom.search.cluster import Cluster
+from playground.systems.maelstrom.search.endings import Broken
+from playground.systems.maelstrom.search.plan import Setting
+from playground.systems.maelstrom.search.steps import (
     ASK,
     CALM,
     DELIVER,
@@ -27,12 +30,9 @@ from playground.systems.maelstrom.search.cluster import (
     STALL,
     STEP,
     WAIT,
-    Broken,
-    Cluster,
     Packet,
     Step,
 )
-from playground.systems.maelstrom.search.plan import Setting
 from playground.systems.maelstrom.server import WAKE
 
 TIDYING = 12

@@ -26,7 +26,12 @@ from playground.session.language import write_duration
 from playground.systems.maelstrom.rules.declared import requests_of
 from playground.systems.maelstrom.search.aftermath import Aftermath
 from playground.systems.maelstrom.search.clients import READ
-from playground.systems.maelstrom.search.cluster import (
+from playground.systems.maelstrom.search.cluster import Cluster
+from playground.systems.maelstrom.search.endings import Broken
+from playground.systems.maelstrom.search.narrator import Narrator, Scene, name_on_disk
+from playground.systems.maelstrom.search.needs import Needs
+from playground.systems.maelstrom.search.shrinking import causes
+from playground.systems.maelstrom.search.steps import (
     ASK,
     CALM,
     DELIVER,
@@ -35,14 +40,9 @@ from playground.systems.maelstrom.search.cluster import (
     RESTART,
     STALL,
     WAIT,
-    Broken,
-    Cluster,
     Packet,
     Step,
 )
-from playground.systems.maelstrom.search.narrator import Narrator, Scene, name_on_disk
-from playground.systems.maelstrom.search.needs import Needs
-from playground.systems.maelstrom.search.shrinking import causes
 from playground.systems.maelstrom.search.values import as_json, changes, result_of, roughly
 from playground.systems.maelstrom.search.waiting import Standstill
 from playground.systems.maelstrom.server import NEWS, WAKE
@@ -313,7 +313,7 @@ class Story:
         is_overtaken = any(step.packet in link[packet.place :] for step in between)
         needs_delay = self._needs is None or "delays" in self._needs.faults
         is_held = any(step.kind in (FIRE, WAIT, RESTART, ASK, MEMBERS) for step in between)
-        is_late = is_overtaken or (is_held and (needs_delay or SERVICES_NODE not in (packet.source, packet.target)))
+        is_late = is_overtaken or (is_held and (needs_delay or not packet.is_reliable))
         return "late" if is_late else ""
 
     def _effects(self, scene: Scene) -> list[str]:
@@ -338,7 +338,7 @@ class Story:
             packet = next(
                 (packet for packet in link if packet.message is send.message and scene.covers(packet.sent_at)), None
             )
-            if packet is not None and not packet.deliveries and SERVICES_NODE not in (packet.source, packet.target):
+            if packet is not None and not packet.deliveries and not packet.is_reliable:
                 yield send
 
     # ------------------------------------------------------------ folding

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 
 from playground.io.wording import listed
-from playground.systems.maelstrom.search.cluster import Cluster, Packet
+from playground.systems.maelstrom.search.cluster import Cluster
 from playground.systems.maelstrom.search.narrator import Narrator
+from playground.systems.maelstrom.search.steps import Packet
 from playground.systems.maelstrom.search.values import changes, result_of
 
 LONGEST_ATTRIBUTE, MOST_ATTRIBUTES = 30, 8
@@ -26,7 +27,7 @@ class Standstill:
         asks = (step for step in cluster.steps if step.at > since and step.request and step.request.kind == kind)
         self._last_asks = {step.node: step for step in asks}
         self._cluster, self._narrator, self._since, self._when = cluster, narrator, since, when
-        self._packets = sorted(cluster.packets(), key=_sent_at)
+        self._packets = sorted(cluster.links.packets(), key=_sent_at)
 
     def waits(self) -> Iterator[tuple[str, str]]:
         """Each server with its sentences, and then perhaps advice that concerns none."""

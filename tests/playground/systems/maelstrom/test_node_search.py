@@ -25,7 +25,9 @@ from playground.search.own_nodes import Searched, search_node
 from playground.session.own_code import hosting
 from playground.systems.maelstrom.search import searching
 from playground.systems.maelstrom.search.clients import READ, WRITE, Request
-from playground.systems.maelstrom.search.cluster import Broken, Cluster
+from playground.systems.maelstrom.search.cluster import Cluster
+from playground.systems.maelstrom.search.consistency_check import finish
+from playground.systems.maelstrom.search.endings import Broken
 from playground.systems.maelstrom.search.guests import BareGuest, SharedCode
 from playground.systems.maelstrom.search.moves import moves_of
 from playground.systems.maelstrom.search.plan import Plan, Setting, Tolerance
@@ -159,7 +161,7 @@ def test_a_stalled_disk_holds_messages_back_and_loses_its_writes_here_and_in_the
     cluster.ask("n0", Request(READ, 0, 102))
     assert not cluster.links
     with pytest.raises(Broken):
-        cluster.finish()
+        finish(cluster)
     run = realized(load(written(TICKING)).spec, cluster.plan, cluster.setting, moves_of(cluster))
     assert run.is_broken("consistency")
     assert len(run.session.world.node("n0").disk.saved("maelstrom").cells) == spared

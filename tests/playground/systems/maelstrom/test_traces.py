@@ -16,7 +16,8 @@ from playground.search.own_nodes import search_node
 from playground.session.session import replay
 from playground.systems.maelstrom.search.aftermath import Aftermath
 from playground.systems.maelstrom.search.clients import WRITE, Request
-from playground.systems.maelstrom.search.cluster import Broken, Cluster
+from playground.systems.maelstrom.search.cluster import Cluster
+from playground.systems.maelstrom.search.endings import Broken
 from playground.systems.maelstrom.search.guests import BareGuest, SharedCode
 from playground.systems.maelstrom.search.narrator import Narrator
 from playground.systems.maelstrom.search.plan import Setting

@@ -1,0 +1,63 @@
+"""What a run of the search consists of: steps, and the packets that they send and deliver."""
+
+from __future__ import annotations
+
+from typing import get_args
+
+from msgspec import Struct
+
+from algorithms.machine import Append, Erase, Save, Trim
+from algorithms.maelstrom.protocol import Message
+from playground.systems.maelstrom.client import Call
+from playground.systems.maelstrom.search.clients import Request
+from playground.systems.maelstrom.settings import SERVICES_NODE
+
+DELIVER, FIRE, ASK, RESTART, STALL, WAIT, CALM = "deliver", "fire", "ask", "restart", "stall", "wait", "calm"
+MEMBERS = "members"
+STEP = 100
+"""Virtual microseconds between two steps."""
+
+Write = Save | Append | Trim | Erase
+WRITES = frozenset(get_args(Write))
+
+
+class Packet(Struct, eq=False, gc=False):
+    """A message between two servers, or to or from a service. It is the `place`-th on its link, counted from 0."""
+
+    source: str
+    target: str
+    message: Message
+    place: int
+    cause: int
+    """The id of the step that sent it."""
+    sent_at: int
+    deliveries: int = 0
+
+    @property
+    def is_reliable(self) -> bool:
+        """Whether it arrives exactly once, whatever the faults. Maelstrom's partitions never cut off a service."""
+        return SERVICES_NODE in (self.source, self.target)
+
+
+class Step(Struct, gc=False):
+    """One chosen event of a run, such as a delivery or a restart. Its `id` stays when other steps are removed."""
+
+    id: int
+    kind: str
+    node: str
+    at: int
+    packet: Packet | None = None
+    timer: str = ""
+    request: Request | None = None
+    amount: int = 0
+    """How long a wait takes or how late a timer is (us), how many of the `unsynced` writes a restart spares, or 1 if a
+    change of members is a join."""
+    unsynced: tuple[Write, ...] = ()
+    client: str = ""
+    call: Call | None = None
+    is_idle: bool = False
+    """Whether a program has woken up, and has neither sent nor saved anything."""
+
+    @property
+    def loses_writes(self) -> bool:
+        return self.amount < len(self.unsynced)
