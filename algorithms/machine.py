@@ -335,6 +335,8 @@ class Note(Record, frozen=True, omit_defaults=True):
     source: str = ""
     rule: str = ""
     words: Words | None = None
+    level: str = ""
+    """For a line that a user's program has printed: how serious it is, such as `warning`."""
 
 
 def word_text_lazily(kind: type[Any]) -> None:

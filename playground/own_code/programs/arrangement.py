@@ -21,6 +21,7 @@ from playground.own_code.programs.dry_run import DryRun
 from playground.own_code.programs.observations import ProgramObservations
 from playground.own_code.programs.patterns import NAME
 from playground.own_code.programs.peers import as_cluster, with_leader
+from playground.own_code.programs.rejections import crash_on_input
 from playground.own_code.programs.setup import Setup, topic_of_record
 from playground.own_code.programs.writes import with_writes
 from playground.session.plugin.catalogue import names
@@ -98,9 +99,10 @@ def _with_input(plan: Plan, idle: DryRun) -> tuple[Plan, DryRun]:
     setup, unwritten = plan.setup, idle.unwritten_topics()
     topics = tuple(topic for topic in unwritten if not INTERNAL.search(topic)) or tuple(unwritten)
     run = DryRun(replace(setup, input=topics))
-    numbers = {int(name.partition("-")[2]) for line in run.seen.lines for name in re.findall(NAME, line.text)}
+    printed = (line.text for line in run.seen.lines if line.by_program)
+    numbers = {int(name.partition("-")[2]) for text in printed for name in re.findall(NAME, text)}
     named = {topic_of_record(topics, number) for number in numbers}
-    if named and named < {*topics}:
+    if named and named < {*topics} and not run.seen.has_failed:
         topics = tuple(topic for topic in topics if topic in named)
         run = DryRun(replace(setup, input=topics))
     return _if_started(plan, run).with_setup(input=topics), run
@@ -174,6 +176,8 @@ def _if_started(plan: Plan, run: DryRun) -> Plan:
                 raise BadInput(f"without faults, {how} {what}; {remedy}")
             plan = plan.remarking(Remark("unserved", f"a program sends {what}, and goes on without it"))
     _refuse_missing_libraries(run)
+    if crash_on_input(run.setup, run.seen):  # The plan asks for real records.
+        return plan
     for node, count in Counter(crash.node for crash in run.crashes).items():
         last = [crash for crash in run.crashes if crash.node == node][-1]
         if count >= REPEATED and node not in run.seen.ended and run.is_recent(last.at):

@@ -23,6 +23,7 @@ from playground.serving.gateway import Gateway
 from playground.session.language import read_duration
 from playground.session.plugin.catalogue import PROGRAM
 from playground.systems.program.checks.variables import Steps
+from playground.systems.program.process import telling_caught
 from playground.systems.variables.names import AUTO
 
 HORIZON = 30 * SECOND
@@ -55,7 +56,7 @@ class DryRun:
         if not setup.systems():
             setup = replace(setup, promises={"variables": AUTO, **setup.promises})
         scenario = scenario_of(setup, with_faults=False)
-        with Run.guarded(scenario, observers=(transcript.watch,)) as self._run:
+        with telling_caught(bool(setup.input)), Run.guarded(scenario, observers=(transcript.watch,)) as self._run:
             self._world, spec = self._run.session.world, self._run.session.spec
             self._lives, self.services = Lives[Life](self._world, PROGRAM), spec.services
             servers, has_services = spec.nodes if setup.servers else (), len(spec.services) > 1
@@ -73,6 +74,10 @@ class DryRun:
             except TimeIsUp:
                 raise SlowDryRun(scenario) from None
         self._finish()
+
+    @property
+    def setup(self) -> Setup:
+        return self._setup
 
     def _finish(self) -> None:
         self._look_for_a_leader()

@@ -7,6 +7,7 @@ from collections import defaultdict
 from typing import NamedTuple
 
 from playground.own_code.programs.transcript import Printed
+from playground.systems.program.calls import ERROR
 
 ROLE = r"(?:(?:the|a|new|now)\s+)*['\"]?(?:\w+\.)?(?:leader|primary|master|coordinator)\b"
 ITSELF = re.compile(
@@ -46,6 +47,8 @@ def leader_pattern(lines: list[Printed]) -> Proposal | None:
         tried = set[str]()
         for place, line in enumerate(lines):
             if (claim := words.search(line.text)) is None or veto.search(line.text):
+                continue
+            if line.level == ERROR and (words is ANYBODY or line.text[0].isspace()):  # As in a traceback's source.
                 continue
             pattern = _with_term(claim) or (words is ITSELF and _with_earlier_term(claim, line.node, lines[:place]))
             if pattern and pattern not in tried and _is_said_by_leaders(pattern, lines, veto, words is ITSELF):

@@ -121,6 +121,10 @@ class ProgramObservations:
         printed = [line.text for line in self.lines if line.by_program]
         return [key for key, pattern in given if pattern and not any(re.search(pattern, text) for text in printed)]
 
+    def states(self, setup: Setup, *keys: str) -> bool:
+        """Whether a setting, or a call of `promises`, has one of these names."""
+        return any(setup.promises.get(key) or self.has_called(key) for key in keys)
+
     def has_called(self, name: str = "") -> bool:
         """Whether a program has called this function of `promises`, or any."""
         return any(f"{CALL}{name}" in line.text for line in self.lines)

@@ -35,7 +35,8 @@ def processed_pattern(lines: list[Printed], record: str) -> tuple[str, str] | No
     telling = [word for word in _words(last[0]) if word not in elsewhere and all(word in _words(text) for text in last)]
     if not telling or any(len({*re.findall(NAME, text)}) > 1 for text in last):
         return NAME, last[0]
-    word = max(telling, key=lambda candidate: (not candidate.isupper(), len(candidate)))  # Not the level of a logger.
+    # Neither the level of a logger nor its name, which errors have too.
+    word = max(telling, key=lambda candidate: (not candidate.isupper(), candidate.endswith("ed"), len(candidate)))
     is_before = last[0].index(word) < last[0].index("record-")
     return (f"{word}.*?({NAME})" if is_before else f"({NAME}).*{word}"), last[0]
 
@@ -57,10 +58,11 @@ class Verb(NamedTuple):
         return rf"{self.start}{self.word}:? +(\S+)"
 
 
-def job_verbs(lines: list[Printed], senders: Collection[str]) -> tuple[Verb, Verb] | None:
+def job_verbs(lines: list[Printed], senders: Collection[str], failed: Collection[str] = ()) -> tuple[Verb, Verb] | None:
     """How the `senders` say that a job is accepted, and how the others say that it is done; None if they do not.
 
-    If a worker names each job several times, as in `got job-7` and `shipped job-7`, the last one counts.
+    If a worker names each job several times, as in `got job-7` and `shipped job-7`, the last one counts. It need not
+    name the jobs that have `failed`.
     """
     named: dict[bool, dict[str, list[tuple[str, int]]]] = {True: defaultdict(list), False: defaultdict(list)}
     for place, line in enumerate(lines):
@@ -73,7 +75,9 @@ def job_verbs(lines: list[Printed], senders: Collection[str]) -> tuple[Verb, Ver
         if len(names) < max(FEWEST, len(jobs)) or sent in named[False]:
             continue
         for done, work in named[False].items():
-            if done not in named[True] and names == {name for name, _ in work} and jobs[-1][1] < work[-1][1]:
+            finished = {name for name, _ in work}
+            last_sent = max((place for name, place in jobs if name in finished), default=0)
+            if done not in named[True] and names - {*failed} <= finished <= names and last_sent < work[-1][1]:
                 found.append((jobs[0][1], work[0][1], sent, done))
     if not found:
         return None

@@ -16,6 +16,7 @@ from playground.own_code.programs.observations import STEADY, ProgramObservation
 from playground.own_code.programs.setup import Setup
 from playground.runs.chaos.timeouts import LEAST_PATIENCE, LONGEST, ClientTimeouts
 from playground.session.language import write_duration
+from playground.systems.program.calls import ERROR
 
 FASTEST = 100 * MS
 """The least pace. The dry run looks no more often."""
@@ -85,7 +86,10 @@ def with_leader(plan: Plan, seen: ProgramObservations) -> Plan:
     what += f" (--leader {as_argument(seen.leader.pattern)})"
     reason, flag = "a program has printed that it leads", "--leader PATTERN"
     choice = Choice("leader", reason, what, flag, is_announced=True, suspect_in="no-fault", checks=("one-leader",))
-    return plan.choosing(choice).demanding(leader=seen.leader.pattern)
+    plan = plan.choosing(choice).demanding(leader=seen.leader.pattern)
+    if seen.leader.example.level == ERROR:  # These programs log their victories as errors.
+        return plan
+    return plan.demanding(guessed=("leader",))
 
 
 def with_lasting_progress(plan: Plan, seen: ProgramObservations, has_properties: bool) -> Plan:

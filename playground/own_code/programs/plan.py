@@ -18,10 +18,10 @@ from playground.io.escaping import brief
 from playground.io.wording import listed
 from playground.own_code.plan import Choice, Plan
 from playground.own_code.programs.observations import ProgramObservations
-from playground.own_code.programs.patterns import job_verbs, processed_pattern
 from playground.own_code.programs.peers import more_to_check, with_lasting_progress
-from playground.own_code.programs.setup import RECORDS, Setup
+from playground.own_code.programs.setup import Setup
 from playground.own_code.programs.variables import with_variables
+from playground.own_code.programs.work import checking_input, checking_jobs, is_unproven, unnoticed_loss
 from playground.own_code.programs.writes import doubting_idleness, without_writes
 from playground.runs.playing.run import LOOK
 from playground.session.language import write_duration
@@ -29,7 +29,6 @@ from playground.session.plugin.registry import system_of
 from playground.systems.program import pitfalls
 from playground.systems.program.no_crash import NO_CRASH
 
-OF_RECORDS = ("at-least-once", "at-most-once", "in-order")
 NO_PROPERTIES = ("ends", "patience", "variables")
 SWITCHED_ON_BY = {
     "always": ("never", "always"),
@@ -68,10 +67,12 @@ def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
     if not seen.talk and (apart := pitfalls.separate_disks(seen.lives)):
         plan = plan.remarking(apart)
     if given.input:
-        plan = _checking_input(plan, seen)
+        plan = checking_input(plan, seen)
     if is_queue:
-        plan = _checking_jobs(plan, seen)
-    if not seen.has_failed:
+        plan = checking_jobs(plan, seen)
+    if plan.is_futile and is_unproven(plan):
+        return plan
+    if not seen.has_failed and not is_unproven(plan):
         _refuse_silent_patterns(given, seen)
         plan = _with_incomplete_properties(plan, seen)
     plan = with_variables(plan, seen)
@@ -94,16 +95,11 @@ def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
     return replace(plan, checks=_checks(plan.setup, seen))
 
 
-def _states(setup: Setup, seen: ProgramObservations, *keys: str) -> bool:
-    """Whether a setting, or a call of `promises`, has one of these names."""
-    return any(setup.promises.get(key) or seen.has_called(key) for key in keys)
-
-
 def _checks(setup: Setup, seen: ProgramObservations) -> tuple[str, ...]:
-    is_on = {check: _states(setup, seen, *keys) for check, keys in SWITCHED_ON_BY.items()} | {
+    is_on = {check: seen.states(setup, *keys) for check, keys in SWITCHED_ON_BY.items()} | {
         "no-crash": not setup.restart,
         "linearizable": bool(setup.client),
-        "at-least-once": _states(setup, seen, "acknowledged", "input"),
+        "at-least-once": seen.states(setup, "acknowledged", "input"),
     }
     return tuple(check for check in is_on if is_on[check])
 
@@ -163,55 +159,17 @@ def _is_task_queue(setup: Setup, seen: ProgramObservations) -> bool:
     return has_one_address and has_both and not seen.has_crashed and not setup.promises.get("ends")
 
 
-def _checking_jobs(plan: Plan, seen: ProgramObservations) -> Plan:
-    """Every job must be done, unless the user has said anything about records."""
-    if _states(plan.setup, seen, "acknowledged", "processed"):
-        return plan
-    flag = "--acknowledged PATTERN --processed PATTERN"
-    if (verbs := job_verbs(seen.lines, seen.ended)) is None:
-        return plan.choosing(_unnoticed_loss('the programs print no lines like "sent ID" and "shipped ID"', flag))
-    sent, done = verbs
-    what = f'a job is accepted at a line like "{brief(sent.example, 100)}", and done at "{brief(done.example, 100)}"'
-    plan = plan.choosing(_read_from_output("both sides name the same jobs", what, flag))
-    return plan.demanding(acknowledged=sent.pattern, processed=done.pattern)
-
-
-def _checking_input(plan: Plan, seen: ProgramObservations) -> Plan:
-    """The input must be processed, if it can be seen when it is."""
-    example = plan.setup.record.replace("{id}", "record-1")
-    what, flag = f"we produce {RECORDS} records to {listed(plan.setup.input)}, like {example}", "--input, --record"
-    plan = plan.choosing(
-        Choice("input", "the programs need input", what, flag, is_announced=True, suspect_in="no-fault")
-    )
-    if not _states(plan.setup, seen, "processed"):
-        flag = "--processed PATTERN"
-        if (found := processed_pattern(seen.lines, plan.setup.record)) is None:
-            return plan.choosing(_unnoticed_loss("no line of output names a record", flag))
-        pattern, example = found
-        what = f'a record counts as processed at a line like "{brief(example, 100)}"'
-        plan = plan.choosing(_read_from_output("the output names the records", what, flag)).demanding(processed=pattern)
-    return plan.demanding(input=plan.setup.input)
-
-
-def _read_from_output(reason: str, what: str, flag: str) -> Choice:
-    return Choice("records", reason, what, flag, is_announced=True, suspect_in="no-fault", checks=OF_RECORDS)
-
-
-def _unnoticed_loss(reason: str, flag: str) -> Choice:
-    return Choice("records", reason, "a loss goes unnoticed", flag, narrows=True)
-
-
 def _with_incomplete_properties(plan: Plan, seen: ProgramObservations) -> Plan:
     """Point out half a property, which checks nothing. Raises BadInput if an option needs the other half."""
     promises = plan.setup.promises
-    sees_work, sees_input = _states(plan.setup, seen, "processed"), _states(plan.setup, seen, "acknowledged", "input")
+    sees_work, sees_input = seen.states(plan.setup, "processed"), seen.states(plan.setup, "acknowledged", "input")
     for key, option in (("exactly_once", "--exactly-once"), ("in_order", "--in-order")):
         if promises.get(key) and not sees_work:
             raise BadInput(f"nothing says when a record is processed, which {option} needs; add --processed")
     if promises.get("in_order") and not sees_input:
         raise BadInput("nothing says in which order records are sent, which --in-order needs; add --acknowledged")
     if sees_work and not sees_input and not promises.get("exactly_once"):
-        plan = plan.choosing(_unnoticed_loss("no record is acknowledged", "--acknowledged PATTERN"))
+        plan = plan.choosing(unnoticed_loss("no record is acknowledged", "--acknowledged PATTERN"))
     if (released := promises.get("released")) and not any(re.search(released, line.text) for line in seen.lines):
         plan = plan.remarking(Remark("unmatched", "without faults, no line matches the pattern of released"))
     return plan

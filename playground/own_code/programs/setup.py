@@ -92,6 +92,8 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     """Topics that are fed with records."""
     record: str = RECORD
     """The value of such a record, in which `{id}` stands for its name."""
+    is_record_given: bool = False
+    """Whether the user has given it, so that a crash on it is no fault of ours."""
     duration: int | None = None
     """For how long faults begin and input arrives."""
     env: tuple[str, ...] = ()
@@ -233,6 +235,7 @@ def setup_of(options: Options) -> Setup:
         client=_command_line(options.client),
         writes=options.writes,
         record=record,
+        is_record_given=bool(options.record),
         duration=duration,
         promises={key: value for key in PROMISES if (value := getattr(options, key))},
         real_timings=options.real_timings,

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from typing import NamedTuple
 
 from algorithms.machine import Note
 from nodes.observation import Observation, Turn, Watch
 from playground.session.plugin.catalogue import PROGRAM
+from playground.systems.program.calls import ERROR
+from playground.systems.program.tracebacks import Tracebacks
 
 
 class Printed(NamedTuple):
@@ -16,6 +19,8 @@ class Printed(NamedTuple):
     node: str
     text: str
     by_program: bool = True
+    level: str = ""
+    """As in `calls.Print`, or `CAUGHT`."""
 
 
 class Transcript:
@@ -24,8 +29,13 @@ class Transcript:
     def __init__(self) -> None:
         self.lines: list[Printed] = []
         self.watch = Watch(self._observe, PROGRAM)
+        self._tracebacks: dict[str, Tracebacks] = defaultdict(Tracebacks)
 
     def _observe(self, seen: Observation) -> None:
         if type(seen) is Turn:
-            notes = (effect for effect in seen.effects if type(effect) is Note)
-            self.lines += (Printed(seen.at, seen.node, note.text, bool(note.rule)) for note in notes)
+            self.lines += (self._printed(seen, effect) for effect in seen.effects if type(effect) is Note)
+
+    def _printed(self, turn: Turn, note: Note) -> Printed:
+        """A program may also print a traceback that it has kept as a text."""
+        is_traceback = bool(note.rule) and self._tracebacks[turn.node].take(note.text)
+        return Printed(turn.at, turn.node, note.text, bool(note.rule), ERROR if is_traceback else note.level)

@@ -7,6 +7,7 @@ from collections import Counter
 
 from playground.checks.evidence import Remark
 from playground.systems.program.calls import (
+    ERROR,
     NOTHING,
     Change,
     Flushed,
@@ -25,13 +26,18 @@ from playground.systems.program.tracebacks import Tracebacks
 MOST_PATHS = 20
 NEXT, TERM, LEADER = "next", "term", "leader"
 """The groups that a pattern of leaders may have."""
+DENIED = re.compile(
+    r"(?:\b(?:not|never|cannot|no longer|(?:fail\w*|unable|try\w*) to)|n't) (?:[a-z]+ )?$", re.IGNORECASE
+)
+"""The end of what comes before a claim, as in `failed to become leader`."""
 
 
 class Activity:
     """The machine fills it in. `leader` is the setting of that name."""
 
-    def __init__(self, leader: str = "") -> None:
+    def __init__(self, leader: str = "", is_leader_guessed: bool = False) -> None:
         self.lines = 0
+        """How many it has printed, without errors and tracebacks."""
         self.has_saved = False
         """Whether it has written to a file."""
         self.heard = Counter[str]()
@@ -75,7 +81,7 @@ class Activity:
         self.protobufs: dict[bytes, str] = {}
         """In a run that is traced: the fields of its messages for gRPC, by their bytes."""
         self.tracebacks = Tracebacks()
-        self.claims = Claims(leader)
+        self.claims = Claims(leader, is_leader_guessed)
 
     @property
     def has_tried(self) -> bool:
@@ -102,16 +108,17 @@ class Activity:
         else:
             self.spins[call.place] += 1
 
-    def take_line(self, line: str) -> None:
-        self.lines += 1
+    def take_line(self, line: str, level: str = "") -> None:
         if not self.tracebacks.take(line):
-            self.claims.read(line)
+            self.lines += level != ERROR
+            self.claims.read(line, level)
 
 
 class Claims:
     """Reads in the lines of one program which terms it says it leads."""
 
-    def __init__(self, pattern: str) -> None:
+    def __init__(self, pattern: str, is_guessed: bool = False) -> None:
+        self._is_guessed = is_guessed
         self._pattern = re.compile(pattern) if pattern else None
         self._next = ""
         """The term for which it has last stood."""
@@ -123,8 +130,11 @@ class Claims:
         """The last term that it has led; empty if there is none."""
         return next((term for term, leader in reversed(self.made) if not leader), "")
 
-    def read(self, line: str) -> None:
+    def read(self, line: str, level: str = "") -> None:
+        """A warning counts, since an election follows a failure. So words of failure elsewhere in the line do too."""
         if self._pattern is None or (match := self._pattern.search(line)) is None:
+            return
+        if self._is_guessed and (level == ERROR or DENIED.search(line[: match.start()])):
             return
         named = match.groupdict()
         if named.get(NEXT):

@@ -16,6 +16,10 @@ from algorithms.machine import Record
 
 STDOUT, STDERR = "program.stdout", "program.stderr"
 """The `rule` of the notes that hold a program's output."""
+INFO, WARNING, ERROR, HANDLING = "info", "warning", "error", "handling"
+"""The levels of `Print`."""
+CAUGHT = "caught"
+"""The `level` of the note for a `Caught`."""
 
 WINDOW = 65_536
 """Bytes of a stream that one side may pass on before the other has made `Room`."""
@@ -99,6 +103,8 @@ class Launch(NamedTuple):
     """Whether it reports each `Protobuf`, and where it has `Spun`."""
     has_switches: bool = True
     """Whether its threads may be interrupted at I/O. A failure that also occurs without that is no race."""
+    tells_caught: bool = False
+    """Whether it reports what it has `Caught`."""
 
     @property
     def has_terminal(self) -> bool:
@@ -281,10 +287,21 @@ class Store(Message):
 
 
 class Print(Message):
-    """One line of output."""
+    """One line of output.
+
+    `level` is that of its logger, and empty for a plain `print`. A traceback, and a line that quotes an exception, are
+    an `ERROR`. Any other line that is written while an exception is being handled has the level `HANDLING`.
+    """
 
     rule: str
     line: str
+    level: str = ""
+
+
+class Caught(Message):
+    """An exception has reached the program's own code. `failure` is like that of `Exit`."""
+
+    failure: str
 
 
 class Imported(Message):
@@ -524,7 +541,7 @@ class Typed(Message):
 
 Both = Bytes | End | Room | Packet | Sync | Piped
 Report = Print | Imported | Offer | Reply | Exit | Raised | Timeout | Unread | Waiting | PassedOver | Prompt | Refuse
-Incident = Variables | Protobuf | Reading | Opened | Switched | Spun | Redirected | StillInUse
+Incident = Variables | Protobuf | Reading | Opened | Switched | Spun | Redirected | StillInUse | Caught
 Call = Both | Incident | Port | Hidden | Used | Connect | Close | SetKeepAlive | Store | StoodIn | Report
 News = (
     Both | Accepted | Connected | Broken | Host | Neighbours | TimeWait | Request | Terminated | Where | Debug | Typed

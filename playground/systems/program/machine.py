@@ -72,8 +72,8 @@ class ProgramMachine(WallClock):
 
     hands_over = True
 
-    def __init__(self, launch: Launch, leader: str = "") -> None:
-        self.activity = Activity(leader)
+    def __init__(self, launch: Launch, leader: str = "", is_leader_guessed: bool = False) -> None:
+        self.activity = Activity(leader, is_leader_guessed)
         self.failure = ""
         """What has ended the program, if that was an exception or an exit code other than 0."""
         self.printed = deque[str](maxlen=KEPT_LINES)
@@ -285,10 +285,10 @@ class ProgramMachine(WallClock):
                 pass  # `_end_write` reports its failure in one line.
             case calls.Reading():
                 self._is_at_prompt = True
-            case calls.Print(rule, line):
-                self._effects.append(Note(line, rule=rule))
+            case calls.Print(rule, line, level):
+                self._effects.append(Note(line, rule=rule, level=level))
                 self.printed.append(line)
-                self.activity.take_line(line)
+                self.activity.take_line(line, level)
             case calls.Store(change):
                 self._journal.add(change)
                 self.activity.take_change(change)
@@ -325,18 +325,26 @@ class ProgramMachine(WallClock):
                 self.activity.stand_ins.append(library)
             case calls.Opened(writes=True):
                 self.activity.written_at[call.file] = call.place
-            case calls.Switched():
-                self.activity.switches[call.sentence] = None
-                self._effects.append(Note(call.sentence))
-            case calls.Redirected(address, port):
-                self.activity.redirected[address] = port
-                self._effects.append(Note(f"nothing listens at {address}, so it leads to {self._launch.served[port]}"))
             case calls.StillInUse(port):
                 self._network.note_pitfall(pitfalls.time_wait(self._launch.node, port))
             case calls.Timeout():
                 self.activity.timeouts.append(call)
             case calls.PassedOver(place):
                 self.activity.breakpoints.append(passed_over(place, shlex.join(self._launch.arguments)))
+            case _:
+                self._tell(call)
+
+    def _tell(self, call: calls.Call) -> None:
+        """Take a call that gets a note."""
+        match call:
+            case calls.Switched():
+                self.activity.switches[call.sentence] = None
+                self._effects.append(Note(call.sentence))
+            case calls.Redirected(address, port):
+                self.activity.redirected[address] = port
+                self._effects.append(Note(f"nothing listens at {address}, so it leads to {self._launch.served[port]}"))
+            case calls.Caught(failure):
+                self._effects.append(Note(failure, level=calls.CAUGHT))
             case calls.Raised(what, failure):
                 self.activity.raised.append(call)
                 self._network.note_exception()

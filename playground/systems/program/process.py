@@ -71,6 +71,19 @@ def traced(has_switches: bool = True) -> Iterator[None]:
         _TRACING.reset(token)
 
 
+_CATCHING = ContextVar("catching", default=False)
+
+
+@contextmanager
+def telling_caught(is_on: bool) -> Iterator[None]:
+    """Programs that start in this block report the exceptions that they catch, which slows them down."""
+    token = _CATCHING.set(is_on)
+    try:
+        yield
+    finally:
+        _CATCHING.reset(token)
+
+
 class Refused(BadInput, Unsimulable):
     """Raised when a program does something that cannot be simulated. It ends the run."""
 
@@ -169,7 +182,7 @@ class Process:
     def start(self, launch: Launch) -> fresh.Child:
         """A new real process that has been asked all questions so far."""
         is_traced, has_switches = _TRACING.get()
-        launch = launch._replace(is_traced=is_traced, has_switches=has_switches)
+        launch = launch._replace(is_traced=is_traced, has_switches=has_switches, tells_caught=_CATCHING.get())
         argument = launch, self._seed, self._files
         main, prepare = f"{START}:main", f"{START}:{self.prepare}"
         child = fresh.start(main, argument, prepare, launch.libraries, self._time.seconds, borrowed_folders())

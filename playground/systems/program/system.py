@@ -89,7 +89,8 @@ class ProgramMachines(Machines):
     def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
         assert isinstance(factory, partial), "It is what `server` or `client` has made."
         assert isinstance(service.settings, ServerSettings), "These are the system's settings."
-        return partial(ProgramMachine, situated(factory.args[0], service, spec, seed), service.settings.leader)
+        launch = situated(factory.args[0], service, spec, seed)
+        return partial(ProgramMachine, launch, service.settings.leader, "leader" in service.settings.guessed)
 
 
 class ProgramCode(UserCode):

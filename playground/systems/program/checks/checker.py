@@ -60,6 +60,7 @@ INPUT_NAME = re.compile(r"record-[0-9]+")
 MOST_PATIENCES = 4
 """The settle phase is this many times the patience at most, however steadily a backlog shrinks."""
 MOST_PLACES = 3
+NO_PROOF = "but an error or a warning counts as work only if you name it with --processed PATTERN"
 
 
 class Debt(NamedTuple):
@@ -114,6 +115,8 @@ class PromiseChecker:
         """The name of each record of the input that is under way."""
         self._names: dict[str, str] = {}
         """The name of each record of the input, by the ways in which a program may print its whole value."""
+        self._complaints: dict[str, Report] = {}
+        """By record: the last line that would have shown its work, if it were no error or warning."""
         self._clients = clients
 
     def attach(self) -> PromiseChecker:
@@ -174,7 +177,7 @@ class PromiseChecker:
         for effect in turn.effects:
             if type(effect) is Note and effect.rule:
                 is_traceback = self._tracebacks.setdefault(node, Tracebacks()).take(effect.text)
-                for statement in self._reader.read(effect.text, is_traceback):
+                for statement in self._reader.read(effect.text, is_traceback, effect.level):
                     self._take(statement, Report(node, turn.at, effect.text))
             elif type(effect) is Note and self._view(node, "role") != "running":
                 self._end(node)
@@ -218,6 +221,10 @@ class PromiseChecker:
                 self.sometimes[_hope(subject)] = holds or self.sometimes.get(_hope(subject), False)
             case "progress":
                 self._signs.give(Sign(LINE, subject), report)
+            case "processed" if not holds:
+                self._complaints[self._names.get(subject, subject)] = report
+            case "acknowledged" if not holds:
+                pass
             case _:
                 self._enter(statement, report)
 
@@ -355,7 +362,10 @@ class PromiseChecker:
             if report.at > until:
                 break
             sentence = f'"{brief(record)}" was acknowledged and never processed'
-            yield Debt(AT_LEAST_ONCE, sentence, (report.node,), report.at, leads=(report.lead,) if report.line else ())
+            leads = [report.lead] if report.line else []
+            if complaint := self._complaints.get(record):
+                leads.append(replace(complaint.lead, text=f"{complaint.lead.text}, {NO_PROOF}"))
+            yield Debt(AT_LEAST_ONCE, sentence, (report.node,), report.at, leads=tuple(leads))
 
     def awaited(self, owed_at: int, signs_since: int) -> Iterator[Debt]:
         """What the settle phase waits for: what was owed at the first instant, and signs from the second on."""

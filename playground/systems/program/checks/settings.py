@@ -71,6 +71,10 @@ class PromiseSettings(Record, frozen=True, kw_only=True):
     """A Python file with `@always` rules about the variables. Quote it as in a shell if its path has spaces."""
     applied: str = ""
     """The pattern of a line that says what was applied: its groups `index` and `value`, or else its first two."""
+    guessed: tuple[Literal["acknowledged", "processed", "leader"], ...] = ()
+    """The patterns that `playground test` has guessed. An error matches none of them, and a warning only `leader`."""
+    harmless: tuple[str, ...] = ()
+    """Names that do not make a line an error, such as the topic `failed-payments`."""
 
     @property
     def raft_checks(self) -> tuple[str, ...]:

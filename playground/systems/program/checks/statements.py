@@ -10,7 +10,9 @@ from typing import NamedTuple
 
 from playground.checks.verdict import Lead
 from playground.io.escaping import brief
+from playground.systems.program.calls import ERROR, HANDLING
 from playground.systems.program.checks.settings import PromiseSettings
+from playground.systems.program.complaints import DONE_BEFORE, complaint_in
 
 TEXT = r'"(?:[^"\\]|\\.)*"'
 CALL = re.compile(rf"promise: ([a-z]+)( not)? ({TEXT})(?: ({TEXT}))?$")
@@ -31,7 +33,10 @@ class Report(NamedTuple):
 
 
 class Statement(NamedTuple):
-    """`kind` is the name of the call, or `acquired` or `released`. `detail` is a key, a token or an explanation."""
+    """`kind` is the name of the call, or `acquired` or `released`. `detail` is a key, a token or an explanation.
+
+    One about a record `holds` unless its line is a complaint that a guessed pattern has matched.
+    """
 
     kind: str
     subject: str
@@ -48,8 +53,9 @@ class LineReader:
         kinds = ("never", "eventually", "sometimes", "progress")
         self._of_lines = [(kind, re.compile(text)) for kind in kinds for text in getattr(settings, kind)]
         self._applied = re.compile(settings.applied) if settings.applied else None
+        self._guessed, self._harmless = settings.guessed, settings.harmless
 
-    def read(self, line: str, is_traceback: bool = False) -> Iterator[Statement]:
+    def read(self, line: str, is_traceback: bool = False, level: str = "") -> Iterator[Statement]:
         """A traceback quotes source code, such as `print("sent", job)`, which says nothing of records or progress."""
         if call := CALL.search(line):
             with suppress(ValueError):
@@ -57,7 +63,8 @@ class LineReader:
             line = line[: call.start()]
         for kind, pattern in self._of_things if line and not is_traceback else ():
             # A line that names a record twice has still processed it only once.
-            yield from dict.fromkeys(_about(kind, each) for each in pattern.finditer(line) if each[0])
+            matches = (each for each in pattern.finditer(line) if each[0])
+            yield from dict.fromkeys(self._statement(kind, each, level) for each in matches)
         if self._applied and not is_traceback and (match := self._applied.search(line)):
             named = match.re.groupindex
             place = named.get("index", 2 if named.get("value") == 1 else 1)
@@ -67,6 +74,20 @@ class LineReader:
         for kind, pattern in self._of_lines if line else ():
             if pattern.search(line) and not (is_traceback and kind == "progress"):
                 yield Statement("printed" if kind == "eventually" else kind, pattern.pattern, True, line)
+
+    def _statement(self, kind: str, match: re.Match[str], level: str) -> Statement:
+        statement = _about(kind, match)
+        if kind in self._guessed and self._complains(match, level):
+            return statement._replace(holds=False)
+        return statement
+
+    def _complains(self, match: re.Match[str], level: str) -> bool:
+        if level != ERROR and DONE_BEFORE.search(match.string):  # After a restart, as in "already shipped, skipping".
+            return False
+        complaint = complaint_in(match.string, level, self._harmless)
+        if complaint == HANDLING:  # A second attempt may succeed inside `except`, and then has the words of success.
+            return not match.groups()
+        return bool(complaint)
 
 
 def _about(kind: str, match: re.Match[str]) -> Statement:

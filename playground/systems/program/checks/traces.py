@@ -16,7 +16,7 @@ NEARBY = (*ITSELF, "10.0.0.", "10.1.0.", "255.")
 """How the addresses begin that lead to a node."""
 IDLE = Remark(
     "idle",
-    "the programs printed nothing, wrote nothing and talked to nobody",
+    "the programs printed nothing or only errors, wrote nothing and talked to nobody",
     "see that each script starts its work when it is run",
 )
 APART = Remark("apart", "the programs never sent each other a message", "see that each knows its peers")

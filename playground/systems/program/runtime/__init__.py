@@ -5,8 +5,9 @@ queues and every library on top of them run their own code. They are installed o
 never removed. So nothing outside a program's process may import this package's modules, and they know no world.
 
 `start` is the entry point, and `scheduler` is the heart: it decides which thread runs, and talks to the machine.
-`pipes` is for programs that speak on their standard streams. `uncaught`, `waits`, `variables` and `breakpoints` let the
-machine see into a program, and change nothing in its run. `edition` explains why old behaviour stays beside the new.
+`pipes` is for programs that speak on their standard streams. `uncaught`, `caught`, `levels`, `waits`, `variables` and
+`breakpoints` let the machine see into a program, and change nothing in its run. `edition` explains why old behaviour
+stays beside the new.
 
 These parts rely on the interpreter's internals. With a new version of Python, first run their tests in
 `tests/playground/systems/program`, with `-m ""`.
@@ -20,6 +21,7 @@ These parts rely on the interpreter's internals. With a new version of Python, f
 - `event_loop.py`: It replaces three methods of asyncio's loop, up to `NEWEST_PYTHON`. See `test_program_event_loop.py`.
 - `uncaught.py`: It reads private fields of tasks and futures, and replaces a private method of traceback. See
   `test_what_programs_tell.py`.
+- `levels.py`: It knows the functions in which logging, warnings, loguru and structlog write. See `test_rejections.py`.
 - `clocks.py`, `sockets.py`, `files.py`: They patch datetime through ctypes, replace `_socket.socket`, and build on
   _pyio. See the folder against_linux.
 - `sqlite.py`: It finds SQLite's C functions through ctypes. See `test_program_files.py`.

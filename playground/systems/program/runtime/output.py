@@ -15,6 +15,7 @@ from playground.io.run_limits import OUTPUT, TooMuchOutput
 from playground.systems.program.calls import STDERR, STDOUT, Print
 from playground.systems.program.runtime.descriptors import READABLE, TABLE, WRITABLE, Description, find
 from playground.systems.program.runtime.edition import EDITION
+from playground.systems.program.runtime.levels import level_of
 from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.stand_ins import after_import
 from playground.systems.program.runtime.switches import at_io
@@ -58,7 +59,7 @@ class Output(Description):
         self._rest = rest[: 4 * LONGEST_LINE]
         for line in lines:
             if text := COLOUR.sub("", line.decode(errors="replace")).rstrip():
-                SCHEDULER.calls.append(Print(self._rule, text[:LONGEST_LINE]))
+                SCHEDULER.calls.append(Print(self._rule, text[:LONGEST_LINE], level_of(text)))
         return len(data)
 
 

@@ -23,6 +23,7 @@ from playground.systems.program.calls import Files, Launch, script_of
 from playground.systems.program.failures import first_of
 from playground.systems.program.runtime import (
     breakpoints,
+    caught,
     clocks,
     compiled,
     descriptors,
@@ -101,6 +102,7 @@ def main(argument: tuple[Launch, str, Files], line: Line) -> None:
     waits.begin(launch)
     variables.begin(launch)
     output.begin()
+    caught.begin(launch)
     ending = _guarded(lambda: _run_and_stay(launch, requests)) or _guarded(threads.join_all)
     failure, is_on_purpose = ending or ("", False)
     atexit._run_exitfuncs()

@@ -1,0 +1,163 @@
+"""The plan for records and jobs: which line of output proves that one is done.
+
+An error, a warning or a traceback is no such proof. Without proof, faults could lose nothing that we would miss, so the
+verdict is undecided, and says how to go on.
+"""
+
+from __future__ import annotations
+
+import re
+
+from msgspec.structs import replace
+
+from playground.checks.evidence import Remark
+from playground.io.escaping import as_argument, brief
+from playground.io.wording import listed
+from playground.own_code.plan import Choice, Plan
+from playground.own_code.programs.observations import ProgramObservations
+from playground.own_code.programs.patterns import NAME, Verb, job_verbs, processed_pattern
+from playground.own_code.programs.rejections import (
+    Complaints,
+    complaints_about_input,
+    crash_on_input,
+    harmless_names,
+    rejection_of_input,
+)
+from playground.own_code.programs.setup import RECORDS
+from playground.own_code.programs.transcript import Printed
+from playground.systems.program.calls import ERROR, INFO
+from playground.systems.program.complaints import complaint_in
+
+OF_RECORDS = ("at-least-once", "at-most-once", "in-order")
+REJECTED, OTHERWISE = "rejected", "otherwise"
+"""The kind of doubt that no line is proof of work, and of the remark with the less likely way on."""
+REAL_RECORD = """--record '{"id": "{id}", "FIELD": "VALUE"}'"""
+GIVE_A_RECORD = f"give a real record, with {{id}} in a field that the program prints: {REAL_RECORD}"
+PROCESSED, BOTH_PATTERNS = "--processed PATTERN", "--acknowledged PATTERN --processed PATTERN"
+
+
+def is_unproven(plan: Plan) -> bool:
+    """Whether the dry run has shown that the programs do not get their work done."""
+    return any(doubt.kind == REJECTED for doubt in plan.evidence.doubts)
+
+
+def unnoticed_loss(reason: str, flag: str) -> Choice:
+    return Choice("records", reason, "a loss goes unnoticed", flag, narrows=True)
+
+
+def _read_from_output(reason: str, what: str, flag: str) -> Choice:
+    return Choice("records", reason, what, flag, is_announced=True, suspect_in="no-fault", checks=OF_RECORDS)
+
+
+def _guessing(plan: Plan, seen: ProgramObservations, **patterns: str) -> Plan:
+    return plan.demanding(**patterns, guessed=tuple(patterns), harmless=harmless_names(plan.setup, seen))
+
+
+def _unproven(plan: Plan, seen: ProgramObservations, fact: str, advice: str) -> Plan:
+    """The runs are made all the same if the user has forbidden a line, which may be that very error."""
+    plan = plan.remarking(Remark(REJECTED, fact, advice, ends_with_command=True), forbids_a_pass=True)
+    return replace(plan, is_futile=not seen.states(plan.setup, "never", "always"))
+
+
+# ---------------------------------------------------------------- records that we produce
+
+
+def checking_input(plan: Plan, seen: ProgramObservations) -> Plan:
+    """The input must be processed, if it can be seen when it is."""
+    setup = plan.setup
+    example = setup.record.replace("{id}", "record-1")
+    what = f"we produce {RECORDS} records to {listed(setup.input)}, like {example}"
+    flag = f"--input TOPIC, or {REAL_RECORD}"
+    plan = plan.choosing(
+        Choice("input", "the programs need input", what, flag, is_announced=True, suspect_in="no-fault")
+    )
+    if crash := crash_on_input(setup, seen):
+        fact = f"our records seem to be of the wrong form: {crash}"
+        return replace(_unproven(plan, seen, fact, GIVE_A_RECORD), is_futile=True)
+    if seen.states(setup, "processed") and "processed" not in seen.silent_patterns(setup):
+        return plan.demanding(input=setup.input)
+    complaints = complaints_about_input(setup, seen)
+    if not seen.has_failed and (complaint := rejection_of_input(setup, seen, complaints)):
+        return _doubting_input(plan, seen, complaints, complaint)
+    if seen.states(setup, "processed"):
+        return plan.demanding(input=setup.input)
+    clean = [line for line in seen.lines if line.by_program and not complaints.grade(line)]
+    rejected = complaints.rejected
+    accepted = [line for line in clean if rejected.isdisjoint(re.findall(NAME, line.text))]
+    if (found := processed_pattern(accepted, setup.record) or processed_pattern(clean, setup.record)) is None:
+        return plan.choosing(unnoticed_loss("no line of output names a record", PROCESSED))
+    pattern, example = found
+    what = f'a record counts as processed at a line like "{brief(example, 100)}"'
+    plan = plan.choosing(_read_from_output("the output names the records", what, PROCESSED))
+    return _guessing(plan, seen, processed=pattern).demanding(input=setup.input)
+
+
+def _doubting_input(plan: Plan, seen: ProgramObservations, complaints: Complaints, first: Printed) -> Plan:
+    """Some programs log their successes as warnings, or have a harmless error beside each. They need a way on too."""
+    setup, quote = plan.setup, complaints.quote(first)
+    if setup.promises.get("processed"):
+        fact = f"no line matches --processed, and the records seem to be rejected: {quote}"
+        return _unproven(plan, seen, fact, GIVE_A_RECORD)
+    naming = [line for line in seen.lines if line.by_program and re.search(NAME, line.text)]
+    sounds_bad = any(complaint_in(line.text, INFO, complaints.harmless) == ERROR for line in complaints.all)
+    found = processed_pattern(naming, setup.record) if first in naming and not sounds_bad else None
+    if found:
+        way_on = f"if that line reports success, add --processed {as_argument(found[0])}"
+    elif naming:
+        way_on = f"if they are processed all the same, name the line that says so with {PROCESSED}"
+    else:
+        way_on = f"if they are processed all the same, print the name of each, and give that line as {PROCESSED}"
+    if found and first.level != ERROR:
+        plan = _unproven(plan, seen, f"a warning is no proof that a record was processed: {quote}", way_on)
+        return plan.remarking(Remark(OTHERWISE, f"otherwise {GIVE_A_RECORD}", ends_with_command=True))
+    plan = _unproven(plan, seen, f"the records seem to be rejected: {quote}", GIVE_A_RECORD)
+    return plan.remarking(Remark(OTHERWISE, way_on, ends_with_command=True))
+
+
+# ---------------------------------------------------------------- jobs that the programs send
+
+
+def checking_jobs(plan: Plan, seen: ProgramObservations) -> Plan:
+    """Every job must be done, unless the user has said anything about records."""
+    if seen.states(plan.setup, "acknowledged", "processed"):
+        return plan
+    harmless = harmless_names(plan.setup, seen)
+    printed = [line for line in seen.lines if line.by_program]
+    clean, failed = list[Printed](), set[str]()
+    for line in printed:
+        if complaint_in(line.text, line.level, harmless):
+            failed.update(re.findall(r"[\w-]+", line.text), line.text.split())
+        else:
+            clean.append(line)
+    proven = job_verbs(clean, seen.ended, failed)
+    if (verbs := proven or job_verbs(printed, seen.ended)) is None:
+        reason = 'the programs print no lines like "sent ID" and "shipped ID"'
+        return plan.choosing(unnoticed_loss(reason, BOTH_PATTERNS))
+    sent, done = verbs
+    if quote := _failure_of_jobs(seen, sent, harmless):
+        return _unproven_jobs(plan, seen, verbs, quote)
+    if proven is None:
+        example = next((verb.example for verb in verbs if all(line.text != verb.example for line in clean)), "")
+        return _unproven_jobs(plan, seen, verbs, f'a program printed "{brief(example or done.example, 160)}"')
+    what = f'a job is accepted at a line like "{brief(sent.example, 100)}", and done at "{brief(done.example, 100)}"'
+    plan = plan.choosing(_read_from_output("both sides name the same jobs", what, BOTH_PATTERNS))
+    return _guessing(plan, seen, acknowledged=sent.pattern, processed=done.pattern)
+
+
+def _failure_of_jobs(seen: ProgramObservations, sent: Verb, harmless: tuple[str, ...]) -> str:
+    """A clause that quotes the workers, if they complain of nearly every job."""
+    of_senders = (line.text for line in seen.lines if line.node in seen.ended)
+    jobs = {job for text in of_senders for job in re.findall(sent.pattern, text)}
+    name = rf"(?<![\w-])(?:{'|'.join(map(re.escape, sorted(jobs)))})(?![\w-])"
+    complaints = Complaints((line for line in seen.lines if line.node not in seen.ended), name, harmless)
+    first = complaints.against_nearly_all(jobs)
+    return complaints.quote(first) if first else ""
+
+
+def _unproven_jobs(plan: Plan, seen: ProgramObservations, verbs: tuple[Verb, Verb], quote: str) -> Plan:
+    sent, done = verbs
+    sounds_bad = any(complaint_in(verb.example, INFO) == ERROR for verb in verbs)
+    flags = f"--acknowledged {as_argument(sent.pattern)} --processed {as_argument(done.pattern)}"
+    fact = f"an error or a warning is no proof that a job was done: {quote}"
+    advice = f"see that the jobs work without faults; if they do, add {BOTH_PATTERNS if sounds_bad else flags}"
+    return _unproven(plan, seen, fact, advice)
