@@ -13,7 +13,8 @@
 Start with `preparation`, which takes the first four steps and returns an `Experiment`. Plain programs have their own
 observations and rules for a plan, in `programs`. Whichever search finds a bug, the result is the one record in
 `failure`, which `saving` writes and `debugger` stops in. `failed_run` replays and shrinks a full simulation, and
-`severity` says whether to look for a worse one. `real_time` and `final_reads` make the runs that only some nodes need.
+`severity` says whether to look for a worse one. Before a fault is blamed, the code is tried `without_faults`.
+`real_time` and `final_reads` make the runs that only some nodes need.
 
 The steps share one budget of real time, and `io.deadline` breaks off whatever outlasts its part. A loop that the
 search takes for endless gets a `second_look` outside that budget. If no run ends in time, `slowness` says why.

@@ -87,6 +87,11 @@ class FailedRun(NamedTuple):
         commands = self.run.interventions
         return [Fault(*(commands[place] for place in places)) for places in whole_faults(self.run)]
 
+    @property
+    def faults_before_it(self) -> list[Fault]:
+        """Those that can be a cause of the violation."""
+        return [fault for fault in self.faults if self.has_led_to_it(fault.begin.at)]
+
 
 def failure_of(scenario: Scenario, seed: int, cause: str = "") -> FailedRun | None:
     """Play the seed, and return its failure; None if it has none, or none with this `cause`. Raises RunFailed."""

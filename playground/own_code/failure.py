@@ -15,7 +15,7 @@ from playground.debug.stored.saving import origin_of
 from playground.debug.travel.sharing import as_scenario, tidied
 from playground.own_code.plan import Circumstance
 from playground.own_code.recipe import Recipe
-from playground.own_code.severity import has_crash
+from playground.own_code.severity import has_crash, is_outage
 from playground.own_code.sweep import Found
 from playground.search.own_nodes import Counterexample
 from playground.search.stored_story import save_with_story
@@ -66,7 +66,7 @@ class Failure(NamedTuple):
             recording=smallest.whole or smallest.run,
             before_settling=smallest.run,
             settle=smallest.expect.settle,
-            circumstances=_circumstances(smallest.run, bool(smallest.restarted), bool(smallest.faults)),
+            circumstances=_circumstances(smallest.run, bool(smallest.restarted), bool(smallest.faults_before_it)),
             description=textwrap.fill(str(check.violations[0] if check.violations else check.detail), 116),
             trace=found,
             recipe=Recipe(
@@ -86,6 +86,29 @@ class Failure(NamedTuple):
     def seed(self) -> int | str | None:
         """Of the full simulation that has failed first."""
         return self.trace.first.run.seed if isinstance(self.trace, Found) else None
+
+    @property
+    def needs_no_fault(self) -> bool:
+        """Whether it is known to happen without any."""
+        if isinstance(self.trace, Counterexample):
+            return self.trace.needs_no_fault
+        return not self.trace.smallest.faults_before_it
+
+    @property
+    def cause(self) -> str:
+        """What tells it from another failure of the same code."""
+        return self.trace.cause if isinstance(self.trace, Found) else ": ".join(self.recipe.identity)
+
+    @property
+    def is_undecided(self) -> bool:
+        """Whether its check has only failed to decide."""
+        return isinstance(self.trace, Found) and self.trace.smallest.check.verdict != "fail"
+
+    @property
+    def is_outage(self) -> bool:
+        """Whether it is a crash or a stall, and no worse."""
+        result = self.trace.result if isinstance(self.trace, Counterexample) else self.trace.smallest.check
+        return result is not None and is_outage(result)
 
     def suffix_for(self, path: str) -> str:
         """The format of a file: `.toml` for a scenario, `.json` for a recording. Only that can keep numbered steps."""

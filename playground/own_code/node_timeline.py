@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import islice
 from typing import NamedTuple
 
 from algorithms.machine import Note, Received, Send
@@ -15,6 +16,7 @@ from playground.debug.event_report import what_led
 from playground.io.escaping import visible
 from playground.own_code.failed_run import FailedRun
 from playground.own_code.run_report import LONGEST_LINE, LONGEST_TRACEBACK, Row
+from playground.runs.playing.result import LIVENESS
 from playground.session.session import replay
 from playground.systems.maelstrom.rules.declared import ASSERTIONS
 from playground.systems.maelstrom.search.values import Writer
@@ -37,7 +39,7 @@ class Line(NamedTuple):
 
 
 def timeline_rows(failure: FailedRun) -> Iterator[Row]:
-    """The requests that contradict each other, or what a server got before it crashed, or else the last events."""
+    """The requests that prove the failure, or what a server got before it crashed, or else the last events."""
     run, check = failure.whole or failure.run, failure.check
     finding = next(iter(check.violations), Finding(""))
     proof = [part for part in finding.evidence if isinstance(part, Operation)]
@@ -52,6 +54,9 @@ def timeline_rows(failure: FailedRun) -> Iterator[Row]:
     elif check.name in (NO_CRASH, PROTOCOL, ASSERTIONS) and finding.nodes and finding.at is not None:
         heading = f"The last that {finding.nodes[0]} got and logged:"
         lines = {*_before_offence(finding.nodes[0], finding.at, _turns_of(failure))}
+    elif check.name == LIVENESS and not failure.faults:
+        heading = "The first request without an answer, and what its server got and logged next:"
+        lines = {*_first_unanswered(run.spec.clients, _turns_of(failure))}
     yield Row("")
     if not lines:
         yield from map(Row, what_led(run if (finding.at or 0) > failure.run.until else failure.run, (check,)))
@@ -92,6 +97,21 @@ def _of_request(operation: Operation, turns: list[Turn]) -> Iterator[Line]:
             yield Line(place, 0, turn.at, f"{got[0]} answers {turn.node}: {_in_words(got[1])}")
             return
     yield Line(first, 0, asking.at, f"{asks}, and gets no answer")
+
+
+def _first_unanswered(clients: tuple[str, ...], turns: list[Turn]) -> Iterator[Line]:
+    """Without faults, no message is lost, so this is where a server has first got stuck."""
+    of_clients = [(place, turn) for place, turn in enumerate(turns) if turn.node in clients]
+    answered = {(turn.node, got[1].body.get("in_reply_to")) for _, turn in of_clients if (got := _received(turn))}
+    for place, turn in of_clients:
+        for effect in turn.effects:
+            if type(effect) is not Send or not isinstance(request := effect.message, Message) or request.src:
+                continue  # It is no request, or the reply of a service.
+            if (turn.node, request.body.get("msg_id")) not in answered:
+                yield Line(place, 0, turn.at, f"{turn.node} asks {effect.target}: {_in_words(request)}")
+                later = _of_server(effect.target, turns, range(place, len(turns)), shows_all=True)
+                yield from islice(later, MOST_BETWEEN)
+                return
 
 
 def _before_offence(server: str, at: int, turns: list[Turn]) -> list[Line]:

@@ -59,7 +59,7 @@ class Moment(NamedTuple):
 
 def run_rows(first: FailedRun, smallest: FailedRun, questions: Sequence[Row] = ()) -> Iterator[Row]:
     """`questions` are about the choices of the plan that the failure may be due to."""
-    check, faults = smallest.check, [fault for fault in smallest.faults if smallest.has_led_to_it(fault.begin.at)]
+    check, faults = smallest.check, smallest.faults_before_it
     finding = check.violations[0] if check.violations else None
     verb = "breaks" if check.verdict == "fail" else "leaves undecided"
     yield Row(

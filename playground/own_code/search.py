@@ -10,17 +10,17 @@ from time import monotonic
 from msgspec.structs import replace
 
 from algorithms.machine import counted
+from algorithms.units import SECOND
 from playground.checks.decision import Decision, decide
 from playground.checks.evidence import Evidence, Remark
 from playground.checks.holds import Verdict
-from playground.checks.verdict import CheckResult
 from playground.io.deadline import OUT_OF_TIME, TimeIsUp, deadline
 from playground.io.escaping import brief
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import tell
 from playground.io.wording import listed
 from playground.own_code import coverage
-from playground.own_code.failed_run import FailedRun, played
+from playground.own_code.failed_run import FailedRun
 from playground.own_code.failure import Failure
 from playground.own_code.final_reads import stale_final_reads
 from playground.own_code.options import ENDLESS, LEAST_STEPS, Limits
@@ -30,9 +30,10 @@ from playground.own_code.programs.setup import scenario_of
 from playground.own_code.retrial import Retrial
 from playground.own_code.severity import is_outage
 from playground.own_code.slowness import where_the_time_goes
-from playground.own_code.sweep import Found, SeedSweep, is_only_late
+from playground.own_code.sweep import Found, SeedSweep
+from playground.own_code.without_faults import new_failure_in, without_faults
 from playground.runs.scenarios.scenario import Scenario
-from playground.search.causes import cause_of, new_causes
+from playground.search.causes import cause_of
 from playground.search.own_nodes import Searched, can_search, search_node
 from playground.search.sweeps.progress import SweepProgress, span
 from playground.systems.program.no_crash import NO_CRASH
@@ -47,6 +48,7 @@ FEW_SEEDS, RARE = 20, 0.1
 """A pass on fewer seeds says how likely it is to have missed a bug that shows in this share of the runs."""
 OF_OUTAGES = {"no-crash", "progress", "liveness", "ends", "eventually"}
 LOOKING = "Looking for lost or contradictory data too; Ctrl-C reports this failure now..."
+WITHOUT_FAULTS = "Trying it without faults too; Ctrl-C reports this failure now..."
 LONGEST_SUMMARY = 200
 INTERRUPTED = Remark("interrupted", "Ctrl-C has ended the test early")
 NO_RUN = Remark("no-run", "no run has come to its end")
@@ -76,6 +78,8 @@ class Examination:
         """The result of the schedule search; None if the code is not of a kind that it takes."""
         self.sweep = SeedSweep(experiment.scenario, limits.known, limits.keeps_going, self._may_find_worse)
         self._lesser: list[Failure] = []
+        self._faultless: Failure | None = None
+        """A failure without any fault, found after one that has needed some."""
         self._wider: Experiment | None = None
         """Set once a run has shown something that the dry run has missed, such as a first save."""
         self._doing = ""
@@ -114,6 +118,8 @@ class Examination:
                 self._look_back()
             if not self._is_over and self._wider is None:
                 self._qualify()
+            if self.limits.looks_for_worse and not (self.is_interrupted or self.is_only_a_retrial):
+                self._look_without_faults()
         self.seconds += self._progress.elapsed
         if self.retrial is not None and self.retrial.awaits_search:
             has_worked = self._has_failed or self.decision.outcome == "pass"
@@ -251,19 +257,34 @@ class Examination:
         runs = [*self.retrial.other_failures.values()] if self.retrial else []
         if any(doubt.kind == NO_CRASH for doubt in plan.evidence.doubts):
             runs.append((dry := scenario_of(plan.setup, with_faults=False), dry.seed))
-
-        def is_new(check: CheckResult) -> bool:
-            return check.verdict == "fail" and bool(new_causes([cause_of(check)], limits.known))
-
         self._doing = "Repeating an earlier run"
         try:
             for source, seed in runs:
-                _, failed = played(source, seed, is_new, self.experiment.scenario.expect)
-                if failed is not None and not is_only_late(failed):
+                if failed := new_failure_in(source, seed, self.experiment.scenario.expect, limits.known):
                     self._passed_over = Failure.of_simulation(Found(cause_of(failed.check), failed, failed))
                     return
         except TimeIsUp:
             self._doubts = (limits.lack_of_time("a run has failed, and there was no time to repeat it"),)
+
+    def _look_without_faults(self) -> None:
+        """Do so unless a failure is already known to need none. With no time left, the others are reported alone."""
+        found = self._found
+        if not found or any(failure.needs_no_fault and not failure.is_undecided for failure in found):
+            return
+        self._faultless = next((lesser for lesser in self._lesser if lesser.needs_no_fault), None)
+        if self._faultless is None and self._has_time_to_repeat(found[0]):
+            if self.experiment.is_in_real_time:  # The report is a long way off.
+                self._progress.hide()
+                tell(f"A run fails {found[0].check}: {summary(found[0].sentence)}\n{WITHOUT_FAULTS}")
+            self._doing = "Trying it without faults"
+            with suppress(TimeIsUp):
+                self._faultless, self._remarks = without_faults(found[0], self.experiment, self.limits)
+
+    def _has_time_to_repeat(self, failure: Failure) -> bool:
+        """A run in real time is never broken off, so it begins only if it is likely to end in time."""
+        if not self.experiment.is_in_real_time or not isinstance(failure.trace, Found):
+            return True
+        return self._progress.elapsed + failure.trace.first.result.virtual_time / SECOND < self.limits.total_time
 
     def _qualify(self) -> None:
         """Make the runs that only add remarks to a verdict."""
@@ -279,6 +300,17 @@ class Examination:
 
     @property
     def failures(self) -> list[Failure]:
+        """Those that are reported in full. One without faults comes first, and only worse ones follow it."""
+        first = self._faultless
+        if first is None:
+            return sorted(self._found, key=lambda failure: not failure.needs_no_fault)
+        others = [other for other in self._found if other.cause != first.cause and not other.is_undecided]
+        if not self.limits.keeps_going:
+            others = [other for other in others if first.is_outage and not other.is_outage]
+        return [first, *others]
+
+    @property
+    def _found(self) -> list[Failure]:
         """The first of each cause."""
         if self.retrial is not None and self.retrial.failure is not None:
             return [self.retrial.failure]
@@ -290,12 +322,16 @@ class Examination:
 
     @property
     def lesser_failures(self) -> list[Failure]:
-        """The crashes and stalls that the search has gone past."""
-        return [*self._lesser, *map(Failure.of_simulation, self.sweep.lesser)]
+        """The others, such as the crashes and stalls that the search has gone past."""
+        lesser = [*self._lesser, *map(Failure.of_simulation, self.sweep.lesser)]
+        if self._faultless is None:
+            return lesser
+        reported = [failure.cause for failure in self.failures]
+        return [other for other in (*self._found, *lesser) if other.cause not in reported and not other.is_undecided]
 
     @property
     def _has_failed(self) -> bool:
-        return bool(self.failures) or self.sweep.has_failed
+        return bool(self._found) or self.sweep.has_failed
 
     @property
     def evidence(self) -> Evidence:

@@ -46,6 +46,8 @@ class Counterexample(NamedTuple):
     """The search's faults without those that this failure needs, for `--with faults=`; empty if it needs none."""
     schedule: bytes = b""
     """Its steps as JSON, in a form that survives an edit of the code."""
+    needs_no_fault: bool = False
+    """Whether its steps are known to fail without any."""
 
 
 class Searched(NamedTuple):

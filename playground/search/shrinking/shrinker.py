@@ -190,7 +190,8 @@ class Shrinker:
     def attempts_for_programs(self, least_time: int, are_peers: bool = False) -> Steps:
         """Fewer faults and less input, in a dozen attempts. The programs and their cluster are under test, and stay.
 
-        A run ends with its last command, but not before `least_time` (us), so that programs without input get to work.
+        A run ends with its last command or its violation. It takes `least_time` (us) at least, so that programs without
+        input get to work.
         """
         self._least_time = least_time
         if are_peers:
@@ -284,7 +285,9 @@ class Shrinker:
     def _try(self, run: Recording, gain: str) -> str:
         """Returns `gain` if the run has become the best one, and otherwise an empty text."""
         if self._least_time is not None:
-            until = min(run.until, max([self._least_time, *(each.at for each in run.interventions[-1:])]))
+            # A run that ends before its violation would pass, and a fault that only makes it longer would seem needed.
+            violation = (self._best.moment(self._latest) or 0) + 1_000
+            until = min(run.until, max([self._least_time, violation, *(each.at for each in run.interventions[-1:])]))
             return gain if self._best.offer(replace(run, until=until)) else ""
         if not self._best.offer(run, self._follows_leader):
             return ""

@@ -158,8 +158,10 @@ def test_a_crash_in_the_background_does_not_hide_a_worse_failure(command, monkey
     edit(code, "import sys\n", DYING_THREAD)
     exit_code, said = command(*code, "--seeds", "20")
     assert exit_code == 1
-    assert check in next(line for line in said.splitlines() if line.startswith("✗"))
-    assert "ZeroDivisionError" in next(line for line in said.splitlines() if line.startswith("It also fails no-crash"))
+    headlines = [line for line in said.splitlines() if line.startswith("✗")]
+    assert check in headlines[-1]
+    assert any("no-crash" in line for line in said.splitlines() if line.startswith(("✗", "It also fails")))
+    assert "ZeroDivisionError" in said
 
 
 @pytest.mark.slow
