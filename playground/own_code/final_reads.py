@@ -29,6 +29,7 @@ def stale_final_reads(scenario: Scenario) -> tuple[Remark, ...]:
         with Run.guarded(strict, seed) as run:
             if run.play().is_broken(CONSISTENCY):
                 fact = f"Maelstrom would fail it: its only final read was wrong, and a read of {store} may be stale"
-                advice = f"to see that: playground test {as_argument(node)} --with {ONE_FINAL_READ}"
+                command = f"playground test {as_argument(node)} --workload {settings.workload} --with {ONE_FINAL_READ}"
+                advice = f"to see that: {command}"
                 return (Remark("stale-final-read", fact, advice, ends_with_command=True),)
     return ()

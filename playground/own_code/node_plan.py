@@ -14,8 +14,8 @@ from playground.own_code.sources import NodeSyntax
 from playground.search.own_nodes import SIZES
 
 OF_A_CLASS = "partition+network+pause"
-OF_A_PROGRAM = "partition+lose+delay+pause"
-"""Maelstrom's network never delivers a message twice, so a program that was written for it need not expect that."""
+OF_A_PROGRAM = "partition+lose+delay+reorder+pause"
+"""Maelstrom's network keeps no order. But it never delivers a message twice, so a program need not expect that."""
 STATED_BY = {
     "nodes": ("nodes",),
     "network": ("latency", "server_latency"),
@@ -91,8 +91,11 @@ def _with_servers(plan: Plan, stated: Mapping[str, str], syntax: NodeSyntax, see
 
 
 def _with_faults(plan: Plan, stated: Mapping[str, str], seen: NodeObservations, saves: bool) -> Plan:
-    """Any server must bear a network that loses and delays messages, and its own pauses. Only one that saves state can
-    be expected to bear a crash. Nothing tells whether it relies on clocks, or handles the errors of a disk."""
+    """Any server must bear a network that loses, delays and reorders messages, and its own pauses.
+
+    Only one that saves state can be expected to bear a crash. Nothing tells whether it relies on clocks, or handles the
+    errors of a disk.
+    """
     if "faults" in seen.declared:
         reason = "the class lists its faults"
         return plan.choosing(Choice("faults", reason, "it gets no others", "--with faults=all", narrows=True))

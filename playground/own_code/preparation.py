@@ -67,7 +67,7 @@ def prepare(options: Options, kind: Kind) -> Experiment:
     else:
         given = given._replace(node=line, changes=_written(read_changes(declared) | stated))
         experiment = _of_node(line, scenario, given, stated)
-    return experiment._replace(opening=_opening(experiment, kind, read_changes(declared), stated))
+    return experiment._replace(opening=_opening(experiment, kind, read_changes(declared), stated, options.real_time))
 
 
 def prepare_scenario(name: str, profile: str | None = None, settings: Sequence[str] = ()) -> Experiment:
@@ -106,7 +106,7 @@ def _of_node(
 
 
 def _opening(
-    experiment: Experiment, kind: Kind, declared: Mapping[str, str], stated: Mapping[str, str]
+    experiment: Experiment, kind: Kind, declared: Mapping[str, str], stated: Mapping[str, str], real_time: bool
 ) -> tuple[str, str]:
     """What the code is taken for, and the command that states it. `declared` are the code's own settings."""
     name, plan, spec = experiment.name, experiment.plan, experiment.scenario.spec
@@ -120,6 +120,7 @@ def _opening(
     what = f"Testing {name} as {IN_WORDS[kind]} {purpose}, on {sizes} in {clock} time."
     again = f"playground test {as_argument(name)} --workload {workload}"
     again += f" --with {as_argument(changes)}" if changes else ""
+    again += " --real-time" if real_time else ""
     return what, f"To change that, edit: {visible(again)}"
 
 

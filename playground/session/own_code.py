@@ -54,8 +54,8 @@ class Hosting(Protocol):
     def workload_of(self, spec: Spec) -> str:
         """The name of what the clients of those servers ask for."""
 
-    def varied(self, scenario: S, changes: str) -> S:
-        """The scenario with changes like `nodes=25,faults=partition`."""
+    def varied(self, scenario: S, changes: str, node: str = "") -> S:
+        """The scenario with changes like `nodes=25,faults=partition`, for the code `node` if that is known."""
 
     def with_defaults(self, spec: Spec) -> Spec:
         """The cluster of a scenario, whose clients act as Maelstrom's do unless it says otherwise."""

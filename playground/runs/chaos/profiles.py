@@ -58,6 +58,9 @@ class Chaos(Record, frozen=True):
     """The items of `CHOICES` that are drawn although a system's `FaultModel.fixed` has them."""
     is_served: bool = False
     """Whether real clients use the cluster. Faults then aim at what those have made, and add nothing to it."""
+    ends_in_disorder: bool = False
+    """Whether, in the profile `uniform`, all messages but those of clients may overtake each other from the end of the
+    other faults to that of the run. A later write hides one that was overtaken, so only the last ones can show it."""
 
 
 class Aim(NamedTuple):

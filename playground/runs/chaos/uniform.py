@@ -7,12 +7,13 @@ and may leave no majority for a while; the cluster has to make progress only aft
 from __future__ import annotations
 
 from heapq import merge
+from itertools import chain
 
 from algorithms.units import MS
 from playground.runs.chaos.fault_kinds import KINDS, PARTITIONS, Kind, ending, named
-from playground.runs.chaos.injector import Injector, Lines, time_of
+from playground.runs.chaos.injector import Injector, Lines, line_of, time_of
 from playground.runs.chaos.picker import Picker
-from playground.runs.chaos.subject import service_with_leader
+from playground.runs.chaos.subject import service_with_leader, spared_clients
 from playground.runs.steps.line import Line
 from playground.session.language.names import IT
 from playground.session.language.steps import At, StepAction, StepActions
@@ -29,16 +30,32 @@ from playground.session.language.values import (
 )
 
 EVERYONE: Group = (Some(Choice.EVERYONE),)
+DISORDER = 200 * MS
+"""The longest delay at the end of a run, as under Maelstrom's `--latency 100 --latency-dist uniform`."""
 
 
 def uniform(injector: Injector) -> Lines:
     """The lines are generated lazily, so a schedule can be of any length."""
+    if injector.chaos.ends_in_disorder:
+        return chain(_until_the_end(injector), [_disorder(injector)])
+    return _until_the_end(injector)
+
+
+def _until_the_end(injector: Injector) -> Lines:
     chaos = injector.chaos
     if chaos.nemesis is None:
         return _independent(injector, chaos.kinds)
     partitions = chaos.nemesis.lines(injector.seed, injector.spec.nodes, chaos.start, injector.until)
     kinds = tuple(each for each in chaos.kinds if each not in PARTITIONS)
     return merge(partitions, _independent(injector, kinds), key=time_of)
+
+
+def _disorder(injector: Injector) -> Line:
+    """It begins just after the other faults have ended, because their ends restore the links."""
+    spec = injector.spec
+    with_services = [client for client in spec.clients if client in spared_clients(spec)] or spec.clients[:1]
+    ends = named((*spec.nodes, *with_services))
+    return line_of(injector.until + MS, OnLinks("reorder", ends, ends, False, (1.0, DISORDER)))
 
 
 def _independent(injector: Injector, kinds: tuple[str, ...]) -> Lines:

@@ -180,7 +180,7 @@ def load(name: str, settings: Sequence[str] = ()) -> Scenario:
     else:
         found = _find(name, settings)
     if changes:
-        found = hosting().varied(found, changes)
+        found = hosting().varied(found, changes, node)
     spec = found.spec
     if node:
         spec = hosting().with_node(spec, node, None, options.lockstep, options.real_time)

@@ -35,6 +35,7 @@ from playground.systems.maelstrom.keys import ActiveKeys
 from playground.systems.maelstrom.rules.declared import requests_of
 from playground.systems.maelstrom.rules.requests import content_of
 from playground.systems.maelstrom.server import PROTOCOL, Offence
+from playground.systems.maelstrom.setting_up import next_look
 from playground.systems.maelstrom.settings import Setup
 from playground.systems.maelstrom.shared import Shared
 from playground.systems.maelstrom.shared_services import Services
@@ -46,6 +47,8 @@ FIRST_VALUE = 100
 """Smaller numbers are left to people at the console."""
 RETRY = 10_000
 """The pause before the next server is tried, microseconds."""
+SETUP = "setup"
+"""The timer at which a client looks whether all servers are set up."""
 
 SCHEMAS: dict[str, Any] = {
     "key": str | int,
@@ -161,6 +164,8 @@ class MaelstromClient(Client):
         self._generator = Generator(setup.settings, lives.keys, self._rng, first, len(setup.clients))
         self._generator.may_hold_lock = lives.boots > 1
         self._open: dict[int, _Open] = {}
+        self._early: list[tuple[int, Record]] = []
+        """The commands that wait until all servers are set up, with their ids."""
         self._is_over = False
         self._served = 0
 
@@ -171,6 +176,18 @@ class MaelstromClient(Client):
         """Nothing to do: `ClientLives` counts the lives."""
 
     def _begin(self, request_id: int, command: Record) -> None:
+        self._early.append((request_id, command))
+        self._begin_if_set_up()
+
+    def _begin_if_set_up(self) -> None:
+        """A request begins only then, so a slow start counts against neither its timeout nor its latency."""
+        if not self.lives.shared.setting_up.is_over():
+            self._effects.append(next_look(SETUP, self._now))
+            return
+        while self._early:
+            self._invoke(*self._early.pop(0))
+
+    def _invoke(self, request_id: int, command: Record) -> None:
         self._is_over |= isinstance(command, WindDown)
         body = self._body(command)
         if body is None:
@@ -212,6 +229,9 @@ class MaelstromClient(Client):
         self._effects.append(Send(opened.asked, message))
 
     def _on_timer(self, timer: str) -> None:
+        if timer == SETUP:
+            self._begin_if_set_up()
+            return
         purpose, _, number = timer.partition(" ")
         opened = self._open.get(int(number))
         if opened is not None and purpose == "retry":

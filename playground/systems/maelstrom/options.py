@@ -11,6 +11,8 @@ from msgspec.structs import replace
 from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import OWN
 from algorithms.units import MS, SECOND
+from nodes.draws import typical
+from nodes.faults import Constant
 from playground.io.amounts import read_latency
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief
@@ -25,6 +27,7 @@ from playground.session.language.steps import Now, StepAction, StepActions, Wait
 from playground.session.language.values import Named, OnLinks
 from playground.session.recording import changed
 from playground.session.spec import Spec
+from playground.systems.maelstrom.recognition import class_in
 from playground.systems.maelstrom.settings import SERVICES_NODE, MaelstromClientSettings, MaelstromSettings
 from playground.systems.maelstrom.specs import hosted, with_settings
 
@@ -47,9 +50,13 @@ OF_SERVERS = tuple(name for name in MaelstromSettings.__struct_fields__ if name 
 KEYS = (*SHORTHANDS, *OF_THE_WORKLOAD, *OF_CLIENTS, *OF_SERVERS)
 
 
-def varied(scenario: Scenario, changes: str) -> Scenario:
-    """The scenario with these changes. Of several for one key, the last counts. Raises BadInput."""
+def varied(scenario: Scenario, changes: str, node: str = "") -> Scenario:
+    """The scenario with these changes, for the code `node`. Of several for one key, the last counts.
+
+    Raises BadInput.
+    """
     asked = read_changes(changes)
+    is_program = bool(node) and class_in(node) is None
     if "time" in asked:
         scenario = _lasting(scenario, _time("time", asked["time"]))
     try:
@@ -61,7 +68,7 @@ def varied(scenario: Scenario, changes: str) -> Scenario:
     if asked.get("faults") == UNSTATED:
         asked["faults"] = Node.faults if len(scenario.spec.nodes) > 1 else "none"
     if "faults" in asked:
-        scenario = _under(scenario, asked["faults"].split("+"))
+        scenario = _under(scenario, asked["faults"].split("+"), is_program)
     if "vary" in asked:
         scenario = _varying(scenario, asked["vary"].split("+"))
     if "nemesis_interval" in asked:
@@ -69,7 +76,9 @@ def varied(scenario: Scenario, changes: str) -> Scenario:
     if "recovery" in asked and scenario.spec.work(service := hosted(scenario.spec).name):
         until = f"workload.{service}.until={write_duration(_duration(scenario))}"
         scenario = replace(scenario, spec=changed(scenario.spec, [until]))
-    return _with_server_latency(scenario, asked["server_latency"]) if "server_latency" in asked else scenario
+    if "server_latency" in asked:
+        scenario = _with_server_latency(scenario, asked["server_latency"], is_program)
+    return scenario
 
 
 def read_changes(changes: str) -> dict[str, str]:
@@ -154,9 +163,11 @@ def _rate(value: str) -> float:
     return rate
 
 
-def _with_server_latency(scenario: Scenario, text: str) -> Scenario:
+def _with_server_latency(scenario: Scenario, text: str, is_program: bool) -> Scenario:
     """As in Maelstrom, the links of clients stay fast, and messages overtake each other if latencies differ."""
     latency, spec = read_latency(text), scenario.spec
+    if is_program and not isinstance(latency, Constant):
+        scenario = replace(scenario, spec=with_settings(spec, latency_to_itself=2 * typical(latency)))
     ends = tuple(Named(each) for each in (*spec.nodes, *spec.clients) if each in (*spec.nodes, SERVICES_NODE))
     actions: StepActions = (
         StepAction(OnLinks("delay", ends, ends, False, (latency,))),
@@ -203,12 +214,14 @@ def kinds_named(spec: Spec, faults: list[str]) -> tuple[str, ...]:
     return kinds
 
 
-def _under(scenario: Scenario, faults: list[str]) -> Scenario:
+def _under(scenario: Scenario, faults: list[str], is_program: bool) -> Scenario:
     """Only partitions leave every server within reach, so other faults lift the demand for availability."""
     kinds, duration = kinds_named(scenario.spec, faults), _duration(scenario)
     nemesis = Nemesis(min(NEMESIS_INTERVAL, 1 + duration // 3)) if {"partition", "all"} & {*faults} else None
     gap = min(max(1, duration // 8), 2 * SECOND)
     chaos = Chaos(duration // 10, duration * 8 // 10, gap, 3 * SECOND, kinds, UNIFORM, nemesis=nemesis)
+    # A program in real time has no schedule search, which finds the bugs that need this.
+    chaos = replace(chaos, ends_in_disorder=is_program and "reorder" in kinds)
     spec = scenario.spec if {*faults} <= {"partition", "none"} else with_settings(scenario.spec, availability=0.0)
     return replace(scenario, spec=spec, chaos=chaos if kinds else None)
 

@@ -58,13 +58,18 @@ from playground.systems.maelstrom.guests.python_class import ClassGuest
 from playground.systems.maelstrom.guests.transcript import Transcript, known, next_key
 from playground.systems.maelstrom.local_services import Disk, Status, Timers, contents, timer_request
 from playground.systems.maelstrom.rules.declared import ASSERTIONS, Violation
+from playground.systems.maelstrom.setting_up import next_look
 from playground.systems.maelstrom.settings import REPEATABLE, Setup
 from playground.systems.maelstrom.shared import MembersChanged, Shared
 from playground.systems.variables.copies import value_of
 
 NO_CRASH, PROTOCOL = "no-crash", "protocol"
-POLL, HANDSHAKE, WAKE, NEWS = "(poll)", "(handshake)", "(wake)", "(members)"
-"""The server's own timers. `WAKE` stands for the next timeout of a program in virtual time."""
+POLL, HANDSHAKE, WAKE, NEWS, OTHERS = "(poll)", "(handshake)", "(wake)", "(members)", "(others)"
+"""The server's own timers. `WAKE` stands for the next timeout of a program in virtual time. At `OTHERS`, it looks
+whether all have answered `init`."""
+LONGEST_HANDSHAKE = 10 * SECOND
+SHORTEST_TO_ITSELF = 100
+"""Microseconds that a message to itself takes at least, if it does not arrive at once."""
 LATEST_NEWS = 50 * MS
 """A server hears of new members within this time."""
 POLL_PER_SERVER = 200
@@ -162,6 +167,7 @@ class Lives:
         self.messages = 0
         """The messages to servers and shared services, and the replies of the services."""
         self.sent_to_peers = self.sent_to_services = self.heard_from_peers = 0
+        self.sent_to_itself = 0
         self.saves = 0
         """The writes of state to its disk. A file that a program never syncs is probably its log."""
         self.sends = 0
@@ -199,6 +205,8 @@ class Server:
         """Whether that is because it has written too many lines."""
         self.has_unread = False
         """Whether the guest has yet to act on its last line, which it does when `WAKE` runs out."""
+        self.to_itself: dict[str, Message] = {}
+        """Its messages to itself that are under way, by their timers. The simulator has no link for them."""
         self._wake: int | None = None
         """The local time to which `WAKE` is set."""
         self._inputs: list[Input] = []
@@ -209,6 +217,7 @@ class Server:
         self._greetings: list[Body] = []
         """The operator's requests that are not answered yet. Those of clients wait for them."""
         self._waiting: list[tuple[str, str]] = []
+        self._has_written_to_peer = False
         self._inbox: list[tuple[str, str]] = []
         """Sender and body of what the guest gets in this turn."""
         self._log: tuple[str, ...] = ()
@@ -285,6 +294,10 @@ class Server:
                 self._tell_members()
             case TimerFired(name) if name in (POLL, WAKE):
                 self._inbox.append(("", ""))
+            case TimerFired(name) if name in self.to_itself:
+                self._receive(self.lives.name, self.to_itself.pop(name), now)
+            case TimerFired(name) if name == OTHERS:
+                self._look_at_others(now)
             case TimerFired(name) if name == HANDSHAKE:
                 self._halt(PROTOCOL, f"did not answer {self._greetings[0]['type']} within 10 s")
             case Started(saved):
@@ -303,7 +316,8 @@ class Server:
         if is_request and not alias:
             lives.sends += message.type_name == "send"
             self._lines_in_second -= 1  # Its reply is no part of a flood.
-        (self._waiting if is_request and self._greetings else self._inbox).append((alias or source, message.text))
+        must_wait = self._greetings and (is_request or self._is_early_gossip(source))
+        (self._waiting if must_wait else self._inbox).append((alias or source, message.text))
 
     def _tell_members(self) -> None:
         shared = self.lives.shared
@@ -329,10 +343,31 @@ class Server:
             self._greetings.append(
                 {"type": "topology", "msg_id": 2, "topology": topology(self._settings.topology, nodes)}
             )
-        self._inbox.append((OPERATOR, encode(self._greetings[0])))
-        self._effects.append(SetTimer(HANDSHAKE, 10 * SECOND, 10 * SECOND))
+        self._send_greeting()
 
-    def _greeted(self, reply: Body) -> None:
+    def _send_greeting(self) -> None:
+        self._inbox.append((OPERATOR, encode(self._greetings[0])))
+        self._effects.append(SetTimer(HANDSHAKE, LONGEST_HANDSHAKE, LONGEST_HANDSHAKE))
+
+    def _look_at_others(self, now: int) -> None:
+        if self.lives.shared.setting_up.may_send_topology():
+            self._send_greeting()
+            return
+        self._effects.append(next_look(OTHERS, now))
+        if self._is_polled:  # Each turn puts off the next poll.
+            self._inbox.append(("", ""))
+
+    def _is_early_gossip(self, source: str) -> bool:
+        """Whether a peer's message must wait for the `topology` of a server that a fault has left behind.
+
+        Maelstrom has no such server, so a program need not expect the message. One that has asked a peer does.
+        """
+        lives, setting_up = self.lives, self.lives.shared.setting_up
+        if not setting_up.is_ordered or self._settings.workload != "broadcast" or self._has_written_to_peer:
+            return False
+        return source != lives.name and source in lives.nodes and setting_up.is_over()
+
+    def _greeted(self, reply: Body, now: int) -> None:
         """Take the reply to `init` or `topology`. A second reply is ignored, and a wrong one raises ValueError."""
         if not self._greetings or reply.get("in_reply_to") in range(1, self._greetings[0]["msg_id"]):
             return
@@ -341,11 +376,16 @@ class Server:
             raise ValueError(
                 f'the reply must have "type": "{request["type"]}_ok" and "in_reply_to": {request["msg_id"]}'
             )
-        if self._greetings:
-            self._inbox.append((OPERATOR, encode(self._greetings[0])))
-        else:
+        setting_up = self.lives.shared.setting_up
+        if not self._greetings:
+            setting_up.note_end(self.lives.name)
             self._inbox += self._waiting
             self._effects.append(CancelTimer(HANDSHAKE))
+        elif setting_up.is_over():
+            self._inbox.append((OPERATOR, encode(self._greetings[0])))
+        else:
+            setting_up.note_init(self.lives.name)
+            self._effects += [CancelTimer(HANDSHAKE), next_look(OTHERS, now)]
 
     # ------------------------------------------------------------ the guest's turn
 
@@ -461,7 +501,7 @@ class Server:
         elif target == STATUS:
             self._take_status(body)
         else:
-            self._greeted(body)
+            self._greeted(body, now)
 
     def _take_status(self, status: Status) -> None:
         if self._settings.mode == "virtual-time":  # What a program says of itself overrides what we read in it.
@@ -496,18 +536,30 @@ class Server:
             raise ValueError("this scenario has no shared services")
         if service or (message.src and message.src in clients and target in lives.nodes):
             message = lives.delivery.outgoing(message)
-        self._effects.append(Send(lives.setup.services_node if service else target, message))
+        if target == lives.name and self._settings.latency_to_itself:
+            self._send_to_itself(message)
+        else:
+            self._effects.append(Send(lives.setup.services_node if service else target, message))
         self._sent += 1
         if target != lives.name and target in lives.nodes:
             lives.sent_to_peers += 1
+            self._has_written_to_peer = True
             if sentence := lives.shared.relays.sent(lives.name, target, message, now):
                 lives.offences.append(Offence(PROTOCOL, lives.name, visible(sentence), is_endless=True))
         lives.sent_to_services += bool(service)
         lives.messages += 2 if service else target in lives.nodes  # A service's reply is counted in advance.
 
+    def _send_to_itself(self, message: Message) -> None:
+        self.lives.sent_to_itself += 1
+        timer = f"(message {self.lives.sent_to_itself} to itself)"
+        self.to_itself[timer] = message
+        longest = max(SHORTEST_TO_ITSELF, self._settings.latency_to_itself)
+        self._effects.append(SetTimer(timer, SHORTEST_TO_ITSELF, longest))
+
     def _halt(self, check: str, sentence: str, exception: str = "") -> None:
         """End the guest because of an offence against this check."""
         self.guest, self.status, self.end = None, Status(), visible_lines(sentence)
+        self.lives.shared.setting_up.note_end(self.lives.name)
         last_words = tuple(visible(logged.expandtabs(2)) for logged in self._log)
         self.lives.offences.append(Offence(check, self.lives.name, self.end, last_words, exception, self.has_flooded))
         self._effects.append(Note(self.end.partition("\n")[0], rule=DIES.id))

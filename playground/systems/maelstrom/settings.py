@@ -81,6 +81,11 @@ class MaelstromSettings(Record, frozen=True):
     waits_for_lock: bool = False
     """Whether a client goes on waiting for its `acquire` at the end of a run. Otherwise it gives up with a `release`,
     which may end a deadlock."""
+    ordered_setup: bool = True
+    """Whether all programs must have answered `init` before any gets `topology`, and that before any request, as in
+    Maelstrom. A run that was saved before 0.8.0 sets up each by itself."""
+    latency_to_itself: Microseconds = 0
+    """The longest that a server's message to itself takes; a later one may overtake it. With 0, it arrives at once."""
 
 
 class MaelstromClientSettings(Record, frozen=True):
@@ -101,6 +106,7 @@ RANGES: Ranges = {
     "max_txn_length": Range(1, 1_000),
     "max_writes_per_key": Range(0, 1_000_000),
     **dict.fromkeys(("median_latency", "max_latency", "recovery", "lasting", "key_life"), TIME_OR_NONE),
+    "latency_to_itself": TIME_OR_NONE,
 }
 
 

@@ -1,4 +1,4 @@
-"""What all servers and clients of one cluster have in common: its members, and the referee of the users' rules."""
+"""What all servers and clients of one cluster have in common: its members, its setting up, and the referee of rules."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from playground.systems.maelstrom.relays import Relays
 from playground.systems.maelstrom.rules.declared import declared_in
 from playground.systems.maelstrom.rules.referee import Referee
 from playground.systems.maelstrom.rules.rulebook import rulebook
+from playground.systems.maelstrom.setting_up import SettingUp
 from playground.systems.maelstrom.settings import MaelstromSettings
 
 
@@ -24,6 +25,7 @@ class Shared:
         """The members of each epoch so far."""
         self.referee = Referee(declared_in(settings), partial(rulebook, settings), self.epochs)
         self.relays = Relays()
+        self.setting_up = SettingUp(settings, nodes)
 
     @property
     def members(self) -> tuple[str, ...]:

@@ -134,6 +134,7 @@ class MaelstromCode(UserCode):
         everyone: list[Lives | ClientLives] = [*lives(world, service.name), *clients]
         for member in everyone:
             member.shared = everyone[0].shared
+        everyone[0].shared.setting_up.nodes = {name: world.node(name) for name in spec.members(service.name)}
 
     def recorded(self, world: World, service: ServiceSpec) -> ServiceSpec:
         """The service with everything that its guests have written, and its rules have found."""
@@ -270,5 +271,5 @@ SYSTEM = System(
     inspection=MaelstromInspection(),
     checking=MaelstromChecking(),
     fault_model=MaelstromFaultModel(),
-    settings_before=editions.EARLIER_RUNTIMES,
+    settings_before={**editions.EARLIER_RUNTIMES, "0.8.0": {"ordered_setup": False}},
 )

@@ -18,7 +18,7 @@ NODES = {  # The syntax, the dry run; the settings, and the topics that narrow t
     "saves nothing": ({}, {}, {"faults": USUAL}, ["faults"]),
     "saves": ({}, {"saves": True}, {"faults": CRASHES}, []),
     "saves rarely": ({"saves": True}, {}, {"faults": CRASHES}, []),
-    "a program": ({}, {"is_class": False}, {"faults": "partition+lose+delay+pause"}, ["faults"]),
+    "a program": ({}, {"is_class": False}, {"faults": "partition+lose+delay+reorder+pause"}, ["faults"]),
     "lists its faults": ({}, {"saves": True, "declared": ("faults",)}, {}, ["faults"]),
     "available": ({}, AVAILABLE, {"faults": "partition"}, ["faults"]),
     "available alone": ({}, AVAILABLE | {"servers": 1}, {"faults": "none"}, ["faults"]),

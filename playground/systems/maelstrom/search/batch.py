@@ -38,7 +38,7 @@ from playground.systems.maelstrom.search.guests import Guests, guests_of
 from playground.systems.maelstrom.search.leases import Leases
 from playground.systems.maelstrom.search.moves import Move, moves_of
 from playground.systems.maelstrom.search.narrator import Narrator
-from playground.systems.maelstrom.search.needs import Needs, needs_of
+from playground.systems.maelstrom.search.needs import Needs, needs_of, without_slow_services
 from playground.systems.maelstrom.search.packets import Packets
 from playground.systems.maelstrom.search.phases import Phases
 from playground.systems.maelstrom.search.plan import Plan, Setting, Tolerance
@@ -261,7 +261,7 @@ class Batch:
         self._with_recovery = 0
         self._is_over = len(shortest.steps) <= SHORT or tally.shrinking > ANOTHER * task.shrinking
 
-    def _told(self, failing: Failing) -> Lead | None:
+    def _told(self, failing: Failing, needs: Needs | None = None) -> Lead | None:
         """The failure with its story; None if its steps do not fail again, as with a node that reads the real time."""
         keys = {step.request.key for step in failing.steps if step.request is not None}
         narrator = Narrator(requests_of(self._plan.settings), shows_keys=len(keys) > 1)
@@ -269,7 +269,11 @@ class Batch:
         cluster, broken = self._repeat(failing.setting, failing.steps, patience, narrator.observe)
         if broken is None:
             return None
-        needs, aftermath = self._needs(cluster, broken, patience), Aftermath(cluster, narrator, broken)
+        if needs is None:
+            needs, plainer = self._needs(cluster, broken, patience)
+            if plainer and (lead := self._told(failing._replace(steps=chosen(plainer.steps)), needs)):
+                return lead
+        aftermath = Aftermath(cluster, narrator, broken)
         story = Story(cluster, narrator, broken, aftermath, needs)
         folded, unfolded = (tuple(story.lines(folds)) for folds in (True, False))
         sentence, is_stuck = broken.finding.sentence, isinstance(broken, Stuck)
@@ -279,8 +283,8 @@ class Batch:
             schedule, sentence, failing.setting, moves, told, folded, unfolded, is_stuck, self._is_hurried, needs
         )
 
-    def _needs(self, failed: Cluster, broken: Broken, patience: int) -> Needs | None:
-        """None if there is no time to find out."""
+    def _needs(self, failed: Cluster, broken: Broken, patience: int) -> tuple[Needs | None, Cluster | None]:
+        """The faults that it needs, or None if there is no time to find out. Also a run that is better to show."""
 
         def attempt(faults: Tolerance, retake: Callable[[Cluster], None]) -> Cluster | None:
             cluster, again = self._play(failed.setting, partial(self._and_recover, retake, patience), faults=faults)
@@ -288,8 +292,10 @@ class Batch:
 
         if self._task.shrinking and broken.finding.exception not in OVER_LIMIT:
             with suppress(TimeIsUp), deadline(part_way(0.5)):
-                return needs_of(failed, chosen(failed.steps), attempt)
-        return None
+                steps = chosen(failed.steps)
+                needs = needs_of(failed, steps, attempt)
+                return needs, None if needs.faults else without_slow_services(failed, steps, attempt)
+        return None, None
 
     def _repeat(
         self, setting: Setting, steps: list[Step], patience: int, onlooker: Onlooker | None = None

@@ -1,8 +1,8 @@
 """Carries out the steps of one run. It chooses nothing, so the same steps always give the same run.
 
-Messages of clients, and what a server sends to itself, arrive once, within the step that sends them. `links` has the
-rules for all others. Disks sync at once, unless a step stalls one. While no server has anything on its disk, only a
-minority restarts.
+Messages of clients arrive once, within the step that sends them. So does what a server sends to itself, unless the plan
+has a `latency_to_itself`. `links` has the rules for all others. Disks sync at once, unless a step stalls one. While no
+server has anything on its disk, only a minority restarts.
 
 Every step has an exact time, at which the simulator can repeat it. A stall and the end of the faults take no time, so
 they can be entered afterwards.
@@ -50,7 +50,7 @@ from playground.systems.maelstrom.search.steps import (
     Step,
     Write,
 )
-from playground.systems.maelstrom.server import FLOOD, HANDSHAKE, NO_CRASH, WAKE, Lives, Offence
+from playground.systems.maelstrom.server import FLOOD, HANDSHAKE, NO_CRASH, OTHERS, WAKE, Lives, Offence
 from playground.systems.maelstrom.settings import SERVICES_NODE, MaelstromClientSettings, Setup
 from playground.systems.maelstrom.shared import MembersChanged, Shared
 
@@ -60,6 +60,8 @@ MOST_WAKES = 200
 """How often a program that polls is woken in one step, until it has read its input."""
 USUAL_NAP, LONGEST_NAP = 500 * MS, 10 * SECOND
 """A program that polls sleeps longer than the first only when it has been idle for seconds."""
+NAP = 0.25
+"""While there are no faults, such a program may sleep this share of the time for which it has been idle."""
 MOST_STEPS = 5_000
 """Of a run, with those that it takes to converge."""
 CLIENT = MaelstromClientSettings(timeout=1_000_000 * SECOND, server="own")
@@ -85,6 +87,9 @@ class Cluster:
         self.clients = Clients(plan.service, self.names, setup, self.shared)
         self.now = 0
         self.steps: list[Step] = []
+        self.prelude: list[Step] = []
+        """The steps that have set up the servers. Nobody chooses them, and no trace numbers them."""
+        self._is_set_up = False
         self.wakes: list[tuple[int, str]] = []
         """When and where a program was woken within a step, to read its input."""
         self.most_steps = MOST_STEPS
@@ -108,9 +113,28 @@ class Cluster:
         self._is_calm = False
 
     def start(self) -> None:
-        """Boot all servers."""
+        """Boot all servers, and set them up without any fault. What is under way by then is `fresh`."""
         for host in self.hosts.values():
             self._boot(host)
+        self._allows = replace(self._allows, delays=True, pauses=True)
+        while not self.shared.setting_up.is_over():
+            self._go_on_setting_up()
+        self._allows = self.plan.tolerance
+        self._is_set_up = True
+
+    def _go_on_setting_up(self) -> None:
+        """Take the next step. A server that waits for the others is left alone until they are ready."""
+        ignored = "" if self.shared.setting_up.may_send_topology() else OTHERS
+        due, node, name = min(
+            (timer.earliest + (self.lateness(host.name, NAP) if name == WAKE else 0), host.name, name)
+            for host in self.hosts.values()
+            for name, timer in host.timers.items()
+            if name != ignored
+        )
+        if self.fresh and due > self.now:
+            self.deliver(self.fresh.popleft())
+        else:
+            self._fire(node, name, due - self.hosts[node].timers[name].earliest)
 
     def close(self) -> None:
         """End the processes of programs."""
@@ -126,6 +150,8 @@ class Cluster:
         self._begin(DELIVER, packet.target).packet = packet
         if packet.target == SERVICES_NODE:
             self._serve(packet)
+        elif packet.timer:
+            self._turns(self.hosts[packet.target], TimerFired(packet.timer))
         else:
             self._turns(self.hosts[packet.target], Received(packet.source, packet.message))
         return True
@@ -133,6 +159,8 @@ class Cluster:
     def can_deliver(self, packet: Packet) -> bool:
         """Whether the plan allows the delay, loss, copy or reordering that it takes to deliver this packet now."""
         if packet.sent_at < self._jumped_at and not self._allows.delays:
+            return False
+        if packet.timer and packet.deliveries:
             return False
         return self._is_calm or self.links.may_be_next(packet, self._allows)
 
@@ -222,9 +250,12 @@ class Cluster:
         return True
 
     def _begin(self, kind: str, node: str) -> Step:
-        if len(self.steps) > self.most_steps:
+        if max(len(self.steps), len(self.prelude)) > self.most_steps:
             raise Abandoned(self._restlessness())
         self.now += STEP
+        if not self._is_set_up:
+            self.prelude.append(step := Step(0, kind, node, self.now))
+            return step
         self.steps.append(step := Step(self.next_id, kind, node, self.now))
         self.next_id += 1
         return step
@@ -277,6 +308,9 @@ class Cluster:
 
     def _boot(self, host: Host) -> None:
         host.timers.clear()
+        for packet in self.links.get((host.name, host.name), ()):  # They were timers, and so end with the life.
+            if not packet.deliveries:
+                self.links.note_arrival(packet)
         host.is_stalled = host.is_fenced = False
         host.close()
         host.server = host.lives()
@@ -339,10 +373,7 @@ class Cluster:
                 else:
                     self._send(host.name, effect)
             elif type(effect) is SetTimer:
-                host.timers[effect.name] = Timer(self.now + effect.shortest, self.now + effect.longest, self.now)
-                self._nothing_due_before = min(self._nothing_due_before, self.now + effect.longest)
-                if effect.longest > self.longest_timer and effect.name != HANDSHAKE:
-                    self.longest_timer = effect.longest
+                self._set_timer(host, effect)
             elif type(effect) is CancelTimer:
                 host.timers.pop(effect.name, None)
             elif isinstance(effect, Write):
@@ -353,6 +384,15 @@ class Cluster:
             host.status = host.server.status
             for check, finding in self.agreement.compare(host.name, host.status, self.now):
                 raise Broken(check, finding)
+
+    def _set_timer(self, host: Host, effect: SetTimer) -> None:
+        if effect.name in host.server.to_itself:  # A strategy chooses when it runs out, as for any other message.
+            self._put_under_way(host.name, host.name, host.server.to_itself[effect.name], effect.name)
+            return
+        host.timers[effect.name] = Timer(self.now + effect.shortest, self.now + effect.longest, self.now)
+        self._nothing_due_before = min(self._nothing_due_before, self.now + effect.longest)
+        if effect.longest > self.longest_timer and effect.name not in (HANDSHAKE, OTHERS):
+            self.longest_timer = effect.longest
 
     def _check_offences(self, host: Host) -> None:
         for offence in host.lives.offences:
@@ -365,14 +405,18 @@ class Cluster:
         target, message = effect.target, effect.message
         assert isinstance(message, Message), "Servers and services send nothing else."
         if target in self.hosts or target == SERVICES_NODE:
-            link = self.links.setdefault((source, target), [])
-            cause = self.steps[-1].id if self.steps else 0
-            link.append(packet := Packet(source, target, message, len(link), cause, self.now))
-            self.fresh.append(packet)
+            self._put_under_way(source, target, message)
         elif caller := self.clients.callers.get(target):
             self.clients.turn(caller, Received(source, message), self.now)
             if caller.machine.lives.offences:
                 self._fail(caller.machine.lives.offences[0])
+
+    def _put_under_way(self, source: str, target: str, message: Message, timer: str = "") -> None:
+        link = self.links.setdefault((source, target), [])
+        cause = self.steps[-1].id if self.steps else 0
+        packet = Packet(source, target, message, place=len(link), cause=cause, sent_at=self.now, timer=timer)
+        link.append(packet)
+        self.fresh.append(packet)
 
     def _serve(self, packet: Packet) -> None:
         event = Received(packet.source, packet.message)

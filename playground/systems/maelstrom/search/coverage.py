@@ -17,7 +17,6 @@ from playground.systems.maelstrom.search.clients import CAS
 from playground.systems.maelstrom.search.cluster import Cluster
 from playground.systems.maelstrom.search.plan import Plan, Tolerance
 from playground.systems.maelstrom.search.steps import ASK, RESTART, STALL
-from playground.systems.maelstrom.settings import SERVICES_NODE
 
 BOOT = 1
 """The steps that it takes to set up a server, besides its first turn."""
@@ -42,8 +41,7 @@ class Tally(Struct):
         counts, clients = Counter(step.kind for step in cluster.steps), cluster.clients
         counts.update(runs=1, steps=len(cluster.steps), succeeded=clients.succeeded.total())
         counts.update(leaders=len(cluster.agreement.leaders), stores=cluster.agreement.comparisons)
-        links = (packets for link, packets in cluster.links.items() if SERVICES_NODE not in link)
-        deliveries = Counter(packet.deliveries for packets in links for packet in packets)
+        deliveries = Counter(packet.deliveries for packet in cluster.links.packets() if not packet.is_reliable)
         counts.update(lost=deliveries[0], copied=deliveries[2], overtaken=cluster.links.overtaken)
         counts.update(
             recoveries=len(cluster.recoveries), sent=deliveries.total(), abandoned=int(bool(cluster.broken_off))

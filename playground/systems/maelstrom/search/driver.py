@@ -153,7 +153,7 @@ class Driver:
                         cluster.deliver(packet)
 
     def deliver(self, packet: Packet) -> None:
-        """Deliver the packet. The links of the services lose nothing, so there the earlier packets arrive first."""
+        """Deliver the packet. On a link that loses nothing, the earlier ones arrive first."""
         if not packet.is_reliable:
             self.cluster.deliver(packet)
             return

@@ -6,7 +6,8 @@ edits. A step whose message does not exist yet is put off until it does: a fix s
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections import Counter
+from collections.abc import Iterable, Iterator
 from itertools import count
 from typing import NamedTuple
 
@@ -67,6 +68,8 @@ class Schedule(Record, frozen=True):
     """The kinds of request that a cluster which recovers must serve."""
     is_stuck: bool
     ignores_crashes: bool
+    follows_setup: bool = False
+    """Whether the steps begin when all servers are set up. Before release 0.8.0, they included some of that."""
 
     def __post_init__(self) -> None:
         if any(step.node not in self.setting.nodes for step in self.steps if step.kind not in (DELIVER, WAIT)):
@@ -92,6 +95,7 @@ def schedule_of(cluster: Cluster, broken: Broken, worked: Iterable[str]) -> Sche
         worked=tuple(sorted(worked)),
         is_stuck=isinstance(broken, Stuck),
         ignores_crashes=cluster.plan.ignores_crashes,
+        follows_setup=True,
     )
 
 
@@ -130,9 +134,7 @@ class Follower:
     def follow(self) -> str:
         """Returns a clause on the first step that was never possible; empty if all were. Raises as steps do."""
         cluster, put_off = self._cluster, list[SavedStep]()
-        if self._timing.grace:
-            self._let_start()
-        for step in self._schedule.steps:
+        for step in self._steps_after_setup():
             if self._keeps_times and step.kind not in (STALL, WAIT):
                 cluster.now = max(cluster.now, round(step.at * self._timing.stretch) - STEP)
             if self._take(step) or (self._timing.grace and self._wait_for(step)):
@@ -141,6 +143,17 @@ class Follower:
                 put_off.append(step)
         cluster.next_id = next(self._new_ids)
         return f"there is no {put_off[0].in_words} any more" if put_off else ""
+
+    def _steps_after_setup(self) -> Iterator[SavedStep]:
+        """The saved steps, without those of an old schedule that the prelude has already taken."""
+        prelude = () if self._schedule.follows_setup else self._cluster.prelude
+        taken = Counter((step.node, step.packet.source if step.packet else step.timer) for step in prelude)
+        for step in self._schedule.steps:
+            name = step.node, step.sent.source if step.sent else step.timer
+            if taken[name]:
+                taken[name] -= 1
+            else:
+                yield step
 
     def _take(self, saved: SavedStep) -> bool:
         cluster, packet = self._cluster, self._packet_for(saved.sent) if saved.sent else None
@@ -178,13 +191,6 @@ class Follower:
             if packet.message.type_name not in self._schedule.types:
                 cluster.next_id, left = next(self._new_ids), left - 1
                 cluster.deliver(packet)
-
-    def _let_start(self) -> None:
-        """Wake the servers that sleep before they answer `init`."""
-        for name, host in self._cluster.hosts.items():
-            for _ in range(MOST_ADDED):
-                if HANDSHAKE in host.timers:
-                    self._time_out(name)
 
     def _let_finish(self, step: SavedStep, began: int) -> None:
         """Wake the server from a short sleep, and go on waking a program whose timeout has not come yet."""

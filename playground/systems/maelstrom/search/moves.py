@@ -6,7 +6,7 @@ from algorithms.machine import Record
 from nodes.draws import POWER_LOSS
 from playground.systems.maelstrom.client import Call
 from playground.systems.maelstrom.search.cluster import Cluster
-from playground.systems.maelstrom.search.steps import CALM, Step
+from playground.systems.maelstrom.search.steps import CALM, FIRE, Step
 from playground.systems.maelstrom.server import WAKE
 
 WOKEN = "woken"
@@ -30,7 +30,7 @@ class Move(Record, frozen=True):
 
 def moves_of(cluster: Cluster, handover: int | None = None) -> tuple[Move, ...]:
     """The moves of a run. From the time `handover` on, the simulator has its own way to let servers recover."""
-    moves = [_move(step) for step in cluster.steps if step.kind != CALM]
+    moves = [_move(step) for step in (*cluster.prelude, *cluster.steps) if step.kind != CALM]
     moves += [Move(at, WOKEN, node, WAKE) for at, node in cluster.wakes]
     if handover is not None:
         moves = [*(move for move in moves if move.at <= handover), Move(handover, CALM, "", "")]
@@ -38,6 +38,8 @@ def moves_of(cluster: Cluster, handover: int | None = None) -> tuple[Move, ...]:
 
 
 def _move(step: Step) -> Move:
+    if step.packet is not None and step.packet.timer:
+        return Move(step.at, FIRE, step.node, step.packet.timer)
     if step.packet is not None:
         return Move(step.at, step.kind, step.node, step.packet.source, step.packet.place)
     other = POWER_LOSS if step.loses_writes else step.timer or step.client

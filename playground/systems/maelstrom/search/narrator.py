@@ -13,7 +13,7 @@ from playground.systems.maelstrom.local_services import Status
 from playground.systems.maelstrom.search.cluster import Cluster
 from playground.systems.maelstrom.search.steps import Step, Write
 from playground.systems.maelstrom.search.values import Writer
-from playground.systems.maelstrom.server import HANDSHAKE, WAKE
+from playground.systems.maelstrom.server import HANDSHAKE, OTHERS, WAKE
 from playground.systems.maelstrom.settings import SERVICES_NODE
 from playground.systems.maelstrom.shared import MembersChanged
 
@@ -63,6 +63,8 @@ class Narrator:
     def observe(self, cluster: Cluster, node: str, event: Event, effects: Sequence[Effect]) -> None:
         if isinstance(event, Received) and isinstance(event.message, MembersChanged):
             return
+        if node == SERVICES_NODE and not cluster.steps:  # Only servers have a start to show.
+            return
         scene = self._scene_for(cluster, node, event)
         scene.until = cluster.now
         if node == SERVICES_NODE:
@@ -71,7 +73,7 @@ class Narrator:
         host, guest = cluster.hosts[node], cluster.hosts[node].server.guest
         if guest is not None:
             scene.after = self.writer.attributes(guest.variables()) or scene.after
-        timers = {name: timer for name, timer in host.timers.items() if name != HANDSHAKE}
+        timers = {name: timer for name, timer in host.timers.items() if name not in (HANDSHAKE, OTHERS)}
         scene.timers = {name: (timer.set_at, timer.latest) for name, timer in timers.items()}
         scene.overdue = [name for name in timers if name != WAKE and timers[name].latest < cluster.now - LENIENCE]
         scene.status, scene.is_stalled, is_fenced = host.server.status, host.is_stalled, host.is_fenced
@@ -83,7 +85,7 @@ class Narrator:
                 scene.sent.append(effect)
             elif type(effect) is Note and not effect.rule and effect.words is None:
                 scene.printed.append(effect.text)
-            elif type(effect) is SetTimer and effect.name != HANDSHAKE:
+            elif type(effect) is SetTimer and effect.name not in (HANDSHAKE, OTHERS, *host.server.to_itself):
                 scene.timers[effect.name] = cluster.now, cluster.now + effect.longest
             elif type(effect) is CancelTimer:
                 scene.timers.pop(effect.name, None)

@@ -45,13 +45,7 @@ class Needs(Record, frozen=True):
 def needs_of(failed: Cluster, steps: list[Step], attempt: Attempt) -> Needs:
     """`steps` are the chosen ones of the run that has `failed`."""
 
-    def failure_under(faults: Tolerance, longest_delay: float = inf) -> Cluster | None:
-        # A program's timeouts may be hidden in its readings of the clock, so it also gets the steps at their old times.
-        timings = (False,) if failed.plan.settings.mode == "class" else (False, True)
-        return next(
-            filter(None, (attempt(faults, partial(_retake, steps, timed, longest_delay)) for timed in timings)), None
-        )
-
+    failure_under = partial(_failure_under, failed, steps, attempt)
     left = Tolerance.only(_faults_in(failed))
     if not left.faults or failure_under(Tolerance.only(())):
         return Needs()
@@ -71,13 +65,33 @@ def needs_of(failed: Cluster, steps: list[Step], attempt: Attempt) -> Needs:
     )
 
 
+def without_slow_services(failed: Cluster, steps: list[Step], attempt: Attempt) -> Cluster | None:
+    """The same failure without any fault, if a timer has overtaken a service's message in the run that has `failed`.
+
+    Its trace would suggest that the service has never answered.
+    """
+    if not any(packet.is_reliable for packet in _delays(failed).values()):
+        return None
+    return _failure_under(failed, steps, attempt, Tolerance.only(()))
+
+
+def _failure_under(
+    failed: Cluster, steps: list[Step], attempt: Attempt, faults: Tolerance, longest_delay: float = inf
+) -> Cluster | None:
+    # A program's timeouts may be hidden in its readings of the clock, so it also gets the steps at their old times.
+    timings = (False,) if failed.plan.settings.mode == "class" else (False, True)
+    runs = (attempt(faults, partial(_retake, steps, timed, longest_delay)) for timed in timings)
+    return next(filter(None, runs), None)
+
+
 def _faults_in(run: Cluster) -> set[str]:
     """The allowed faults, without those that the run has plainly not had."""
+    has_copies = any(packet.deliveries > 1 for packet in run.links.packets())
     has = {
         "loses_power": any(step.kind == STALL or step.loses_writes for step in run.steps),
         "restarts": any(step.kind == RESTART for step in run.steps),
-        "copies": any(packet.deliveries > 1 for packet in run.links.packets()),
-        "reorders": run.links.overtaken > 0 or any(packet.deliveries > 1 for packet in run.links.packets()),
+        "copies": has_copies,
+        "reorders": has_copies or run.links.has_reordered(run.plan.tolerance),
     }
     return {fault for fault in run.plan.tolerance.faults if has.get(fault, True)}
 
@@ -85,7 +99,7 @@ def _faults_in(run: Cluster) -> set[str]:
 def _in_words(faults: set[str], run: Cluster, fails_with_delays_of: Callable[[float], object]) -> str:
     words, delays = dict(WORDS), _delays(run) if "delays" in faults else {}
     if "loses" in faults:  # Only a message that cannot be lost can be made to arrive sooner.
-        delays = {length: one for length, one in delays.items() if SERVICES_NODE in (one.source, one.target)}
+        delays = {length: one for length, one in delays.items() if one.is_reliable}
     lengths = sorted(delays)
     least = bisect_left(lengths, True, key=lambda length: bool(fails_with_delays_of(length)))
     if least < len(lengths):
@@ -120,7 +134,8 @@ def _retake(steps: list[Step], keeps_times: bool, longest_delay: float, cluster:
             _advance(cluster, timer.earliest, longest_delay)
         elif step.kind == WAIT:
             _advance(cluster, cluster.now + step.amount, longest_delay)
-        if step.packet and not (allows.loses or allows.reorders) and (packet := counterpart(cluster, step.packet)):
+        packet = step.packet and counterpart(cluster, step.packet)
+        if packet and not allows.reorders and (packet.is_reliable or not allows.loses):
             _deliver(cluster, cluster.links[packet.source, packet.target][: packet.place])
         cluster.next_id = step.id
         has_fired = timer is not None and cluster.hosts[step.node].timers.get(step.timer) is not timer

@@ -73,7 +73,7 @@ class Packets:
             self._ask()
         elif late and driver.chance((self._holds + self._copies + self._cuts) / 3):
             # Mostly one of the packets that were held back last.
-            driver.deliver(late.pop(-1 - min(int(rng.expovariate(0.2)), len(late) - 1)))
+            self._deliver(late.pop(-1 - min(int(rng.expovariate(0.2)), len(late) - 1)))
         elif driver.chance(self._hurry) and driver.time_out(rng.choice(driver.names)):
             pass
         elif cluster.fresh:
@@ -102,10 +102,17 @@ class Packets:
             if not (is_cut or driver.chance(self._holds)) or (is_reliable and not driver.allows.delays):
                 if driver.chance(self._copies):
                     self._late.append(packet)
-                driver.deliver(packet)
+                self._deliver(packet)
                 return
             if is_reliable or driver.chance(0.5):
                 self._late.append(packet)
+
+    def _deliver(self, packet: Packet) -> None:
+        """Where it may, the packet overtakes those of its link that are held back."""
+        if self._driver.allows.reorders:
+            self._cluster.deliver(packet)
+        else:
+            self._driver.deliver(packet)
 
     def _fire_next(self) -> bool:
         """Fire the timer that runs out first when each gets a random length, as in a real run."""

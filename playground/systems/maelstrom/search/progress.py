@@ -16,7 +16,7 @@ from playground.runs.playing.result import LIVENESS
 from playground.session.language import write_duration
 from playground.systems.maelstrom.retrying import allowance, attempts
 from playground.systems.maelstrom.search.clients import CAS, READ, WRITE, Request
-from playground.systems.maelstrom.search.cluster import Cluster
+from playground.systems.maelstrom.search.cluster import NAP, Cluster
 from playground.systems.maelstrom.search.driver import LEADING, Experience
 from playground.systems.maelstrom.search.endings import Stuck
 from playground.systems.maelstrom.search.host import Timer
@@ -189,7 +189,7 @@ class Progress:
     def _due_time(self, node: str, name: str, timer: Timer) -> int:
         """When the timer runs out. Its length is drawn once, at random: servers may need that to break a tie."""
         if name == WAKE:
-            return timer.earliest + self._cluster.lateness(node, 0.25)
+            return timer.earliest + self._cluster.lateness(node, NAP)
         if (node, name, timer) not in self._due:
             self._due[node, name, timer] = self._rng.randint(timer.earliest, timer.latest)
         return self._due[node, name, timer]

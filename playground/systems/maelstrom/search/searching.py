@@ -38,6 +38,7 @@ from playground.systems.maelstrom.search.plan import Plan, Tolerance
 from playground.systems.maelstrom.search.realization import is_stuck, realized
 from playground.systems.maelstrom.search.steps import CALM
 from playground.systems.maelstrom.search.unrepeated import unrepeated
+from playground.systems.maelstrom.server import SHORTEST_TO_ITSELF
 from playground.systems.maelstrom.settings import MaelstromSettings
 from playground.systems.maelstrom.specs import hosted, settings_of
 
@@ -114,6 +115,8 @@ def follow(scenario: Scenario, faults: str | None, earlier: Schedule) -> tuple[S
     node = simulated_node(scenario.spec)
     code = CODE[node] if class_file(scenario.spec) else None
     plan = replace(plan_for(scenario, (), faults, ()), ignores_crashes=earlier.ignores_crashes)
+    if not earlier.follows_setup:  # Its steps have none for these messages.
+        plan = replace(plan, settings=replace(plan.settings, latency_to_itself=0))
     task = Task(plan, seed="", steps=0, shrinking=AFTER_AN_EDIT, has_long_run=False, earlier=earlier)
     result = run_batch(code.path, code.source, task) if code else run_batch(node, None, task)
     findings = Findings(scenario.spec, plan, code.sources if code else (), _kinds(scenario, faults))
@@ -213,6 +216,7 @@ class Findings:
             schedule=msgspec.json.encode(lead.schedule),
             is_hurried=lead.is_hurried,
             other_faults=_faults_without(self._kinds, lead.needs.faults) if lead.needs and lead.needs.faults else "",
+            needs_no_fault=lead.needs is not None and not lead.needs.faults,
             result=next((check for check in run.result().checks if check.name == lead.told.check), None),
         )
 
@@ -238,6 +242,10 @@ def plan_for(scenario: Scenario, sources: Iterable[str], faults: str | None, siz
     spec, service = scenario.spec, hosted(scenario.spec).name
     unset = {name: getattr(MaelstromSettings(), name) for name in TARGETS}
     settings = replace(settings_of(spec), **unset, duplicates="never")
+    tolerance = Tolerance.of(_kinds(scenario, faults))
+    # Maelstrom's network also carries what a program sends to itself. A class has always got that at once.
+    is_late_to_itself = tolerance.reorders and settings.mode != "class"
+    settings = replace(settings, latency_to_itself=SHORTEST_TO_ITSELF if is_late_to_itself else 0)
     init = msgspec.json.decode(settings.init)
     reads_it = scenario.name.lower().endswith(".py") and any(
         re.search("[\"']max_log[\"']", source) for source in sources
@@ -246,7 +254,7 @@ def plan_for(scenario: Scenario, sources: Iterable[str], faults: str | None, siz
     return Plan(
         service=service,
         settings=settings,
-        tolerance=Tolerance.of(_kinds(scenario, faults)),
+        tolerance=tolerance,
         clusters=tuple(tuple(f"n{number}" for number in range(size)) for size in sizes) or (spec.members(service),),
         inits=(*[settings.init] * max(1, len(small)), *small),
         has_cas=bool(getattr(spec.work(service), "cas", 1)),

@@ -22,21 +22,23 @@ WRITES = frozenset(get_args(Write))
 
 
 class Packet(Struct, eq=False, gc=False):
-    """A message between two servers, or to or from a service. It is the `place`-th on its link, counted from 0."""
+    """A message of a server or a service, but not to a client. It is the `place`-th on its link, counted from 0."""
 
     source: str
     target: str
     message: Message
     place: int
     cause: int
-    """The id of the step that sent it."""
+    """The id of the step that sent it; 0 for one that was sent while the servers were set up."""
     sent_at: int
     deliveries: int = 0
+    timer: str = ""
+    """For a message of a server to itself: the timer that delivers it."""
 
     @property
     def is_reliable(self) -> bool:
-        """Whether it arrives exactly once, whatever the faults. Maelstrom's partitions never cut off a service."""
-        return SERVICES_NODE in (self.source, self.target)
+        """Whether it arrives exactly once. Maelstrom cuts no server off from a service, or from itself."""
+        return self.source == self.target or SERVICES_NODE in (self.source, self.target)
 
 
 class Step(Struct, gc=False):

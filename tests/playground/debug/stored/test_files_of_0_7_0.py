@@ -29,7 +29,7 @@ def _in_a_copy(tmp_path, monkeypatch):
 
 
 def test_the_readme_names_every_file():
-    assert (len(RECORDINGS), len(SCRIPTS)) == (4, 3)
+    assert (len(RECORDINGS), len(SCRIPTS)) == (5, 3)
     assert {file.name for file in FOLDER.iterdir() if file.name not in README} == {"README.md"}
 
 
@@ -39,6 +39,13 @@ def test_a_recording_is_the_saved_run(file):
     stored = read_stored(file)
     assert (stored.origin.release.commit, stored.origin.digest[:16]) == (FOLDER.name, RECORDINGS[file])
     assert compare(stored) is None
+
+
+@pytest.mark.slow
+def test_a_saved_failure_that_was_due_to_the_order_of_setting_up_is_gone():
+    shutil.copy(FOLDER.parents[1] / "playground" / "systems" / "maelstrom" / "programs" / "early_gossip.py", ".")
+    ran = playground("test", "early_gossip.py", "early-gossip.json")
+    assert ran.code == 0, ran.both
 
 
 @pytest.mark.slow
