@@ -73,6 +73,12 @@ class Finding(Record, frozen=True):
         where = ", ".join(filter(None, (when, *self.nodes)))
         return f"{where}{': ' if where else ''}{self.sentence}{'; cause: ' if self.cause else ''}{self.cause}"
 
+    def operations(self, most: int) -> list[Operation]:
+        """The last operations of the proof, in their order. The one that ends `at` the finding is always among them."""
+        proof = [part for part in self.evidence if isinstance(part, Operation)]
+        culprits = [operation for operation in proof[:-most] if operation.ended_at == self.at][-1:]
+        return [*culprits, *proof[len(culprits) - most :]]
+
     @property
     def in_words(self) -> str:
         """The finding in one line for people; programs get `str`. It lists the nodes only if the sentence has none."""

@@ -46,11 +46,11 @@ def timeline_rows(failure: FailedRun) -> Iterator[Row]:
     heading, lines = "", set[Line]()
     if proof:
         turns = _turns_of(failure)
-        some = f", the last {MOST_REQUESTS} of {len(proof)}" if len(proof) > MOST_REQUESTS else ""
+        some = f", {MOST_REQUESTS} of {len(proof)}" if len(proof) > MOST_REQUESTS else ""
         heading = f"The requests and replies that contradict each other{some}:"
         if settings_of(run.spec).workload.endswith("counter"):  # A sum cannot tell which add is missing.
             heading = "The wrong read, and the last of the adds that it must count:"
-        lines = {line for operation in proof[-MOST_REQUESTS:] for line in _of_request(operation, turns)}
+        lines = {line for operation in finding.operations(MOST_REQUESTS) for line in _of_request(operation, turns)}
     elif check.name in (NO_CRASH, PROTOCOL, ASSERTIONS) and finding.nodes and finding.at is not None:
         heading = f"The last that {finding.nodes[0]} got and logged:"
         lines = {*_before_offence(finding.nodes[0], finding.at, _turns_of(failure))}

@@ -14,6 +14,13 @@ Attributes = dict[str, Any]
 Timers = dict[str, tuple[int, int]]
 """By name: when a timer was set, and when it runs out at the latest."""
 
+POWER_LOSS = "power-loss"
+RESTARTED = "restart"
+DUPLICATE = "duplicate"
+LATE_MESSAGE = "late-message"
+FAULTS = (POWER_LOSS, RESTARTED, DUPLICATE, LATE_MESSAGE)
+"""The faults that are steps of their own. A power loss is a restart that undoes a save."""
+
 
 class ToldStep(Struct, frozen=True):
     """One numbered step. Its `attributes`, `timers`, `role` and `term` are those of `node` afterwards."""
@@ -43,6 +50,8 @@ class ToldStep(Struct, frozen=True):
     timers: Timers = field(default_factory=dict)
     role: str = ""
     term: int | None = None
+    fault: str = ""
+    """One of `FAULTS`, if the failure may need it. A shortened story still shows this step, and its `sent_in`."""
 
 
 class Fact(Struct, frozen=True):

@@ -7,9 +7,11 @@ Start with `cluster`, which carries out `steps` on a `host` for each server, and
 `links` do not allow. `packets`, `rounds`, `phases` and `leases` are ways to choose them, and `driver` has what they
 share. After some runs, `progress` ends the faults and demands answers. Each has a `consistency_check`.
 
-A `batch` makes runs until one fails, and `shrinking` shortens it. The `narrator` watches it once more, and `story`
-writes its trace. For that, `needs` finds the faults that it takes, `aftermath` chooses among the steps after the
-faults, and `waiting` describes a cluster that is stuck. Batches may run in other processes or in a sandbox. `searching`
-hands them out, and reports a failure only after `realization` has repeated it in the simulator. After an edit of the
-code, `following` takes the steps of an earlier failure again.
+A `batch` makes runs until one fails, and `shrinking` shortens it. Batches may run in other processes or in a sandbox.
+`searching` hands them out, and reports a failure only after `realization` has repeated it in the simulator. After an
+edit of the code, `following` takes the steps of an earlier failure again.
+
+The `narrator` watches a failure once more, and `story` tells it: a `trace` of `entries`, which `folding` shortens, and
+a `conclusion`. For that, `needs` finds the faults that it takes, `aftermath` chooses among the steps after the faults,
+and `waiting` describes a cluster that is stuck.
 """

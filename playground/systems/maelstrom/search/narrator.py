@@ -41,6 +41,8 @@ class Scene:
     printed: list[str] = field(default_factory=list)
     overdue: list[str] = field(default_factory=list)
     """The server's timers that should have run out by now."""
+    paused: list[str] | None = None
+    """All servers with a timer that was overdue when the scene began; None for a step without a turn."""
     timers: Timers = field(default_factory=dict)
     status: Status = field(default_factory=Status)
     is_stalled: bool = False
@@ -99,9 +101,21 @@ class Narrator:
         if not scenes or type(event) is not TimerFired:
             attributes = self.latest[node].after if node in self.latest else {}
             scenes.append(Scene(step, node, step.at, before=attributes, after=attributes))
+            scenes[-1].paused = self._paused(cluster, step)
         if isinstance(event, Received) and event.source == node and isinstance(event.message, Message):
             scenes[-1].to_itself = event.message
         return scenes[-1]
+
+    def _paused(self, cluster: Cluster, step: Step) -> list[str]:
+        found = []
+        for node, host in cluster.hosts.items():
+            ends = [timer.latest for name, timer in host.timers.items() if name != HANDSHAKE]
+            # The host has already dropped a timer that runs out in this step.
+            if node == step.node and step.timer in self.latest[node].timers:
+                ends.append(self.latest[node].timers[step.timer][1])
+            if any(end < step.at - LENIENCE for end in ends):
+                found.append(node)
+        return found
 
     def scenes(self, steps: Sequence[Step]) -> list[Scene]:
         """The scenes of these steps. A wake-up without any effect or output has none, unless it is the last step."""
