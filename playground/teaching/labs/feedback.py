@@ -1,15 +1,18 @@
-"""Says why a test of a lab has failed, and gives a hint only if the failure is about the test's own rule.
+"""Says why a test of a lab has failed, and gives a hint that fits that failure.
 
 Comments in a test's steps apply to the steps after them, up to the next empty line. `# fails: TEXT` says what has not
 happened if one of these is the first to fail, and `# hint: TEXT` names the rule. Both may have `{NAME}` for the node of
 a `let`. In a test with such comments, the other steps only prepare the cluster, and their failure gets no hint.
+
+A test's story tells of the mistake that it aims at, but other mistakes fail it too. So the story comes with the
+lab's hint for the check that has failed.
 """
 
 from __future__ import annotations
 
 import re
 from collections import defaultdict
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from algorithms.machine import counted
@@ -23,7 +26,7 @@ from playground.runs.playing.result import EXERCISED, LIVENESS, STEPS
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import Scenario
 from playground.runs.steps.line import Claim
-from playground.search.own_nodes import Counterexample
+from playground.runs.steps.request_outcomes import StepRequest
 from playground.session.language import write_condition
 from playground.session.language.conditions import asks
 from playground.session.language.steps import WaitUntil
@@ -32,19 +35,10 @@ from playground.session.own_code import hosting
 COMMENT = re.compile(r"\s*#(?: (fails|hint):)?(.*)")
 MISCONDUCT = ("no-crash", "protocol", "assertions")
 """The checks whose own words lead to the mistake, whatever the test is about."""
+UNANSWERED = (LIVENESS, EXERCISED, "availability")
+"""The checks that fail if requests get no answer. They share the lab's hint for `liveness`."""
 GLANCE = 2 * MS
 """The time between two looks at the servers' roles."""
-ADVICE = {
-    "stall": (
-        "The power fails here before all saves are on the disk. Save before you send, and put what belongs together "
-        "into one save."
-    ),
-    "restart": "A server restarts here. Compare what it knew before with what it has saved and loads again.",
-    "copy": "A message arrives twice here. The second time must change nothing: count senders, and not messages.",
-    "late": "A message arrives late here. Before acting on one, check that it belongs to what the server is doing now.",
-}
-"""By the kind or mark of a step, the most telling first. Shrinking leaves only the faults that a failure needs."""
-GENERAL_ADVICE = "Go back from the last step to the first in which a server does not do what the handout says."
 
 
 class Feedback(NamedTuple):
@@ -52,10 +46,23 @@ class Feedback(NamedTuple):
 
     complaint: str
     hint: str
+    check: str
 
 
-def feedback(running: Run, failed: Sequence[CheckResult], safety: Collection[str], source: str) -> Feedback:
-    """About the most telling of the checks that have not passed. `source` is the text of the test's file."""
+class _Missed(NamedTuple):
+    """What a failed step has waited for in vain, and whether that was any answer at all."""
+
+    text: str
+    is_unanswered: bool = False
+
+
+def feedback(
+    running: Run, failed: Sequence[CheckResult], safety: Collection[str], source: str, hints: Mapping[str, str]
+) -> Feedback:
+    """About the most telling of the checks that have not passed.
+
+    `source` is the text of the test's file, and `hints` are those of its part.
+    """
 
     def rank(check: CheckResult) -> tuple[bool, ...]:
         kinds = MISCONDUCT, safety, (STEPS,)
@@ -65,24 +72,25 @@ def feedback(running: Run, failed: Sequence[CheckResult], safety: Collection[str
     story, complaint = " ".join(running.scenario.story.split()), check.printable
     claim = next((claim for claim in running.script.checked_claims() if not claim.held), None)
     own = _with_names(comments.get(claim.line, {}), running) if claim else {}
+    # A story is mostly about a wrong answer, so it comes second if there was no answer.
+    if_unanswered = f"{hints.get(LIVENESS, '')} {'' if comments else story}"
     if check.name in MISCONDUCT:
         hint = ""
     elif check.name == STEPS and claim is not None:
-        complaint = own.get("fails") or _what_was_awaited(running, claim)
-        hint = own.get("hint", "" if comments else story)
+        missed = _Missed(own["fails"]) if own.get("fails") else _what_was_awaited(running, claim)
+        complaint = missed.text
+        hint = own.get("hint", "")
+        if not comments:
+            hint = if_unanswered if missed.is_unanswered else story
     elif check.name in safety:
         # A failed step has most likely met the same mistake, and knows better which rule it is.
-        hint, complaint = own.get("hint", story), _violation(running, check)
+        hint = own.get("hint", f"{story} {hints.get(check.name, '')}")
+        complaint = _violation(running, check)
+    elif check.name in UNANSWERED:
+        hint = if_unanswered
     else:
         hint = story if check.name == "targets" or not comments else ""
-    return Feedback(f"{check.name}: {complaint}", hint)
-
-
-def search_hint(failure: Counterexample, own: str) -> str:
-    """What the faults in the trace point to, and then the lab's `own` hint for this part."""
-    faults = {fault for step in failure.told.steps for fault in (step.kind, step.mark)}
-    advice = next((text for fault, text in ADVICE.items() if fault in faults), "")
-    return f"{advice} {own}".strip() or GENERAL_ADVICE
+    return Feedback(f"{check.name}: {complaint}", hint.strip(), check.name)
 
 
 def _violation(running: Run, check: CheckResult) -> str:
@@ -117,31 +125,34 @@ def _with_names(texts: dict[str, str], running: Run) -> dict[str, str]:
     return {key: visible(text) for key, text in texts.items()}
 
 
-def _what_was_awaited(running: Run, claim: Claim) -> str:
+def _what_was_awaited(running: Run, claim: Claim) -> _Missed:
     """A failed wait for a leader or for an answer in words, and any other step as it is written."""
     test = running.scenario
     step = next((line.step for line in test.lines if line.number == claim.line), None)
     if isinstance(step, WaitUntil):
         span = f"{step.within / 1e6:g} s"
         if asks(step.condition, ("leader",)) and (why := _why_nobody_leads(test, claim.at - step.within, claim.at)):
-            return f"no leader was elected within {span}. {why}"
+            return _Missed(f"no leader was elected within {span}. {why}")
         asked = [request for request in running.script.asked if request.at <= claim.at - step.within]
         if asks(step.condition, ("answer",)) and asked:
-            request = asked[-1].text.partition(": ")[2].replace('"', "")
-            wanted = write_condition(step.condition)
-            return f"{_answer_to(request, test, claim.at)}; the test waited {span} for {wanted}"
-    return f"{test.where}, line {claim.line}: {claim.text} ({claim.detail})"
+            answer = _answer_to(asked[-1], test, claim.at)
+            return answer._replace(text=f"{answer.text}; the test waited {span} for {write_condition(step.condition)}")
+    return _Missed(f"{test.where}, line {claim.line}: {claim.text} ({claim.detail})")
 
 
-def _answer_to(request: str, test: Scenario, at: int) -> str:
+def _answer_to(asked: StepRequest, test: Scenario, at: int) -> _Missed:
     with Run.guarded(test) as again:
         again.play_to(at - 1)
         answer, reason = (Inquiry(again.session).answer(question, []) for question in ("answer", "reason"))
+        is_open = again.session.answers.outcome(asked.request_id) is None
+    request = asked.text.partition(": ")[2].replace('"', "")
     words = re.fullmatch(r"rpc (\S+) (.*?)(?: on \S+)?", request)
     server, what = words.groups() if words else ("the server", request)
     if answer == "failed":
-        return f'{server} refused "{what}" ({tell(reason)})'
-    return f'{server} did not answer "{what}"' if reason else f'{server} answered "{what}" with {tell(answer)}'
+        return _Missed(f'{server} refused "{what}" ({tell(reason)})')
+    if reason or is_open:
+        return _Missed(f'{server} did not answer "{what}"', is_unanswered=True)
+    return _Missed(f'{server} answered "{what}" with {tell(answer)}')
 
 
 def _why_nobody_leads(test: Scenario, begin: int, end: int) -> str:

@@ -120,7 +120,12 @@ def _graded(lab: Lab, part: str | None, path: str) -> tuple[str, list[Mark]]:
     except Exception as error:  # One student's run must not cost the class its marks.
         return _unmarked(lab, part, plain(f"no mark, because the playground failed ({type(error).__name__}: {error})"))
     return status_of(marks), [
-        each._replace(complaint=plain(each.complaint), command=plain(each.command), story=tuple(map(plain, each.story)))
+        each._replace(
+            complaint=plain(each.complaint),
+            command=plain(each.command),
+            story=tuple(map(plain, each.story)),
+            unfolded=tuple(map(plain, each.unfolded)),
+        )
         for each in marks
     ]
 

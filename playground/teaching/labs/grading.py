@@ -7,7 +7,7 @@ no points of its own, but a part in which it or a test shows the code to be unsa
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack
 from functools import partial
 from hashlib import blake2b
@@ -29,7 +29,8 @@ from playground.runs.scenarios.scenario import Scenario, load
 from playground.search.own_nodes import SIZES, can_search, search_node
 from playground.session.own_code import OPTIONS, SECRET, hosting
 from playground.session.spec import Spec
-from playground.teaching.labs.feedback import MISCONDUCT, Feedback, feedback, search_hint
+from playground.teaching.labs.feedback import MISCONDUCT, Feedback, feedback
+from playground.teaching.labs.hints import search_hint
 from playground.teaching.labs.lab import Lab, PartSearch
 from playground.teaching.labs.validation import validate, validate_requests
 
@@ -74,6 +75,10 @@ class Mark(NamedTuple):
     """What the search of this part has come to, if it ran and found no failure."""
     is_undecided: bool = False
     """Whether the search has seen too little for a pass."""
+    check: str = ""
+    """The check that the complaint is about."""
+    unfolded: tuple[str, ...] = ()
+    """The `story` with every step."""
 
     @property
     def points(self) -> float:
@@ -88,7 +93,7 @@ def hidden_seeds(secret: str, test: str) -> list[int]:
 
 def first_failure(scenario: Scenario, seeds: Sequence[int]) -> tuple[int, str] | None:
     """The first seed under which the run does not pass, and what the most telling of its checks says."""
-    failure = _failure(scenario, seeds)
+    failure = _failure(scenario, seeds, "", {})
     return failure and (failure.seed, failure.feedback.complaint)
 
 
@@ -100,7 +105,7 @@ class _Failure(NamedTuple):
     checks: Sequence[CheckResult]
 
 
-def _failure(test: Scenario, seeds: Sequence[int], source: str = "") -> _Failure | None:
+def _failure(test: Scenario, seeds: Sequence[int], source: str, hints: Mapping[str, str]) -> _Failure | None:
     """A run that has seen too little for a pass earns nothing either. `source` is the text of the test's file."""
     for seed in seeds:
         running = played(replace(test, seed=seed))
@@ -109,7 +114,7 @@ def _failure(test: Scenario, seeds: Sequence[int], source: str = "") -> _Failure
         if failed := [check for check in checks if check.verdict != "pass"]:
             safety = (*SAFETY, *hosting().safety_rules(test.spec))
             unsafe = {check.name for check in failed if check.name in safety and check.verdict == "fail"}
-            return _Failure(seed, feedback(running, failed, safety, source), unsafe, failed)
+            return _Failure(seed, feedback(running, failed, safety, source, hints), unsafe, failed)
     return None
 
 
@@ -182,12 +187,13 @@ def _graded(lab: Lab, mark: Mark, test: Scenario, source: str, is_searched: bool
     seeds = (*VISIBLE, *hidden_seeds(os.environ.get(SECRET, ""), mark.name))
     # The search finds more in a second than further seeds do.
     is_brief = is_searched or hosting().is_real_time(test.spec)
-    failure = _failure(test, (seeds[0], seeds[-1]) if is_brief else seeds, source)
+    failure = _failure(test, (seeds[0], seeds[-1]) if is_brief else seeds, source, lab.hints(mark.part))
     if failure is None:
         return mark
     _raise_lab_errors(lab, failure.checks, f"the test {mark.part}/{mark.name}")
     is_unsafe = bool(failure.unsafe.difference(lab.marking(mark.part).goals))
-    mark, complaint = mark._replace(hint=failure.feedback.hint, is_unsafe=is_unsafe), failure.feedback.complaint
+    mark = mark._replace(hint=failure.feedback.hint, check=failure.feedback.check, is_unsafe=is_unsafe)
+    complaint = failure.feedback.complaint
     if failure.seed in VISIBLE or not os.environ.get(SECRET):
         return mark._replace(complaint=complaint, command=f"playground run {test.typed} --seed {failure.seed}")
     return mark._replace(complaint=f"under a hidden seed, {complaint}", command=f"playground sweep {test.typed}")
@@ -210,9 +216,19 @@ def _searched(lab: Lab, marks: list[Mark], test: Scenario, search: PartSearch, c
         _raise_lab_errors(lab, [failure.result] if failure.result else [], f"the search of {part}")
         is_unsafe = unsafe is not None and unsafe.check not in lab.marking(part).goals
         size = f"{counted(failure.steps, 'step')} on {counted(failure.servers, 'server')}"
-        mark = Mark(part, SEARCH, "Short random runs break nothing", 0.0, f"{failure.check} fails in {size}")
-        hint = search_hint(failure, search.hint)
-        mark = mark._replace(hint=hint, command=command, story=failure.story, is_unsafe=is_unsafe)
+        mark = Mark(
+            part=part,
+            name=SEARCH,
+            title="Short random runs break nothing",
+            worth=0.0,
+            complaint=f"{failure.check} fails in {size}",
+            hint=search_hint(failure.told, lab.hints(part), search.hint),
+            command=command,
+            story=failure.story,
+            is_unsafe=is_unsafe,
+            check=failure.check,
+            unfolded=failure.unfolded,
+        )
         return [tested._replace(share=STUCK_SHARE if has_passed else 1.0) for tested in (*marks, mark)]
     decision = decide((), found.evidence)
     is_undecided = decision.outcome == "undecided"

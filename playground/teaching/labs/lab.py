@@ -1,7 +1,8 @@
 """A lab is a folder: the handout `README.md`, one Python file as the skeleton, and a folder of scenarios for each part.
 
-Parts and tests are in the order of their names. `marks.toml` may say what they are worth, and `search.toml` how each
-part is searched. A `rules.py` has rules, requests and a model for all tests, or in a part's folder for those there.
+Parts and tests are in the order of their names. `marks.toml` may say what they are worth, `search.toml` how each part
+is searched, and `hints.toml` which rules guard each check. A `rules.py` has rules, requests and a model for all tests,
+or in a part's folder for those there.
 """
 
 from __future__ import annotations
@@ -18,8 +19,12 @@ from playground.io.output_file import Output
 from playground.io.ranges import Range
 from playground.io.tables import Table, read_toml
 from playground.runs.scenarios.built_in import HANDOUT, LABS, RULES
+from playground.search.told import RESTARTED
 
 SEARCHES, MARKS = "search.toml", "marks.toml"
+HINTS = "hints.toml"
+HINTED = ("one-leader", "same-store", "consistency", "liveness", RESTARTED)
+"""What can have a hint, besides the lab's rules. The last is no check, but says what must survive a restart."""
 WEIGHTS = Range(1, 10_000)
 SERVERS = Range(1, 9)
 
@@ -33,7 +38,7 @@ class PartSearch(NamedTuple):
     full_marks_steps: int = 0
     """If more than `steps`: how long a part is searched that has passed every test."""
     hint: str = ""
-    """Shown with a failure that the search has found."""
+    """Shown with any failure that the search has found."""
 
 
 class Marking(NamedTuple):
@@ -100,11 +105,29 @@ class Lab(NamedTuple):
             weights[name] = table.whole("weight", None if is_weighted else sum(tests[name]), WEIGHTS)
             own.finish()
             table.finish()
-        rules = "\n".join(map(read_text, (*self.folder.glob(RULES), *self.folder.glob(f"*/{RULES}"))))
-        goals = file.all_of("goals", re.findall(r"^def (\w+)", rules, re.MULTILINE), ())
+        goals = file.all_of("goals", self._functions(), ())
         file.finish()
         unit = weights[part] / sum(weights.values()) / sum(tests[part])
         return Marking(tuple(unit * weight for weight in tests[part]), tuple(goal.replace("_", "-") for goal in goals))
+
+    def hints(self, part: str) -> dict[str, str]:
+        """By check. A part keeps those of earlier parts that it does not replace. Raises BadInput for a wrong file."""
+        file = self._settings(HINTS)
+        checks = (*HINTED, *(name.replace("_", "-") for name in self._functions()))
+        so_far: dict[str, str] = {}
+        by_part = {}
+        for name in self.parts():
+            table = file.table(name)
+            so_far = so_far | {check: _prose(table, check) for check in checks if table.has(check)}
+            by_part[name] = so_far
+            table.finish()
+        file.finish()
+        return by_part[part]
+
+    def _functions(self) -> list[str]:
+        """The names of the functions in the files of rules."""
+        rules = "\n".join(map(read_text, (*self.folder.glob(RULES), *self.folder.glob(f"*/{RULES}"))))
+        return re.findall(r"^def (\w+)", rules, re.MULTILINE)
 
     def _settings(self, name: str) -> Table:
         path = self.folder / name
@@ -143,9 +166,14 @@ def _skeletons(folder: Path) -> list[Path]:
 def _search_in(table: Table) -> PartSearch:
     steps, faults = table.whole("steps", PartSearch().steps, Range(0, 10**9)), table.line("faults", "")
     servers, longer = _sizes_in(table), table.whole("full_marks_steps", 0, Range(0, 10**9))
-    hint = visible(" ".join(table.text("hint", "").split()))
+    hint = _prose(table, "hint")
     table.finish()
     return PartSearch(steps, faults or None, servers, longer, hint)
+
+
+def _prose(table: Table, key: str) -> str:
+    """The text in one line; empty if there is none."""
+    return visible(" ".join(table.text(key, "").split()))
 
 
 def _sizes_in(table: Table) -> tuple[int, ...]:

@@ -8,6 +8,7 @@ from itertools import dropwhile, groupby
 from textwrap import fill, indent, shorten
 
 from playground.debug.reports.cases import Case, Suite, junit
+from playground.teaching.labs.feedback import MISCONDUCT
 from playground.teaching.labs.grading import STUCK_SHARE, UNSAFE_SHARE, Mark
 from playground.teaching.labs.lab import Lab
 
@@ -15,8 +16,8 @@ WIDTH = 94
 """Columns of an explanation, which is indented by six."""
 MOST_EXPLAINED = 3
 """Further failed tests of a part get only their titles."""
-TRACE_LINES, DETAIL_LINES = 26, 10
-"""The most lines of a trace that is the only failure of its part, and of any other trace or drawing."""
+QUOTED_LINES = 10
+"""The most lines of a traceback, or of what a server has printed."""
 
 
 def _score(marks: Sequence[Mark]) -> dict[str, float]:
@@ -43,7 +44,10 @@ def _explanation(mark: Mark) -> str:
 
 
 def lines(mark: Mark, earlier: Sequence[Mark], is_full: bool = False) -> Iterator[str]:
-    """What a person reads of one more test. Unless it `is_full`, the failures of a part are cut to fit a screen."""
+    """What a person reads of one more test. Unless it `is_full`, only the first failures of a part are explained.
+
+    A trace or a drawing is never cut by lines, because its causes come first. A trace is already folded.
+    """
     own = [each for each in earlier if each.part == mark.part]
     if not own:
         yield f"{mark.part} ({_reduction(mark)})" if mark.share < 1 else mark.part
@@ -51,19 +55,31 @@ def lines(mark: Mark, earlier: Sequence[Mark], is_full: bool = False) -> Iterato
             yield fill(mark.searched, WIDTH, initial_indent="  ", subsequent_indent=" " * 6)
     yield f"  {'✗' if mark.complaint else '✓'} {mark.title}"
     failures = sum(bool(each.complaint) for each in own)
-    if is_full and mark.complaint:
-        yield indent(_explanation(mark), "" if mark.story else " " * 6)
-    elif mark.story:
-        # A trace needs all 100 columns.
-        yield _explanation(mark._replace(story=_ending(mark.story, DETAIL_LINES if failures else TRACE_LINES)))
+    if mark.story:
+        yield _explanation(_with_trace(mark, is_full))  # A trace needs all 100 columns.
+    elif is_full and mark.complaint:
+        yield indent(_explanation(mark), " " * 6)
     elif mark.complaint and failures < MOST_EXPLAINED:
         first, *details = mark.complaint.split("\n")
-        whole = mark._replace(complaint="\n".join((first, *_ending(details, DETAIL_LINES))))
-        yield indent(_explanation(mark._replace(complaint=first, hint="") if failures else whole), " " * 6)
+        if failures:
+            shown = mark._replace(complaint=first, hint="")
+        elif mark.check in MISCONDUCT:
+            shown = mark._replace(complaint="\n".join((first, *_ending(details, QUOTED_LINES))))
+        else:
+            shown = mark
+        yield indent(_explanation(shown), " " * 6)
+
+
+def _with_trace(mark: Mark, is_full: bool) -> Mark:
+    if mark.unfolded in ((), mark.story):
+        return mark
+    if is_full:
+        return mark._replace(story=mark.unfolded)
+    return mark._replace(complaint=f"{mark.complaint} (--full shows every step)")
 
 
 def _ending(lines: Sequence[str], most: int) -> tuple[str, ...]:
-    """The last lines, which have the conclusion. They do not begin in the middle of a step."""
+    """The last lines, which have the exception. They do not begin in the middle of a frame."""
     if len(lines) <= most:
         return tuple(lines)
     kept = [*dropwhile(lambda line: line.startswith(" " * 8), lines[1 - most :])] or lines[1 - most :]

@@ -24,6 +24,7 @@ def validate(lab: Lab) -> None:
     for part, names in lab.parts().items():
         lab.search(part)
         lab.marking(part)
+        lab.hints(part)
         with node_options(NodeOptions()):
             tests = list(map(load, names))
         if stray := next((test for test in tests if not is_hosted(test.spec)), None):

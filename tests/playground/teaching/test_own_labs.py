@@ -72,6 +72,7 @@ def rule(condition, when="always"):
         (ONE, TEST.replace('["n0"]', "3"), 'line 2: there is no server "n0", only n1, n2, n3'),
         (ONE, TEST.replace("take", "tkae"), 'line 2: .* no request "tkae"'),
         ("lab/marks.toml", "[count.tests]\nnoe = 2", 'line 2: .* did you mean "one"'),
+        ("lab/hints.toml", '[count]\nconsistensy = "A hint."', 'line 2: .* did you mean "consistency"'),
         ("lab/marks.toml", "[count]\nweight = 0", "must be at least 1"),
         ("lab/marks.toml", 'goals = ["is_fast"]', 'cannot contain "is_fast"'),
     ],
@@ -160,7 +161,10 @@ def test_solutions_are_not_handed_out():
     assert sorted(path.name for path in Path("mine").rglob("*")) == ["README.md", "tickets.py"]
 
 
-def test_a_long_trace_is_cut_to_its_end_unless_all_is_asked_for():
-    mark = Mark("part", "search", "Title", 0, "it fails", "A hint.", story=tuple(f"step {n}" for n in range(200)))
-    short, full = ("\n".join(lines(mark, [], is_full)).splitlines() for is_full in (False, True))
-    assert (len(short), len(full), short[-2:]) == (30, 204, ["step 199", "A hint."])
+def test_only_a_traceback_is_cut_to_its_end_and_a_proof_never():
+    complaint = "\n".join(f"line {number}" for number in range(30))
+    crash = Mark("part", "test", "Title", 0, complaint, check="no-crash")
+    short = "\n".join(lines(crash, []))
+    assert ("line 1\n" in short, "line 29" in short) == (False, True)
+    assert "line 1\n" in "\n".join(lines(crash, [], is_full=True))
+    assert "line 1\n" in "\n".join(lines(crash._replace(check="consistency"), []))
