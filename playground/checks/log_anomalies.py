@@ -44,6 +44,8 @@ GUARANTEES = {
     ABORTED_READ: "no consumer of committed records read one of a failed transaction",
     TORN_TRANSACTION: "every transaction is in the logs completely or not at all",
 }
+FOLLOW_FROM = {LOST_WRITE: (INCONSISTENT_OFFSETS, NONMONOTONIC_SEND)}
+"""The offsets of lost records are given out again, so these checks see the same loss."""
 
 Partition = str
 Log = Sequence[tuple[int, str]]
@@ -311,3 +313,9 @@ class _Search:
 
 def _at(partition: Partition, offset: int) -> str:
     return f"offset {offset} of {partition}" if offset >= 0 else partition
+
+
+def consequences_of(checks: Iterable[str]) -> list[str]:
+    """The checks that fail because these have. A name keeps the service that may stand before it."""
+    parts = (check.rpartition(":") for check in checks)
+    return [f"{service}{colon}{other}" for service, colon, name in parts for other in FOLLOW_FROM.get(name, ())]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
 import click
@@ -167,6 +168,12 @@ def test(**options: Any) -> int:
     }
     options["time"] = read_seconds(options["time"]) if options["time"] else None
     return test_code(Options(**{name: value for name, value in options.items() if value is not None}), typed)
+
+
+def as_typed(options: Mapping[str, Any]) -> dict[str, list[str]]:
+    """The words for each of these fields of `Options`."""
+    parameters = {str(parameter.name): parameter for parameter in test.params}
+    return {name: _words(parameters[name], value) for name, value in options.items() if name in parameters}
 
 
 def _words(parameter: click.Parameter, value: Any) -> list[str]:

@@ -12,15 +12,18 @@ from playground.checks.decision import Decision, decide
 from playground.checks.evidence import Evidence, Remark
 from playground.debug.reports.cases import Case, Suite
 from playground.io.escaping import as_argument, visible
+from playground.io.run_limits import OVER_LIMIT, TooManyMessages
 from playground.io.wording import listed
 from playground.own_code import coverage
-from playground.own_code.failure import Failure
+from playground.own_code.failure import Failure, exception_in
 from playground.own_code.node_timeline import timeline_rows
 from playground.own_code.options import Limits, Options
+from playground.own_code.programs.storms import LOOK_FOR
 from playground.own_code.retrial import Retrial
 from playground.own_code.run_report import Row, cause_rows, run_rows
 from playground.own_code.saving import how_to_look
 from playground.own_code.search import THIN, Examination, summary
+from playground.own_code.slowness import blaming_a_storm
 from playground.own_code.sweep import Found
 from playground.search.own_nodes import Counterexample, can_search
 from playground.search.sweeps.progress import span
@@ -32,6 +35,7 @@ WIDTH = 100
 """Of a trace."""
 LONGEST_PASS = 8
 """Lines, with the opening. A pass has little to teach, and a long one hides what was not tried."""
+A_STORM = f"That is a storm of messages; {LOOK_FOR}."
 SIGNS = {"still-fails": ("", "failure"), "gone": ("✓ ", "success"), "unknown": ("? ", "fault")}
 
 
@@ -54,8 +58,13 @@ def search_text(examination: Examination, verbose: bool = False) -> str:
     return "\n".join(row.text for row in rows)
 
 
-def result_rows(examination: Examination, options: Options, paths: Sequence[str], again: str) -> Iterator[Row]:
-    """All that follows the opening. `paths` are the files of the failures, and `again` is the user's command."""
+def result_rows(
+    examination: Examination, options: Options, paths: Sequence[str], again: str, retry: str = ""
+) -> Iterator[Row]:
+    """All that follows the opening. `paths` are the files of the failures, and `again` is the command that searches.
+
+    `retry` is the user's command, if that has only tried a saved failure.
+    """
     experiment, failures = examination.experiment, examination.failures
     if examination.is_only_a_retrial and not failures:
         yield Row(f"  Nothing else was tried. To search for failures: {again}")
@@ -73,7 +82,7 @@ def result_rows(examination: Examination, options: Options, paths: Sequence[str]
         if experiment.is_of_programs and isinstance(failure.trace, Found):
             yield from _hint_rows(failure.trace, options.restart is not None, again)
     if options.pdb is None and (experiment.is_of_programs or can_search(experiment.scenario)):
-        yield Row(f"To stop there in the debugger: {again} --pdb")
+        yield Row(f"To stop there in the debugger: {retry or again} --pdb")
     yield from _closing_rows(examination, again)
 
 
@@ -137,9 +146,12 @@ def file_rows(examination: Examination, failure: Failure, path: str) -> Iterator
 def _hint_rows(found: Found, knows_restart: bool, again: str) -> Iterator[Row]:
     """The options that take a test of programs past this failure."""
     check = found.smallest.check
-    is_assertion = any(finding.exception == AssertionError.__name__ for finding in check.findings[:1])
+    exception = exception_in(check)
+    is_final = exception in (AssertionError.__name__, *OVER_LIMIT)  # A supervisor makes up for none of these.
     has_crashed = check.name == "no-crash" and found.smallest.faults and found.smallest.background.crashes
-    if has_crashed and not knows_restart and not is_assertion:
+    if exception == TooManyMessages.__name__:
+        yield Row(A_STORM, "faint")
+    elif has_crashed and not knows_restart and not is_final:
         yield Row(f"If a supervisor restarts this program, look for worse than a crash: {again} --restart", "faint")
     elif check.service not in ("", PROGRAM):
         if remedy := remedy_for(check, found.smallest.run.spec):
@@ -228,7 +240,10 @@ def _untold_rows(examination: Examination) -> Iterator[Row]:
     if (result := examination.sweep.untold) is not None:
         yield Row(f"✗ {visible(examination.experiment.name)} fails under seed {result.seed}.", "failure")
         yield Row(f"  {result.complaint}")
-        yield Row(f"  There was no time to repeat and shrink it; {examination.limits.more_time}")
+        if TooManyMessages.__name__ in result.details.exceptions:
+            yield Row(f"  {A_STORM}")
+        else:
+            yield Row(f"  There was no time to repeat and shrink it; {examination.limits.more_time}")
 
 
 def _closing_rows(examination: Examination, again: str) -> Iterator[Row]:
@@ -301,7 +316,7 @@ class Unprepared:
     def __init__(self, name: str, limits: Limits, remarks: tuple[Remark, ...] = ()) -> None:
         self._name, self._seconds = name, limits.sweep_time
         fact = f"its runs without faults have not ended in {span(self._seconds)}"
-        self._evidence = Evidence(doubts=(limits.lack_of_time(fact),), remarks=remarks)
+        self._evidence = blaming_a_storm(Evidence(doubts=(limits.lack_of_time(fact),), remarks=remarks))
         self.decision = decide((), self._evidence)
         self.rows = [*_undecided_rows(visible(name), self.decision), *_remark_rows(self._evidence)]
 

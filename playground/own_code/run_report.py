@@ -32,6 +32,8 @@ from playground.systems.program.tracebacks import outside_libraries
 
 BEFORE, AFTER = 3, 2
 """Lines of output that are shown around each fault and around the violation."""
+MORE_PATIENCE = 300 * SECOND
+"""Twice the wait that confirms a failure. A run against Kafka takes several real seconds for each virtual minute."""
 MOST_MENTIONS = 6
 MOST_CRASHES = 3
 MOST_SWITCHES = 3
@@ -120,7 +122,10 @@ def _proof_rows(failure: FailedRun) -> Iterator[Row]:
         yield from (Row(f"  {line}") for line in check.printable.splitlines())
     if has_deadline(check) and not any(finding.is_deadlock for finding in check.findings[:1]):
         confirmed = f"It still fails after {failure.waited // SECOND} s without faults. " if failure.waited else ""
-        yield Row(f"  {confirmed}If your programs may take longer, add --patience 30min.", "faint")
+        patience = max(getattr(service.settings, "patience", 0) for service in failure.run.spec.services)
+        if patience < MORE_PATIENCE:
+            flag = f"--patience {MORE_PATIENCE // (60 * SECOND)}min"
+            yield Row(f"  {confirmed}If your programs may take longer, add {flag}.", "faint")
 
 
 def _forgetting_rows(failure: FailedRun) -> Iterator[Row]:

@@ -4,16 +4,21 @@ from __future__ import annotations
 
 import re
 from collections import Counter
+from collections.abc import Collection
 from contextlib import suppress
 from time import monotonic
+
+from msgspec.structs import replace
 
 from algorithms.machine import Received, TimerFired, counted
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.checks.evidence import Remark
-from playground.io.deadline import TimeIsUp, deadline
+from playground.checks.evidence import Evidence, Remark
+from playground.io.deadline import OUT_OF_TIME, TimeIsUp, deadline
 from playground.io.escaping import brief
+from playground.own_code.programs.observations import SLOWEST
+from playground.own_code.programs.storms import STORM, Storms
 from playground.runs.chaos.program_lives import Lives
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import Scenario
@@ -27,6 +32,8 @@ from playground.systems.program.process import traced
 
 SHORTEST_LOOK, LONGEST_LOOK = 1.0, 20.0
 """Real seconds. A run is watched for a tenth of the test's time, within these bounds."""
+PER_TURN, MOST_TURNS, EXTRA_LOOK = 0.005, 12_000, 10.0
+"""Each of so many first turns earns real seconds, up to a sum. A busy computer then gets as far as a storm too."""
 MESSAGE, TIMER, STARTING, OTHER = "message", "timer", "starting", "other"
 
 
@@ -38,9 +45,11 @@ class SlowDryRun(TimeIsUp):
 
 
 class Profile:
-    """Charges the real time before each turn to the event of that turn."""
+    """Charges the real time before each turn to the event of that turn. Raises TimeIsUp when it has seen enough."""
 
-    def __init__(self, world: World) -> None:
+    def __init__(self, world: World, seconds: float, ends: Collection[str]) -> None:
+        self._world, self._allowed = world, seconds
+        self.storms = Storms(ends)
         self._lives, self._since = Lives[Activity](world, PROGRAM), monotonic()
         self._seconds: dict[str, float] = {}
         self._events: dict[str, Counter[str]] = {}
@@ -51,10 +60,14 @@ class Profile:
             return
         if seen.service == PROGRAM:
             self._lives.observe(seen)
+            self.storms.take(seen)
         (kind, name), now = _event_of(seen), monotonic()
         self._seconds[kind] = self._seconds.get(kind, 0) + now - self._since
         self._events.setdefault(kind, Counter())[name] += 1
         self._since = now
+        spent, turns = sum(self._seconds.values()) - self._seconds.get(STARTING, 0), self._world.turns
+        if self.storms.is_certain or spent > self._allowed + PER_TURN * turns * (turns < MOST_TURNS):
+            raise TimeIsUp
 
     def cause(self) -> tuple[str, str]:
         """What has taken most of the time, and what to do about it."""
@@ -65,7 +78,7 @@ class Profile:
         if kind == MESSAGE:
             name, times = events.most_common(1)[0]
             what = f'{counted(events.total(), "message")}, {times / events.total():.0%} of them like "{name}"'
-            return what, "if that is too many, look for messages that answer each other"
+            return what, "see whether they are too many, or each takes too long"
         if kind == TIMER:
             waits = (wait for _, life in self._lives.all for wait in life.timeouts if wait.is_own)
             wait = min(waits, key=lambda wait: wait.duration, default=None)
@@ -92,17 +105,38 @@ def _event_of(turn: Turn) -> tuple[str, str]:
 
 
 def where_the_time_goes(scenario: Scenario, seed: int | None, time_of_test: float) -> tuple[Remark, ...]:
-    """Watch the beginning of a run once more. The result is empty if that shows nothing."""
+    """Watch the beginning of a run once more. The result is empty if that shows nothing.
+
+    Without a seed it is a dry run, which goes on past the scenario's steps.
+    """
     began, profile = monotonic(), None
     seconds = min(max(time_of_test / 10, SHORTEST_LOOK), LONGEST_LOOK)
+    has_programs = any(service.name == PROGRAM for service in scenario.spec.services)
     with suppress(TimeIsUp), traced(), Run.guarded(scenario, seed) as running:
         world = running.session.world
-        profile = Profile(world)
+        stated = (getattr(service.settings, "ends", ()) for service in scenario.spec.services)
+        profile = Profile(world, seconds, [node for ends in stated for node in ends])
         world.add_observer(profile.observe)
-        with deadline(monotonic() + seconds):
+        with deadline(monotonic() + seconds + EXTRA_LOOK * has_programs):
             running.play()
+            if has_programs and seed is None:
+                running.play_to(SLOWEST)
+            elif has_programs:
+                running.finish()
+    if profile and (storm := profile.storms.remark()):
+        return (storm,)
     cause, advice = profile.cause() if profile else ("", "")
     if not cause:
         return ()
     speed = f"a run takes {span(monotonic() - began)} for its first {span(world.now / SECOND)} of simulated time"
     return (Remark("slowness", f"{speed}, mostly for {cause}", advice),)
+
+
+def blaming_a_storm(evidence: Evidence) -> Evidence:
+    """If a storm of messages is why the time has run out, it takes the place of the advice to give more."""
+    storms = [remark for remark in (*evidence.doubts, *evidence.remarks) if remark.kind == STORM]
+    if not storms or all(doubt.kind != OUT_OF_TIME for doubt in evidence.doubts):
+        return evidence
+    doubts = (doubt for doubt in evidence.doubts if doubt.kind not in (OUT_OF_TIME, STORM))
+    remarks = (remark for remark in evidence.remarks if remark.kind != STORM)
+    return replace(evidence, doubts=(storms[0], *doubts), remarks=tuple(remarks))

@@ -19,6 +19,7 @@ from playground.own_code.options import Options
 from playground.own_code.programs.setup import words_of
 from playground.systems.maelstrom.dry_run import mentions
 from playground.systems.maelstrom.recognition import recognise, without_comments
+from playground.systems.program.real_ports import how_to_serve
 from playground.systems.program.start_line import StartLine, start_line
 
 Kind = Literal["class", "machine", "python-program", "other-program", "programs"]
@@ -35,8 +36,8 @@ MOST_CANDIDATES = 8
 LARGEST = 64_000_000
 """The bytes of a program in another language that are searched for words."""
 INTERPRETERS = ("node", "deno", "bun", "ruby", "perl", "php", "lua", "java", "go", "cargo", "dotnet", "sh", "bash")
-SERVICES = ("kafka", "zookeeper", "redis")
-"""`playground serve` takes these words."""
+SERVICES = {"kafka": 9092, "zookeeper": 2181, "redis": 6379}
+"""`playground serve` takes these words. Each has the port at which programs expect it."""
 FOR_ONE_SERVER = re.compile(r"(?i)single(?!.?(decree|leader))|(?<![a-z0-9])[356]_?a(?![a-z0-9])")
 """A path that says so, or that names such a part of the Gossip Glomers exercises."""
 
@@ -75,11 +76,12 @@ def _kind_of(line: str, is_node: bool) -> Kind:
     files = _files_in_another_language(line)
     if files is None:
         return "programs"
-    code = "" if is_node else "\n".join(without_comments(_beginning(file)) for file in files).lower()
-    for system in SERVICES:
+    source = "" if is_node else "\n".join(without_comments(_beginning(file)) for file in files)
+    code = source.lower()
+    for system, port in SERVICES.items():
         if re.search(rf"{system}(js)?(?![a-z])", code) and "init_ok" not in code and "maelstrom" not in code:
-            serve = f"playground serve {system} --chaos leaders -- {visible(line)}"
-            raise BadInput(f"only Python runs in virtual time; to give {brief(line)} real ports, run: {serve}")
+            how = visible(how_to_serve(system, port, line, source))
+            raise BadInput(f"only Python runs in virtual time; to give {brief(line)} real ports, {how}")
     return "other-program"
 
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from playground.checks.log_anomalies import consequences_of
 from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput
 from playground.runs.playing.result import LIVENESS, STEPS
@@ -57,4 +58,7 @@ def new_causes(causes: Iterable[str], known: Iterable[str]) -> list[str]:
     """The causes that contain none of the `known` texts. If one does, what usually follows from it is left out too."""
     causes, texts = list(causes), [each.casefold() for each in known]
     new = [each for each in causes if not any(text in each.casefold() for text in texts)]
-    return new if new == causes else [each for each in new if each.partition(":")[0] not in CONSEQUENCES]
+    if new == causes:
+        return new
+    following = consequences_of(each for each in causes if each not in new)
+    return [each for each in new if each.partition(":")[0] not in CONSEQUENCES and each not in following]

@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 
 from msgspec.structs import replace
 
+from playground.checks.log_anomalies import consequences_of
 from playground.checks.retired import successors
 from playground.debug.travel.comparison import with_settings
 from playground.io.errors import BadInput, nearest
@@ -67,9 +68,9 @@ def _with_real_timings() -> str:
 
 
 def allowing(scenario: Scenario, checks: Sequence[str]) -> Scenario:
-    """The scenario in which these checks may fail, too. Raises BadInput."""
+    """The scenario in which these checks may fail too, and those that follow from them. Raises BadInput."""
     known = check_names(scenario.spec)
-    allowed = successors(checks, known)
+    allowed = (*successors(checks, known), *(name for name in consequences_of(checks) if name in known))
     if unknown := [each for each in allowed if each not in (*known, EXERCISED)]:
         hint = nearest(unknown[0], known) or f"; there are {', '.join(known)}"
         raise BadInput(f'there is no check "{brief(unknown[0])}" that could be allowed to fail{hint}')

@@ -15,11 +15,12 @@ from msgspec.structs import replace
 from rich.text import Text
 
 from playground.cli.habits import STANDARD_OUTPUT
+from playground.cli.test import as_typed
 from playground.debug.reports.cases import Suite, junit
 from playground.io.console import Report
 from playground.io.deadline import TimeIsUp, deadline
 from playground.io.errors import BadInput
-from playground.io.escaping import as_command, visible
+from playground.io.escaping import as_argument, as_command, visible
 from playground.io.long_computations import LONG_COMPUTATIONS, without_long_computations
 from playground.io.output_file import Output, outputs
 from playground.io.run_limits import without_real_io
@@ -93,8 +94,13 @@ def test_code(options: Options, given: dict[str, list[str]]) -> int:
         saved_at = list(_saved(failures, experiment.name, files.get("--to"), options.force))
     if not file:
         _remember(memory, failures, examination)
-    command = f"{again} {visible(as_command((file,)))}" if file and failures else again
-    results = list(report.result_rows(examination, options, saved_at, command))
+    if file:  # A search is refused beside the file, and needs the flags that the file has brought.
+        search = _command(options.programs, as_typed(flags_of(options)) | given)
+        results = list(
+            report.result_rows(examination, options, saved_at, search, f"{again} {visible(as_argument(file))}")
+        )
+    else:
+        results = list(report.result_rows(examination, options, saved_at, again))
     _print(results, console)
     rows += results
     facts, suite = partial(report.facts, examination, saved_at), partial(report.suite, examination, rows, again)

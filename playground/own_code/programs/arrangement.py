@@ -5,6 +5,7 @@ The dry run is played again whenever it shows that one of these must change. Pro
 
 from __future__ import annotations
 
+import os
 import re
 import sys
 from collections import Counter
@@ -26,6 +27,7 @@ from playground.own_code.programs.setup import Setup, topic_of_record
 from playground.own_code.programs.writes import with_writes
 from playground.session.plugin.catalogue import names
 from playground.session.plugin.registry import system_of
+from playground.systems.program.failures import is_own_import_mistake
 
 INTERNAL = re.compile(r"(^|-)__|-(changelog|repartition)$")
 """The names that frameworks give to their own topics."""
@@ -189,8 +191,18 @@ def _if_started(plan: Plan, run: DryRun) -> Plan:
 def _refuse_missing_libraries(run: DryRun) -> None:
     for crash in run.crashes:
         if crash.text.startswith(ModuleNotFoundError.__name__):  # Python's own form: the name, and then the message.
-            remedy = f"install its libraries beside the playground, for {sys.executable}"
-            raise BadInput(f"{crash.node} cannot start: {brief(crash.text, 200)}; {remedy}")
+            remedy = _remedy_for_import(crash.text, run.setup)
+            raise BadInput(f"{crash.node} cannot start: {brief(crash.text, 200)}{remedy}")
+
+
+def _remedy_for_import(failure: str, setup: Setup) -> str:
+    """What follows the failure. No library stands in for a module of the program's own."""
+    if any(is_own_import_mistake(failure, folder) for folder in setup.folders()):
+        return ""
+    module = re.search(r"No module named '(\w+)", failure)
+    if module and (os.path.isdir(module[1]) or os.path.isfile(f"{module[1]}.py")):
+        return "; it is in the working folder, so add --env PYTHONPATH=."
+    return f"; if that is a library, install it beside the playground, for {sys.executable}"
 
 
 def _remedy(system: str) -> str:

@@ -12,7 +12,7 @@ from algorithms.units import SECOND
 from nodes.observation import Watch
 from playground.io.deadline import TimeIsUp
 from playground.own_code.programs.elections import Proposal, leader_pattern
-from playground.own_code.programs.observations import STEADY, ProgramObservations
+from playground.own_code.programs.observations import SLOWEST, STEADY, ProgramObservations
 from playground.own_code.programs.setup import CLIENTS, Setup, scenario_of
 from playground.own_code.programs.transcript import Printed, Transcript
 from playground.own_code.slowness import SlowDryRun
@@ -32,8 +32,6 @@ LONGEST = 600 * SECOND
 """Like `HORIZON`, for a program that is known to end."""
 QUIET = 3 * SECOND
 """After this long, a consumer has subscribed to its topics, or has processed its input."""
-SLOWEST = 150 * SECOND
-"""Like `HORIZON`, while a pattern has not matched or a cluster has not begun to work."""
 ENOUGH, TOO_MANY = 2_000, 8_000
 """Turns. After the first number a cluster that works has been seen, and after the second one that does not."""
 MOST_IDLE = 40_000

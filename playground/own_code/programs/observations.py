@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass, field
 
+from algorithms.units import SECOND
 from playground.checks.histories.history import Operation
 from playground.own_code.programs.elections import Proposal
 from playground.own_code.programs.setup import CLIENTS, Setup
@@ -14,6 +15,8 @@ from playground.systems.variables.safety import Step
 
 STEADY = 4
 """A program that was heard so often, and until the end, is expected to go on."""
+SLOWEST = 150 * SECOND
+"""A dry run waits so long for a pattern to match, or for a cluster to begin to work."""
 PATTERNS = ("acknowledged", "processed", "acquired", "applied")
 """They must match without faults. A leader may release its lock only after one."""
 CALL = "promise: "

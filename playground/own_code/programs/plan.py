@@ -15,11 +15,13 @@ from algorithms.units import MS, SECOND
 from playground.checks.evidence import Remark
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
+from playground.io.run_limits import TooManyMessages
 from playground.io.wording import listed
 from playground.own_code.plan import Choice, Plan
 from playground.own_code.programs.observations import ProgramObservations
 from playground.own_code.programs.peers import more_to_check, with_lasting_progress
 from playground.own_code.programs.setup import Setup
+from playground.own_code.programs.storms import LOOK_FOR, STORM
 from playground.own_code.programs.variables import with_variables
 from playground.own_code.programs.work import checking_input, checking_jobs, is_unproven, unnoticed_loss
 from playground.own_code.programs.writes import doubting_idleness, without_writes
@@ -27,6 +29,7 @@ from playground.runs.playing.run import LOOK
 from playground.session.language import write_duration
 from playground.session.plugin.registry import system_of
 from playground.systems.program import pitfalls
+from playground.systems.program.failures import exception_of
 from playground.systems.program.no_crash import NO_CRASH
 
 NO_PROPERTIES = ("ends", "patience", "variables")
@@ -89,6 +92,8 @@ def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
     if not has_properties and not given.names and not any(choice.narrows for choice in plan.choices):
         reason, what = "no property was stated", "no result is checked"
         plan = plan.choosing(Choice("properties", reason, what, more_to_check(given), narrows=True))
+    if exception_of(seen.failure) == TooManyMessages.__name__:
+        plan = plan.remarking(Remark(STORM, "a storm of messages has ended the dry run", LOOK_FOR))
     if seen.failure and not plan.setup.restart:
         fact = f"the code has failed in its dry run, which could not be repeated: {brief(seen.failure, 200)}"
         plan = plan.remarking(Remark(NO_CRASH, fact), forbids_a_pass=True)
@@ -181,7 +186,10 @@ def _refuse_silent_patterns(setup: Setup, seen: ProgramObservations) -> None:
         last = next((line.text for line in reversed(seen.lines) if line.by_program), "")
         example = f'the last one is "{brief(last, 100)}"' if last else "the programs print nothing"
         waited = f"in {(seen.now - setup.start) / SECOND:.0f} s without faults"
-        longer = "" if {*seen.programs} <= {*seen.ended} else "; if it comes later, add --patience 10min"
+        # A run uses its patience only while something is owed.
+        is_awaited = setup.is_cluster or (key == "processed" and (setup.input or seen.states(setup, "acknowledged")))
+        may_come = is_awaited and not {*seen.programs} <= {*seen.ended}
+        longer = "; if it comes later, add --patience 10min" if may_come else ""
         if not setup.is_cluster and (apart := pitfalls.separate_disks(seen.lives)):
             longer = f"; {apart.fact}; {apart.advice}"
         sentence = f'{waited}, no line matches the pattern of {key}, "{brief(setup.promises[key])}"'

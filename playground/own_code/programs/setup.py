@@ -15,6 +15,7 @@ import tomli_w
 from msgspec.structs import replace
 
 from algorithms.units import MS, SECOND
+from playground.checks.log_anomalies import consequences_of
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible
 from playground.io.fresh.libraries import has_unknown_imports, libraries_of
@@ -24,9 +25,10 @@ from playground.io.python_sources import own_sources
 from playground.io.tables import read_toml
 from playground.own_code.options import Options
 from playground.runs.chaos.profiles import DEPLOYMENTS, PEERS, PROFILES, PROGRAMS
+from playground.runs.playing.run import check_names
 from playground.runs.scenarios.built_in import source_of
 from playground.runs.scenarios.scenario import Scenario, built_in, load, read_scenario
-from playground.serving.cluster import NODES, SETTLE, for_real_clients, served_scenario
+from playground.serving.cluster import NODES, SETTLE, allowing, for_real_clients, served_scenario
 from playground.session.language import read_duration, write_duration
 from playground.session.language.grammar import is_bare
 from playground.session.language.names import IT
@@ -149,6 +151,10 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     def sources(self) -> list[bytes]:
         """The content of the programs' own files."""
         return [source.content for source in own_sources(Path(_script(line)) for line in self.lines)]
+
+    def folders(self) -> list[Path]:
+        """Where the programs find their own modules."""
+        return [Path() if words_of(line)[0] == "-m" else Path(_script(line)).parent for line in self.lines]
 
     @property
     def lines(self) -> tuple[str, ...]:
@@ -311,6 +317,7 @@ def scenario_of(setup: Setup, with_faults: bool) -> Scenario:
         scenario = read_scenario(tomli_w.dumps(tables), PROGRAM, where)
     except (TypeError, BadInput) as error:  # The line is one of a text that nobody has seen.
         raise BadInput(re.sub(rf'^{where}(, line \d+(, column \d+)?)?: ("(program|on)": )?', "", str(error))) from None
+    scenario = allowing(scenario, [check for check in consequences_of(allowed) if check in check_names(scenario.spec)])
     if scenario.chaos is None or setup.scenario:
         return scenario
     # The user has stated none of these tables. But the time in which a program must end was measured with them.

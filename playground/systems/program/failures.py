@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Iterable
+from pathlib import Path
 
 from playground.io.python_sources import is_installed, is_ours, is_own
 
@@ -49,3 +50,11 @@ def place(frames: Iterable[Frame]) -> str:
         file, line = installed[-1]
         return f" ({os.path.basename(os.path.dirname(file))}/{os.path.basename(file)}, line {line})"
     return ""
+
+
+def is_own_import_mistake(failure: str, folder: Path) -> bool:
+    """Whether no other Python and no library could mend this failure to load. `folder` has the program's modules."""
+    if found := re.search(r"No module named '(\w+)\.|cannot import name .* from (?:partially .* )?'(\w+)", failure):
+        module = folder / (found[1] or found[2])
+        return module.with_suffix(".py").is_file() or any(module.glob("*.py"))
+    return bool(re.search(r"attempted relative import|\b(?:Indentation|Tab)Error\b", failure))

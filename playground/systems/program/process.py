@@ -23,7 +23,7 @@ from playground.io.environments import borrowed_folders
 from playground.io.errors import BadInput
 from playground.io.long_computations import LONG_COMPUTATIONS, are_allowed, how_to_get_more_time
 from playground.io.notices import inform
-from playground.io.python_sources import is_own
+from playground.io.python_sources import is_own, own_sources
 from playground.io.run_limits import EndlessTurn, TooMuchMemory, TooMuchOutput, memory_limit
 from playground.session.debugging import DEBUGGING, Debugging
 from playground.session.plugin.catalogue import BUILT_IN
@@ -47,6 +47,7 @@ from playground.systems.program.calls import (
 from playground.systems.program.compute_time import Allowance, ComputeTime, calls_in
 from playground.systems.program.failures import ALTERNATIVE, place, sentence
 from playground.systems.program.flood import Flood
+from playground.systems.program.real_ports import how_to_serve
 
 START = "playground.systems.program.runtime.start"
 SCHEDULER = os.path.join("runtime", "scheduler.py")
@@ -173,8 +174,8 @@ class Process:
     def refusal(self, why: Refuse) -> Refused:
         """The error that names the program and its node, and then the reason and the remedy."""
         remedy = f"; {why.remedy}" if why.remedy else ""
-        if why.remedy == ALTERNATIVE and (command := _serve_command(self._launch, why.library)):
-            remedy = f"; to test it in real time, run: {command}"
+        if why.remedy == ALTERNATIVE and (how := _how_to_serve(self._launch, why.library)):
+            remedy = f"; to test it in real time, {how}"
         refused = Refused(f"{script_of(self._launch.arguments)} on {self._launch.node} {why.reason}{remedy}")
         refused.reason = why.reason
         return refused
@@ -237,11 +238,12 @@ class Process:
         return sentence(EndlessTurn(f"it {reason}; {remedy}"))
 
 
-def _serve_command(launch: Launch, library: str) -> str:
-    """The command that runs the program against real ports; empty unless it is known which system it needs."""
+def _how_to_serve(launch: Launch, library: str) -> str:
+    """As `how_to_serve`; empty unless it is known which system it needs."""
     served = SERVED_TO.get(library, launch.served)
     services = {*served.values()}
     if len(services) != 1 or not services <= {*BUILT_IN} or "::" in launch.arguments[0]:
         return ""
     words = launch.arguments if launch.command else ("python", *launch.arguments)
-    return f"playground serve {services.pop()} --port {min(served)} --chaos leaders -- {shlex.join(words)}"
+    code = "\n".join(source.content.decode(errors="replace") for source in own_sources([Path(launch.arguments[0])]))
+    return how_to_serve(services.pop(), min(served), shlex.join(words), code)

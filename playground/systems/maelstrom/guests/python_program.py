@@ -40,7 +40,7 @@ from playground.systems.maelstrom.guests.guest import Guest, Input, Output, log_
 from playground.systems.maelstrom.guests.program import MOST_BYTES, PATIENCE, Command, Program
 from playground.systems.program import calls, disk
 from playground.systems.program.calls import COMPUTE_LIMIT, EPOCH, Launch, Piped
-from playground.systems.program.failures import exception_of
+from playground.systems.program.failures import exception_of, is_own_import_mistake
 from playground.systems.program.process import Process, Refused
 from playground.systems.program.tracebacks import Tracebacks
 from playground.systems.variables.names import AUTO, may_be_raft
@@ -153,14 +153,20 @@ class PythonProgram:
             return
         if output.exception in CANNOT_LOAD and not self.falls_back_after(output):
             script = calls.script_of(self._invocation.arguments)
+            if self._is_own_mistake(output):
+                raise BadInput(f"{script} {output.end}")
             other = as_argument(shlex.join(("/path/to/python", *self._invocation.arguments)))
             raise BadInput(f"{script} {output.end} {UNDER_OURS}; if it needs another one, give the command {other}")
 
     def falls_back_after(self, output: Output) -> bool:
         """Fall back if the turn could not load a module, which the Python that the command names may have."""
-        if output.exception in CANNOT_LOAD and self._invocation.has_another_python:
+        if output.exception in CANNOT_LOAD and self._invocation.has_another_python and not self._is_own_mistake(output):
             self.fall_back(f"{output.end} {UNDER_OURS}")
         return bool(self.refusal)
+
+    def _is_own_mistake(self, output: Output) -> bool:
+        folder = Path.cwd() if self._invocation.arguments[0] == "-m" else Path(os.path.realpath(self.script)).parent
+        return is_own_import_mistake(output.end, folder)
 
     def greeting(self) -> Output:
         """Its first turn with output, or else its last one within a second. Raises Refused."""
