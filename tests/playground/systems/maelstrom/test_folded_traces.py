@@ -8,6 +8,7 @@ import pytest
 from helpers.own_nodes import scenario
 from helpers.shown_steps import shown_steps, unseen
 
+from algorithms.units import SECOND
 from playground.checks.histories.history import Operation
 from playground.checks.verdict import Finding
 from playground.systems.maelstrom.search.aftermath import Aftermath
@@ -91,7 +92,7 @@ FAULTS = {
     "copies": lambda run: run.deliver("n2", "n0"),
     "loses": lambda run: run.exchange(["n1"]),
     "reorders": overtake,
-    "pauses": lambda run: None,  # The others' timers become overdue while the first leader waits for its own.
+    "pauses": lambda run: run.cluster.fire("n2", "nap", late=SECOND),
 }
 
 
