@@ -48,11 +48,11 @@ VALUE = "paxos-lab/1-value/1-one-value"
     ("test", "mistake", "rule", "blamed"),
     cases(
         slow=[
-            (ELECTION, "counts votes of old terms", "earlier term", "late"),
             (PERSISTENCE, "does not save as the leader", "the log must survive", "restart"),
             (VALUE, "half is a majority", "more than half", None),
         ],
         long=[
+            (ELECTION, "counts votes of old terms", "earlier term", "late"),
             (LOG, "commits entries of old terms", "only an entry of its own term", None),
             (LOG, "ignores the previous term", "the entry before the new ones", None),
             (LOG, "refuses what is open when it is deposed", "error 11", None),

@@ -115,6 +115,7 @@ def test_a_fault_and_a_named_step_amid_many_others_are_shown(fault, exchanges):
     told = story.told()
     assert unseen(text, told) == []
     assert {step.number for step in told.steps if step.fault} <= shown_steps(text, told)
+    assert ("overdue on n0, n1 and n2" in " ".join(text.split())) == (fault == "pauses")
     assert len(shown_steps(text, told)) < len(told.steps) / 2
     assert ("steps left out, with" in text) == (exchanges > 6)
 
