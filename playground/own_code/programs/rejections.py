@@ -28,11 +28,15 @@ NEARLY_ALL = 0.9
 """A program that skips duplicates may take the first record, and all others for copies of it."""
 LONGEST_QUOTE = 160
 OF_THE_RECORD = re.compile(
-    r"KeyError: '[A-Za-z_]\w*'|(?:Value|\w*(?:Validation|Decod\w+|Schema|[sS]erializ\w+|Unpickling))Error\b"
+    r"KeyError: '(?![A-Z_]+')[A-Za-z_]\w*'|error: unpack|IntegrityError: NOT NULL"
+    r"|(?:Value|Index|\w*(?:Validation|Decod\w+|Schema|[sS]erializ\w+|Unpickling))Error\b"
     r"|(?:Type|Attribute)Error: .*(?:NoneType|__init__\(\)|indices must be|'dict' object)"
     r"|\w*(?:Invalid|Malformed|Missing|Bad)(?:Record|Message|Event|Field|Payload|Order|Data|Input)"
 )
-"""How Python and its libraries say that a value lacks a field, or has the wrong format."""
+"""How Python and its libraries say that a value lacks a field, or has the wrong format.
+
+A key in capitals is a missing environment variable.
+"""
 
 
 class Complaints:

@@ -156,7 +156,7 @@ def _failure_of_jobs(seen: ProgramObservations, sent: Verb, harmless: tuple[str,
 
 def _unproven_jobs(plan: Plan, seen: ProgramObservations, verbs: tuple[Verb, Verb], quote: str) -> Plan:
     sent, done = verbs
-    sounds_bad = any(complaint_in(verb.example, INFO) == ERROR for verb in verbs)
+    sounds_bad = any(complaint_in(text, INFO) == ERROR for text in (quote, sent.example, done.example))
     flags = f"--acknowledged {as_argument(sent.pattern)} --processed {as_argument(done.pattern)}"
     fact = f"an error or a warning is no proof that a job was done: {quote}"
     advice = f"see that the jobs work without faults; if they do, add {BOTH_PATTERNS if sounds_bad else flags}"

@@ -30,8 +30,9 @@ FAILURE = re.compile(
 )
 TROUBLE = re.compile(
     _any_of(
-        r"not|\w+n't|(?<!order )no(?= [a-z]+(?![\w-]))|missing|lacks|unknown|unexpected|unsupported|unhandled"
-        r"|unrecogni[sz]ed|incomplete|wrong|oops|retrying|will retry|requeu\w+"
+        r"not|\w+n't|(?<!order )no(?= [a-z]+(?![\w-]))(?! (?:more|new|further|message|record|job|work))"
+        r"|missing|lacks|unknown|unexpected|unsupported|unhandled|unrecogni[sz]ed|incomplete"
+        r"|wrong|oops|retrying|will retry|requeu\w+"
     ),
     re.IGNORECASE,
 )
@@ -40,10 +41,12 @@ WARNS = re.compile(_any_of("warn|warning") + "|⚠", re.IGNORECASE)
 NO_EVENT = re.compile(
     r"""\w+["']?\s*[=:]\s*(?:none|null|false|0|\[\]|\{\}|""|'')(?=\s*(?:$|[,;|)}\]]|\w+[=:]))"""
     r"""|\w*(?:s|ed|count)(?:=|["']: ?)\d+\b"""
-    r"|(?:\b(?:no|without|with 0|after \d+)|[,(] ?\d+) (?:err|fail|skip|drop|reject|invalid|warn|problem|issue)\w*",
+    r"|(?:\b(?:no|without|with 0|after \d+)|[,(] ?\d+) (?:err|fail|skip|drop|reject|invalid|warn|problem|issue)\w*"
+    r"|corn\.error\b",
     re.IGNORECASE,
 )
-"""An empty field or a count, as in `"error": null`, `failed=0` and `after 2 failed attempts`."""
+"""An empty field or a count, as in `"error": null`, `failed=0` and `after 2 failed attempts`. Uvicorn and its
+like call their only logger `uvicorn.error`."""
 DONE_BEFORE = re.compile(_any_of("already|duplicate"), re.IGNORECASE)
 DEAD_LETTER_TOPIC = re.compile(_any_of(f"{DEAD_LETTERS}|{REJECTED}"), re.IGNORECASE)
 TOKEN = re.compile(r"\w+(?:[.-]\w+)*")

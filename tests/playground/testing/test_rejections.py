@@ -130,6 +130,8 @@ SUCCESSES = [
     "shipped record-1 after 2 failed attempts",
     "shipped record-1 (3 done, 1 failed)",
     "shipped order no record-1",
+    "INFO:uvicorn.error:shipped record-1",
+    "no more messages",
     "put record-1 into dropbox, with a badge",
 ]
 
