@@ -167,10 +167,10 @@ def test(**options: Any) -> int:
         if context.get_parameter_source(name := str(parameter.name)) is ParameterSource.COMMANDLINE
     }
     options["time"] = read_seconds(options["time"]) if options["time"] else None
-    return test_code(Options(**{name: value for name, value in options.items() if value is not None}), typed)
+    return test_code(Options(**{name: value for name, value in options.items() if value is not None}), typed, _as_typed)
 
 
-def as_typed(options: Mapping[str, Any]) -> dict[str, list[str]]:
+def _as_typed(options: Mapping[str, Any]) -> dict[str, list[str]]:
     """The words for each of these fields of `Options`."""
     parameters = {str(parameter.name): parameter for parameter in test.params}
     return {name: _words(parameters[name], value) for name, value in options.items() if name in parameters}

@@ -18,12 +18,12 @@ from playground.own_code import coverage
 from playground.own_code.failure import Failure, exception_in
 from playground.own_code.node_timeline import timeline_rows
 from playground.own_code.options import Limits, Options
-from playground.own_code.programs.storms import LOOK_FOR
+from playground.own_code.programs.streaks import LOOK_FOR
 from playground.own_code.retrial import Retrial
 from playground.own_code.run_report import Row, cause_rows, run_rows
 from playground.own_code.saving import how_to_look
 from playground.own_code.search import THIN, Examination, summary
-from playground.own_code.slowness import blaming_a_storm
+from playground.own_code.slowness import blaming_a_flood
 from playground.own_code.sweep import Found
 from playground.search.own_nodes import Counterexample, can_search
 from playground.search.sweeps.progress import span
@@ -35,7 +35,7 @@ WIDTH = 100
 """Of a trace."""
 LONGEST_PASS = 8
 """Lines, with the opening. A pass has little to teach, and a long one hides what was not tried."""
-A_STORM = f"That is a storm of messages; {LOOK_FOR}."
+A_FLOOD = f"That is a storm of messages; {LOOK_FOR}."
 SIGNS = {"still-fails": ("", "failure"), "gone": ("✓ ", "success"), "unknown": ("? ", "fault")}
 
 
@@ -150,7 +150,7 @@ def _hint_rows(found: Found, knows_restart: bool, again: str) -> Iterator[Row]:
     is_final = exception in (AssertionError.__name__, *OVER_LIMIT)  # A supervisor makes up for none of these.
     has_crashed = check.name == "no-crash" and found.smallest.faults and found.smallest.background.crashes
     if exception == TooManyMessages.__name__:
-        yield Row(A_STORM, "faint")
+        yield Row(A_FLOOD, "faint")
     elif has_crashed and not knows_restart and not is_final:
         yield Row(f"If a supervisor restarts this program, look for worse than a crash: {again} --restart", "faint")
     elif check.service not in ("", PROGRAM):
@@ -241,7 +241,7 @@ def _untold_rows(examination: Examination) -> Iterator[Row]:
         yield Row(f"✗ {visible(examination.experiment.name)} fails under seed {result.seed}.", "failure")
         yield Row(f"  {result.complaint}")
         if TooManyMessages.__name__ in result.details.exceptions:
-            yield Row(f"  {A_STORM}")
+            yield Row(f"  {A_FLOOD}")
         else:
             yield Row(f"  There was no time to repeat and shrink it; {examination.limits.more_time}")
 
@@ -316,7 +316,7 @@ class Unprepared:
     def __init__(self, name: str, limits: Limits, remarks: tuple[Remark, ...] = ()) -> None:
         self._name, self._seconds = name, limits.sweep_time
         fact = f"its runs without faults have not ended in {span(self._seconds)}"
-        self._evidence = blaming_a_storm(Evidence(doubts=(limits.lack_of_time(fact),), remarks=remarks))
+        self._evidence = blaming_a_flood(Evidence(doubts=(limits.lack_of_time(fact),), remarks=remarks))
         self.decision = decide((), self._evidence)
         self.rows = [*_undecided_rows(visible(name), self.decision), *_remark_rows(self._evidence)]
 

@@ -29,7 +29,7 @@ from playground.own_code.preparation import Experiment
 from playground.own_code.programs.setup import scenario_of
 from playground.own_code.retrial import Retrial
 from playground.own_code.severity import is_outage
-from playground.own_code.slowness import blaming_a_storm, where_the_time_goes
+from playground.own_code.slowness import blaming_a_flood, where_the_time_goes
 from playground.own_code.sweep import Found, SeedSweep
 from playground.own_code.without_faults import new_failure_in, without_faults
 from playground.runs.scenarios.scenario import Scenario
@@ -339,7 +339,7 @@ class Examination:
         searched = self.searched.evidence if self.searched else Evidence()
         for part in (self.experiment.plan.evidence, searched, self.sweep.evidence, self._lack_of_time()):
             evidence = evidence.plus(part)
-        evidence = blaming_a_storm(evidence)
+        evidence = blaming_a_flood(evidence)
         advised = self.limits.lack_of_time
         doubts = (advised(doubt.fact) if doubt.kind == OUT_OF_TIME else doubt for doubt in evidence.doubts)
         if NO_CRASH in (*self.sweep.outcomes.known_checks, *self.experiment.scenario.expect.may_fail):

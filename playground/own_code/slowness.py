@@ -18,7 +18,7 @@ from playground.checks.evidence import Evidence, Remark
 from playground.io.deadline import OUT_OF_TIME, TimeIsUp, deadline
 from playground.io.escaping import brief
 from playground.own_code.programs.observations import SLOWEST
-from playground.own_code.programs.storms import STORM, Storms
+from playground.own_code.programs.streaks import MESSAGE_FLOOD, Streaks
 from playground.runs.chaos.program_lives import Lives
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import Scenario
@@ -49,7 +49,7 @@ class Profile:
 
     def __init__(self, world: World, seconds: float, ends: Collection[str]) -> None:
         self._world, self._allowed = world, seconds
-        self.storms = Storms(ends)
+        self.streaks = Streaks(ends)
         self._lives, self._since = Lives[Activity](world, PROGRAM), monotonic()
         self._seconds: dict[str, float] = {}
         self._events: dict[str, Counter[str]] = {}
@@ -60,13 +60,13 @@ class Profile:
             return
         if seen.service == PROGRAM:
             self._lives.observe(seen)
-            self.storms.take(seen)
+            self.streaks.take(seen)
         (kind, name), now = _event_of(seen), monotonic()
         self._seconds[kind] = self._seconds.get(kind, 0) + now - self._since
         self._events.setdefault(kind, Counter())[name] += 1
         self._since = now
         spent, turns = sum(self._seconds.values()) - self._seconds.get(STARTING, 0), self._world.turns
-        if self.storms.is_certain or spent > self._allowed + PER_TURN * turns * (turns < MOST_TURNS):
+        if self.streaks.is_certain or spent > self._allowed + PER_TURN * turns * (turns < MOST_TURNS):
             raise TimeIsUp
 
     def cause(self) -> tuple[str, str]:
@@ -123,8 +123,8 @@ def where_the_time_goes(scenario: Scenario, seed: int | None, time_of_test: floa
                 running.play_to(SLOWEST)
             elif has_programs:
                 running.finish()
-    if profile and (storm := profile.storms.remark()):
-        return (storm,)
+    if profile and (flood := profile.streaks.remark()):
+        return (flood,)
     cause, advice = profile.cause() if profile else ("", "")
     if not cause:
         return ()
@@ -132,11 +132,11 @@ def where_the_time_goes(scenario: Scenario, seed: int | None, time_of_test: floa
     return (Remark("slowness", f"{speed}, mostly for {cause}", advice),)
 
 
-def blaming_a_storm(evidence: Evidence) -> Evidence:
+def blaming_a_flood(evidence: Evidence) -> Evidence:
     """If a storm of messages is why the time has run out, it takes the place of the advice to give more."""
-    storms = [remark for remark in (*evidence.doubts, *evidence.remarks) if remark.kind == STORM]
-    if not storms or all(doubt.kind != OUT_OF_TIME for doubt in evidence.doubts):
+    floods = [remark for remark in (*evidence.doubts, *evidence.remarks) if remark.kind == MESSAGE_FLOOD]
+    if not floods or all(doubt.kind != OUT_OF_TIME for doubt in evidence.doubts):
         return evidence
-    doubts = (doubt for doubt in evidence.doubts if doubt.kind not in (OUT_OF_TIME, STORM))
-    remarks = (remark for remark in evidence.remarks if remark.kind != STORM)
-    return replace(evidence, doubts=(storms[0], *doubts), remarks=tuple(remarks))
+    doubts = (doubt for doubt in evidence.doubts if doubt.kind not in (OUT_OF_TIME, MESSAGE_FLOOD))
+    remarks = (remark for remark in evidence.remarks if remark.kind != MESSAGE_FLOOD)
+    return replace(evidence, doubts=(floods[0], *doubts), remarks=tuple(remarks))

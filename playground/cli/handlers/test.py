@@ -15,7 +15,6 @@ from msgspec.structs import replace
 from rich.text import Text
 
 from playground.cli.habits import STANDARD_OUTPUT
-from playground.cli.test import as_typed
 from playground.debug.reports.cases import Suite, junit
 from playground.io.console import Report
 from playground.io.deadline import TimeIsUp, deadline
@@ -45,14 +44,20 @@ from playground.session.own_code import NO_OPTIONS, node_options
 
 STYLES = {"heading": "bold", "failure": "bold red", "fault": "yellow", "faint": "dim", "success": "bold green", "": ""}
 
+Typed = dict[str, list[str]]
+"""The words of each option."""
+
 OF_A_NODE = ("workload", "steps", "varied", "real_time")
 FOR_ALL = ("programs", "kind", "seeds", "seed", "time", "jobs", "nodes", *OF_THE_REPORT)
 """The options that are in none of these tuples are for plain programs."""
 
 
 @without_real_io()
-def test_code(options: Options, given: dict[str, list[str]]) -> int:
-    """Returns the exit code. `given` has the words of each option that the user has typed. Raises BadInput."""
+def test_code(options: Options, given: Typed, as_typed: Callable[[dict[str, Any]], Typed]) -> int:
+    """Returns the exit code. Raises BadInput.
+
+    `given` has the options that the user has typed, and `as_typed` gives the words for those of a saved failure.
+    """
     if options.pdb and os.path.isfile(options.pdb.split()[0]):  # As in `test --pdb raft.py`.
         options = replace(options, pdb="", programs=(options.pdb, *options.programs))
     options, file = _without_failure_file(options, given)
@@ -124,7 +129,7 @@ def retried(path: str, node: str) -> int | None:
     if not path.lower().endswith(".json") and recipe.version in ("", version_of(node)):
         return None
     with node_options(NO_OPTIONS):
-        return test_code(Options(programs=(node, path)), {})
+        return test_code(Options(programs=(node, path)), {}, lambda flags: {})
 
 
 def _examined(
@@ -173,7 +178,7 @@ def _preparing(limits: Limits) -> Iterator[None]:
 # ---------------------------------------------------------------- options
 
 
-def _without_failure_file(options: Options, given: dict[str, list[str]]) -> tuple[Options, str]:
+def _without_failure_file(options: Options, given: Typed) -> tuple[Options, str]:
     """The options with only code as their programs, and the file among those; empty if there is none."""
     files = [line for line in options.programs if is_a_failure_file(line)]
     if files[1:]:
@@ -183,7 +188,7 @@ def _without_failure_file(options: Options, given: dict[str, list[str]]) -> tupl
     return replace(options, programs=tuple(line for line in options.programs if line not in files)), "".join(files)
 
 
-def _refuse_useless_options(kind: Kind, programs: Sequence[str], given: dict[str, list[str]]) -> None:
+def _refuse_useless_options(kind: Kind, programs: Sequence[str], given: Typed) -> None:
     """An option that is dropped in silence would make a pass say more than it does."""
     for name, words in given.items():
         if name in FOR_ALL or (name in OF_A_NODE) == (kind != "programs"):
@@ -194,7 +199,7 @@ def _refuse_useless_options(kind: Kind, programs: Sequence[str], given: dict[str
         raise BadInput(f"{words[0]} is for plain programs, and {what}; if it is a plain program, add --as programs")
 
 
-def _command(programs: Sequence[str], given: dict[str, list[str]]) -> str:
+def _command(programs: Sequence[str], given: Typed) -> str:
     """The command that makes the same runs, for hints that add an option to it."""
     words = (word for name, words in given.items() if name not in ("programs", *OF_THE_REPORT) for word in words)
     return visible(f"playground test {as_command((*programs, *words))}")

@@ -3,7 +3,7 @@
 `setup` describes the simulation that runs them. `arrangement` finds one in which they work, by playing a `dry_run`,
 whose result is the value in `observations`. `plan` and `peers` decide from that value what to check, and run nothing.
 `patterns` and `elections` find the lines of the `transcript` that speak of records, jobs and leaders. `work`
-takes the former for proof of work, unless they show `rejections`.
+takes the former for proof of work, unless they show `rejections`. `streaks` notices messages that never pause.
 
 How a program runs inside a simulation is not here, but in `playground.systems.program`.
 """

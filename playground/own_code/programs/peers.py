@@ -14,7 +14,7 @@ from playground.io.wording import listed
 from playground.own_code.plan import Choice, Plan
 from playground.own_code.programs.observations import STEADY, ProgramObservations
 from playground.own_code.programs.setup import Setup
-from playground.own_code.programs.storms import LOOK_FOR, STORM
+from playground.own_code.programs.streaks import LOOK_FOR, MESSAGE_FLOOD
 from playground.runs.chaos.timeouts import LEAST_PATIENCE, LONGEST, ClientTimeouts
 from playground.session.language import write_duration
 from playground.systems.program.calls import ERROR
@@ -73,7 +73,7 @@ def with_leader(plan: Plan, seen: ProgramObservations) -> Plan:
     is_unelected = seen.has_roles and seen.first_election is None and seen.first_success is None
     if is_unelected and messages * SECOND > FLOOD * seen.now:
         fact = f"the dry run was stopped after {messages:,} messages in {seen.now / SECOND:.1f} s"
-        flood = Remark(STORM, fact, LOOK_FOR)
+        flood = Remark(MESSAGE_FLOOD, fact, LOOK_FOR)
         return plan.remarking(flood, forbids_a_pass=True)
     if seen.leader is None:
         if seen.has_elections and not seen.has_roles and seen.first_talk is not None:

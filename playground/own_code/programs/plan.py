@@ -21,7 +21,7 @@ from playground.own_code.plan import Choice, Plan
 from playground.own_code.programs.observations import ProgramObservations
 from playground.own_code.programs.peers import more_to_check, with_lasting_progress
 from playground.own_code.programs.setup import Setup
-from playground.own_code.programs.storms import LOOK_FOR, STORM
+from playground.own_code.programs.streaks import LOOK_FOR, MESSAGE_FLOOD
 from playground.own_code.programs.variables import with_variables
 from playground.own_code.programs.work import checking_input, checking_jobs, is_unproven, unnoticed_loss
 from playground.own_code.programs.writes import doubting_idleness, without_writes
@@ -93,7 +93,7 @@ def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
         reason, what = "no property was stated", "no result is checked"
         plan = plan.choosing(Choice("properties", reason, what, more_to_check(given), narrows=True))
     if exception_of(seen.failure) == TooManyMessages.__name__:
-        plan = plan.remarking(Remark(STORM, "a storm of messages has ended the dry run", LOOK_FOR))
+        plan = plan.remarking(Remark(MESSAGE_FLOOD, "a storm of messages has ended the dry run", LOOK_FOR))
     if seen.failure and not plan.setup.restart:
         fact = f"the code has failed in its dry run, which could not be repeated: {brief(seen.failure, 200)}"
         plan = plan.remarking(Remark(NO_CRASH, fact), forbids_a_pass=True)

@@ -104,7 +104,7 @@ class Complaints:
         named = [name for name in self.named_at if name in records]
         settled = [name for name in named if name in rejected or end - self.named_at[name] >= BATCH]
         found = [name for name in settled if name in rejected]
-        if not found or len(found) < NEARLY_ALL * len(settled) or 2 * len(found) < len(named) - max(BURSTS):
+        if not found or len(found) < NEARLY_ALL * len(settled) or 2 * len(found) < len(named):
             return None
         complaints = self._against[found[0]]
         return next((line for line in complaints if line.by_program), complaints[0])

@@ -17,8 +17,8 @@ from helpers.tiers import cases
 
 from playground.checks.evidence import Evidence, Remark
 from playground.io.deadline import OUT_OF_TIME
-from playground.own_code.programs.storms import STORM
-from playground.own_code.slowness import blaming_a_storm, where_the_time_goes
+from playground.own_code.programs.streaks import MESSAGE_FLOOD
+from playground.own_code.slowness import blaming_a_flood, where_the_time_goes
 from playground.search.causes import new_causes
 from playground.serving.cluster import allowing, served_scenario
 from playground.systems.maelstrom import hosting
@@ -250,7 +250,7 @@ def test_the_commands_for_real_ports_give_a_consumer_its_records(shell):
     assert output.split() == [b"shipped", b"record-1"]
 
 
-# ---------------------------------------------------------------- storms
+# ---------------------------------------------------------------- floods
 
 UDP = """
 import os, socket, time
@@ -313,20 +313,20 @@ TRAFFIC = {
 
 
 @pytest.mark.parametrize("kind", cases(slow=["retries"], long=[kind for kind in TRAFFIC if kind != "retries"]))
-def test_a_storm_is_told_from_other_traffic(kind):
-    source, is_storm = TRAFFIC[kind]
+def test_a_flood_is_told_from_other_traffic(kind):
+    source, is_flood = TRAFFIC[kind]
     remarks = where_the_time_goes(scenario(source, steps="wait 3s", nodes=3), 1, 1)
-    assert [remark.kind == STORM for remark in remarks] == [is_storm]
+    assert [remark.kind == MESSAGE_FLOOD for remark in remarks] == [is_flood]
 
 
-def test_only_a_storm_takes_the_place_of_more_time():
-    late, storm, slow = Remark(OUT_OF_TIME, "late"), Remark(STORM, "storm"), Remark("slowness", "slow")
-    assert blaming_a_storm(Evidence(doubts=(late,), remarks=(storm,))) == Evidence(doubts=(storm,))
-    for evidence in Evidence(doubts=(late,), remarks=(slow,)), Evidence(remarks=(storm,)):
-        assert blaming_a_storm(evidence) == evidence
+def test_only_a_flood_takes_the_place_of_more_time():
+    late, flood, slow = Remark(OUT_OF_TIME, "late"), Remark(MESSAGE_FLOOD, "storm"), Remark("slowness", "slow")
+    assert blaming_a_flood(Evidence(doubts=(late,), remarks=(flood,))) == Evidence(doubts=(flood,))
+    for evidence in Evidence(doubts=(late,), remarks=(slow,)), Evidence(remarks=(flood,)):
+        assert blaming_a_flood(evidence) == evidence
 
 
 @pytest.mark.parametrize("time", cases(slow=["1ms"], long=["3s", "10s", "20s"]))
-def test_a_storm_is_named_however_far_the_test_gets(shell, time):
+def test_a_flood_is_named_however_far_the_test_gets(shell, time):
     told = shell.test("--server", written(UDP + MULTIPLYING), "--time", time)
     assert (told.code in (1, 3), "storm of messages" in told.text, "more time" in told.text) == (True, True, False)

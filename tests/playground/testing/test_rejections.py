@@ -223,6 +223,13 @@ def test_a_job_is_not_done_at_a_complaint(forms, done):
     assert done is None or re.search(plan.setup.promises["processed"], f"{done} job-1")
 
 
+def test_a_warning_that_happens_to_name_one_job_rejects_no_batch():
+    lines = [Printed(0, "worker", "cannot find a cache", level="warning")]
+    lines += [Printed(0, node, f"{verb} {job}") for node, verb in (("app", "sent"), ("worker", "did")) for job in "abc"]
+    seen = ProgramObservations(("app", "worker"), lines=lines, ended={"app": 1})
+    assert not is_unproven(checking_jobs(Plan(setup=Setup(programs=("app.py", "worker.py"))), seen))
+
+
 # ---------------------------------------------------------------- under faults
 
 

@@ -21,7 +21,7 @@ from playground.systems.program.machine import SLEEP
 from playground.systems.program.packets import Data, Datagram, Dial, Dialled, Reset, Syn
 from playground.systems.program.payloads import in_words
 
-STORM = "flood"
+MESSAGE_FLOOD = "flood"
 """The kind of remark."""
 LOOK_FOR = "look for messages that answer each other for ever, and for retries without a delay"
 LIKELY, CERTAIN = 150, 500
@@ -53,7 +53,7 @@ class Streak:
     length: int = 0
 
 
-class Storms:
+class Streaks:
     """Takes the turns of the programs. Those on the nodes in `ends` are known to finish their work."""
 
     def __init__(self, ends: Collection[str] = ()) -> None:
@@ -89,9 +89,9 @@ class Storms:
             streak.heard = self._heard[node]
             streak.payloads[payload] += 1
             streak.length += 1
-            self.is_certain |= streak.length % CERTAIN == 0 and self._is_storm(receiver, streak)
+            self.is_certain |= streak.length % CERTAIN == 0 and self._is_flood(receiver, streak)
 
-    def _is_storm(self, receiver: str, streak: Streak) -> bool:
+    def _is_flood(self, receiver: str, streak: Streak) -> bool:
         if streak.length < max(LIKELY, PER_TIMER * (self._timers - streak.timers_before)):
             return False
         is_polling = max(streak.payloads.values()) >= SAME * streak.length
@@ -99,15 +99,15 @@ class Storms:
 
     def remark(self) -> Remark | None:
         """None unless a storm is going on."""
-        storms = [(link, streak) for link, streak in self._streaks.items() if self._is_storm(link[1], streak)]
-        if not storms:
+        floods = [(link, streak) for link, streak in self._streaks.items() if self._is_flood(link[1], streak)]
+        if not floods:
             return None
-        (sender, receiver), streak = max(storms, key=lambda storm: storm[1].length)
+        (sender, receiver), streak = max(floods, key=lambda flood: flood[1].length)
         ((payload, _),) = streak.payloads.most_common(1)
         words = re.sub(r"\d+", "N", brief(in_words(LENGTHS.sub(b"", payload), {}), 60))
         what = f'messages like "{words}"' if payload else "attempts to connect"
         how = f"{sender} keeps sending {what} to {receiver}, without a pause"
-        return Remark(STORM, f"a storm of messages begins at {streak.first_at / 1e6:.1f} s: {how}", LOOK_FOR)
+        return Remark(MESSAGE_FLOOD, f"a storm of messages begins at {streak.first_at / 1e6:.1f} s: {how}", LOOK_FOR)
 
 
 def _sent_in(turn: Turn) -> Iterator[tuple[str, bytes]]:
