@@ -89,7 +89,7 @@ class FailedRun(NamedTuple):
 
     @property
     def faults_before_it(self) -> list[Fault]:
-        """Those that can be a cause of the violation."""
+        """The faults that can be a cause of the violation."""
         return [fault for fault in self.faults if self.has_led_to_it(fault.begin.at)]
 
 

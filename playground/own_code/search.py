@@ -267,7 +267,7 @@ class Examination:
             self._doubts = (limits.lack_of_time("a run has failed, and there was no time to repeat it"),)
 
     def _look_without_faults(self) -> None:
-        """Do so unless a failure is already known to need none. With no time left, the others are reported alone."""
+        """Look for a failure that needs no fault, unless one is known. With no time left, the others stand alone."""
         found = self._found
         if not found or any(failure.needs_no_fault and not failure.is_undecided for failure in found):
             return
@@ -300,7 +300,7 @@ class Examination:
 
     @property
     def failures(self) -> list[Failure]:
-        """Those that are reported in full. One without faults comes first, and only worse ones follow it."""
+        """The failures to report in full. One without faults comes first, and only worse ones follow it."""
         first = self._faultless
         if first is None:
             return sorted(self._found, key=lambda failure: not failure.needs_no_fault)
@@ -322,7 +322,7 @@ class Examination:
 
     @property
     def lesser_failures(self) -> list[Failure]:
-        """The others, such as the crashes and stalls that the search has gone past."""
+        """The other failures, such as the crashes and stalls that the search has gone past."""
         lesser = [*self._lesser, *map(Failure.of_simulation, self.sweep.lesser)]
         if self._faultless is None:
             return lesser
