@@ -134,7 +134,8 @@ class MaelstromCode(UserCode):
         everyone: list[Lives | ClientLives] = [*lives(world, service.name), *clients]
         for member in everyone:
             member.shared = everyone[0].shared
-        everyone[0].shared.setting_up.nodes = {name: world.node(name) for name in spec.members(service.name)}
+        if (setting_up := everyone[0].shared.setting_up).is_ordered:
+            setting_up.nodes = {name: world.node(name) for name in spec.members(service.name)}
 
     def recorded(self, world: World, service: ServiceSpec) -> ServiceSpec:
         """The service with everything that its guests have written, and its rules have found."""
