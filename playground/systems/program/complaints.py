@@ -23,7 +23,7 @@ FAILURE = re.compile(
     _any_of(
         rf"{DEAD_LETTERS}|{REJECTED}|err|error|exception|traceback|fatal|skip(?:s|ped|ping)?|drop(?:s|ped|ping)?"
         r"|discard\w*|ignor(?:e[ds]?|ing)|refus\w+|abort\w*|corrupt\w*|nack\w*|cannot|can't|could not|couldn't|unable"
-        r"|g[ia]v\w+ up|timed out"
+        r"|g[ia]v\w+ up|timed out|violat\w+|mismatch\w*"
     )
     + r"|(?-i:[a-z](?:Error|Exception)\b)|[❌✗✘]",
     re.IGNORECASE,
