@@ -71,4 +71,8 @@ OF_0_7_0 = {
         "playground.systems.maelstrom.search.steps playground.systems.maelstrom.search.endings "
         "playground.systems.maelstrom.search.host"
     ),
+    "playground.systems.maelstrom.search.story": (
+        "playground.systems.maelstrom.search.entries playground.systems.maelstrom.search.folding "
+        "playground.systems.maelstrom.search.conclusion"
+    ),
 }

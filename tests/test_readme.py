@@ -204,7 +204,7 @@ def words_for(default: object) -> set[str]:
     ("table", "record", "elsewhere"),
     [
         ("[workload]", WorkloadSpec, ("n", "r", "w")),
-        ("[chaos]", Chaos, ("kinds", "like", "nemesis", "stated", "varied", "is_served")),
+        ("[chaos]", Chaos, ("kinds", "like", "nemesis", "stated", "varied", "is_served", "ends_in_disorder")),
         ("[expect]", Expectations, ()),
     ],
 )

@@ -44,7 +44,12 @@ def without_faults(other: Failure, experiment: Experiment, limits: Limits) -> Fa
     first = other.trace.first
     run = WHOLE_FAULTS.without(first.run, WHOLE_FAULTS.of(first.run))
     failed = new_failure_in(run, run.seed, first.expect, limits.known)
-    return Faultless(failed and _as_failure(failed._replace(settings=first.settings), experiment, limits))
+    if failed is None:
+        return Faultless()
+    # A user's scenario may have faults in its steps, and properties that hold only after those.
+    if experiment.plan.setup.scenario and cause_of(failed.check) != other.cause:
+        return Faultless()
+    return Faultless(_as_failure(failed._replace(settings=first.settings), experiment, limits))
 
 
 def _of_schedules(experiment: Experiment, limits: Limits) -> Faultless:

@@ -53,7 +53,11 @@ FOR_ALL = ("programs", "kind", "seeds", "seed", "time", "jobs", "nodes", *OF_THE
 
 
 @without_real_io()
-def test_code(options: Options, given: Typed, as_typed: Callable[[dict[str, Any]], Typed]) -> int:
+def test_code(
+    options: Options,
+    given: Typed,
+    as_typed: Callable[[dict[str, Any]], Typed] = lambda flags: {},  # noqa: PT028 - This is no test.
+) -> int:
     """Returns the exit code. Raises BadInput.
 
     `given` has the options that the user has typed, and `as_typed` gives the words for those of a saved failure.
@@ -129,7 +133,7 @@ def retried(path: str, node: str) -> int | None:
     if not path.lower().endswith(".json") and recipe.version in ("", version_of(node)):
         return None
     with node_options(NO_OPTIONS):
-        return test_code(Options(programs=(node, path)), {}, lambda flags: {})
+        return test_code(Options(programs=(node, path)), {})
 
 
 def _examined(

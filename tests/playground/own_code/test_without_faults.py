@@ -125,3 +125,25 @@ def test_its_trace_does_not_suggest_that_a_service_was_slow(report, seed):
     flags = "--workload", "unique-ids", "--with", "faults=delay+pause", "--steps", "20", "--seed", str(seed)
     (failure,) = report("ids.py", *flags)["failures"]
     assert "gets ts_ok" in story(failure)
+
+
+RECOVERING = """
+import os, time
+if os.path.exists("began"):
+    print("recovered, but forgetful")
+open("began", "w").close()
+time.sleep(1000)
+"""
+WITH_A_RESTART = """
+title = "A restart"
+steps = "at 4s restart app\\nwait 1s"
+cluster = {services = ["raft"], nodes = 1, clients = ["app"]}
+"""
+
+
+@pytest.mark.slow
+def test_a_property_may_rely_on_a_fault_in_the_users_own_scenario(report):
+    Path("app.py").write_text(RECOVERING)
+    Path("restart.toml").write_text(WITH_A_RESTART)
+    found = report("app.py", "--scenario", "restart.toml", "--eventually", "recovered", "--never", "forgetful")
+    assert [failure["check"] for failure in (*found["failures"], *found["lesser_failures"])] == ["always"]
