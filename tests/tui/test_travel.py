@@ -50,6 +50,7 @@ def state(run: LiveRun) -> object:
     return seen, digest.hexdigest()
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     "name",
     cases(

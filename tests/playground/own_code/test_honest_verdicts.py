@@ -136,6 +136,7 @@ for number in range(10**6):
 """
 
 
+@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("source", "words"),

@@ -67,6 +67,7 @@ def _short_limits(tmp_path, monkeypatch):
     monkeypatch.setattr(compute_time, "_long_computations", set())
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(("work", "failure"), [("compute", None), ("spin", "no return after 1 s of processor time")])
 def test_a_class_gets_the_long_limit(work, failure):
     source = own_nodes.subclass("Echo", f"def on_start(self): {work}()") + COMPUTE
@@ -97,6 +98,7 @@ def test_a_maelstrom_program_that_computes_for_long_when_it_starts_gets_real_tim
     assert "when it starts. So it runs in real time" in heard[-1]
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("handler", "code", "words"),
     [

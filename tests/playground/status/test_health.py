@@ -133,6 +133,7 @@ def test_a_service_without_faults_stays_healthy_and_has_no_news(kind):
     assert watched.monitor.told == told
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("kind", cases(quick=["raft"], slow=[kind for kind in WORK if kind != "raft"]))
 def test_the_monitor_and_the_report_measure_the_same_outage(kind):
     watched = Watched(kind)

@@ -22,6 +22,7 @@ def invariants(bug: Mutation, scenario: str) -> str:
         return finding("lemmas", load(scenario))
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("bug", "scenario", "sentence"),
     [

@@ -94,6 +94,7 @@ def test_weights_divide_the_points_among_parts_and_then_among_tests():
         marks()
 
 
+@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("rules", "words"),

@@ -34,6 +34,7 @@ def marks(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     return marks
 
 
+@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("mistake", "test"),

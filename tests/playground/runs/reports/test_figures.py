@@ -186,6 +186,7 @@ def test_a_fault_lasts_until_all_of_it_is_repaired(commands, spans):
     assert [(span.since, span.until) for span in fault_spans(given, 9)] == spans
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     "text",
     cases(slow=[SPLIT, "wait 1ms", f"use dashboard\n{SPLIT}"], long=[ALL_DEAD, "every 100ms for 2s restart random"]),

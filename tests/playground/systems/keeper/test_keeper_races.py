@@ -71,6 +71,7 @@ def only_own_races(monkeypatch):
     monkeypatch.setattr(Rounds, "play", play)
 
 
+@pytest.mark.sampled
 @pytest.mark.usefixtures("only_own_races")
 @pytest.mark.parametrize(
     "cluster",

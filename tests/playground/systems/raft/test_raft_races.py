@@ -54,6 +54,7 @@ def stage(monkeypatch, *names):
     return permitted
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("nodes", cases(slow=[3], long=[5]))
 @pytest.mark.parametrize(
     ("race", "bug", "check"),

@@ -134,6 +134,7 @@ def failures(steps: str, folder: Path) -> dict[str, str]:
     return {each.name: " ".join(map(str, each.findings)) for each in checks}
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("steps", [*dict.fromkeys(each[0] for each in BUGS), DELETED_ITEM])
 def test_the_steps_pass_without_a_bug(steps: str, tmp_path: Path) -> None:
     assert failures(steps, tmp_path) == {}
@@ -286,6 +287,7 @@ keeper.client.lock_wait = "20ms"
 UNCONFIRMED = "recipes.znodes:Confirmation.unsure", "self.search.search()", "pass"
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("text", "target", "old", "new", "check"),
     [
