@@ -190,8 +190,10 @@ def test_a_pass_says_if_maelstrom_would_fail_a_stale_final_read(command, is_fres
 @pytest.mark.slow
 def test_runs_in_real_time_have_overlapping_requests_and_outlast_the_time_limit(command, monkeypatch):
     skip_shrinking(monkeypatch)
+    monkeypatch.setattr(options, "SHORT_SHRINK_TIME", 1)
     code, said = command(*COUNTER, "--real-time", "--jobs", "2", "--time", "8s")
     assert code == 1
+    assert "Trying it without faults too" not in said  # That run would not end in time.
     assert "breaks consistency" in said
 
 
