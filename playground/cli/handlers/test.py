@@ -62,9 +62,7 @@ def test_code(
 
     `given` has the options that the user has typed, and `as_typed` gives the words for those of a saved failure.
     """
-    if options.pdb and os.path.isfile(options.pdb.split()[0]):  # As in `test --pdb raft.py`.
-        options = replace(options, pdb="", programs=(options.pdb, *options.programs))
-    options, file = _without_failure_file(options, given)
+    options, file = _without_failure_file(_with_code_after_pdb(options), given)
     retrial = Retrial(recipe_in(file), is_alone=True) if file else None
     options = retrial.recipe.completing(options) if retrial else options
     if not options.programs and not options.servers:
@@ -73,10 +71,7 @@ def test_code(
     _refuse_useless_options(kind, options.programs, given)
     refuse_empty(options.known)
     prints_json = options.json == STANDARD_OUTPUT
-    paths = {"--json": None if prints_json else options.json, "--junit": options.junit, "--to": options.to}
-    if kind == "programs" and not file:
-        paths["--to"] = options.to or f"{stem_of(setup_of(options).lines[0])}-failure.toml"
-    files = outputs(paths, options.force, (*options.programs, options.scenario, file))
+    files = _output_files(options, kind, file)
     untimed = _command(options.programs, {name: words for name, words in given.items() if name != "time"})
     limits, began = limits_of(options, kind == "programs", untimed), monotonic()
     if file:  # A regression test must not depend on the speed of the computer.
@@ -87,8 +82,7 @@ def test_code(
         with _preparing(limits):
             experiment = prepare(options, kind)
     except TimeIsUp as late:
-        remarks = where_the_time_goes(late.scenario, None, limits.sweep_time) if isinstance(late, SlowDryRun) else ()
-        unprepared = report.Unprepared(" ".join(options.programs) or "The code", limits, remarks)
+        unprepared = _unprepared(late, options, limits)
         _print(unprepared.rows, console)
         _write(unprepared.facts, partial(unprepared.suite, again), files, prints_json)
         return unprepared.decision.exit_code
@@ -103,13 +97,11 @@ def test_code(
         saved_at = list(_saved(failures, experiment.name, files.get("--to"), options.force))
     if not file:
         _remember(memory, failures, examination)
+    search, retry = again, ""
     if file:  # A search is refused beside the file, and needs the flags that the file has brought.
         search = _command(options.programs, as_typed(flags_of(options)) | given)
-        results = list(
-            report.result_rows(examination, options, saved_at, search, f"{again} {visible(as_argument(file))}")
-        )
-    else:
-        results = list(report.result_rows(examination, options, saved_at, again))
+        retry = f"{again} {visible(as_argument(file))}"
+    results = list(report.result_rows(examination, options, saved_at, search, retry))
     _print(results, console)
     rows += results
     facts, suite = partial(report.facts, examination, saved_at), partial(report.suite, examination, rows, again)
@@ -182,6 +174,22 @@ def _preparing(limits: Limits) -> Iterator[None]:
 # ---------------------------------------------------------------- options
 
 
+def _with_code_after_pdb(options: Options) -> Options:
+    """In `test --pdb raft.py`, the file is the code, and no value of the option."""
+    if options.pdb and os.path.isfile(options.pdb.split()[0]):
+        return replace(options, pdb="", programs=(options.pdb, *options.programs))
+    return options
+
+
+def _output_files(options: Options, kind: Kind, failure_file: str) -> dict[str, Output]:
+    """The files that the test may write, by their options. Raises BadInput."""
+    json_path = None if options.json == STANDARD_OUTPUT else options.json
+    paths = {"--json": json_path, "--junit": options.junit, "--to": options.to}
+    if kind == "programs" and not failure_file:
+        paths["--to"] = options.to or f"{stem_of(setup_of(options).lines[0])}-failure.toml"
+    return outputs(paths, options.force, (*options.programs, options.scenario, failure_file))
+
+
 def _without_failure_file(options: Options, given: Typed) -> tuple[Options, str]:
     """The options with only code as their programs, and the file among those; empty if there is none."""
     files = [line for line in options.programs if is_a_failure_file(line)]
@@ -210,6 +218,12 @@ def _command(programs: Sequence[str], given: Typed) -> str:
 
 
 # ---------------------------------------------------------------- the result
+
+
+def _unprepared(late: TimeIsUp, options: Options, limits: Limits) -> report.Unprepared:
+    """The result for code whose dry run has taken all the time."""
+    remarks = where_the_time_goes(late.scenario, None, limits.sweep_time) if isinstance(late, SlowDryRun) else ()
+    return report.Unprepared(" ".join(options.programs) or "The code", limits, remarks)
 
 
 def _of_this_test(failure: Failure, options: Options, first: Experiment, examination: Examination) -> Failure:

@@ -37,11 +37,11 @@ DISORDER = 200 * MS
 def uniform(injector: Injector) -> Lines:
     """The lines are generated lazily, so a schedule can be of any length."""
     if injector.chaos.ends_in_disorder:
-        return chain(_until_the_end(injector), [_disorder(injector)])
-    return _until_the_end(injector)
+        return chain(_random_faults(injector), [_disorder(injector)])
+    return _random_faults(injector)
 
 
-def _until_the_end(injector: Injector) -> Lines:
+def _random_faults(injector: Injector) -> Lines:
     chaos = injector.chaos
     if chaos.nemesis is None:
         return _independent(injector, chaos.kinds)

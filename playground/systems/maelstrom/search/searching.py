@@ -243,7 +243,7 @@ def plan_for(scenario: Scenario, sources: Iterable[str], faults: str | None, siz
     unset = {name: getattr(MaelstromSettings(), name) for name in TARGETS}
     settings = replace(settings_of(spec), **unset, duplicates="never")
     tolerance = Tolerance.of(_kinds(scenario, faults))
-    # Maelstrom's network also carries what a program sends to itself. A class has always got that at once.
+    # Maelstrom's network also carries what a program sends to itself. A class gets that at once.
     is_late_to_itself = tolerance.reorders and settings.mode != "class"
     settings = replace(settings, latency_to_itself=SHORTEST_TO_ITSELF if is_late_to_itself else 0)
     init = msgspec.json.decode(settings.init)
