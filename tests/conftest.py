@@ -121,7 +121,6 @@ def pytest_collection_modifyitems(items: list[pytest.Item], config: pytest.Confi
 
     At the end of the list, all workers would share them, and wait together.
     """
-    tiers.leave_most_cases_to_the_long_tier(items)
     _refuse_functions_that_ci_never_runs(items, config)
     yield
     if _is_worker():

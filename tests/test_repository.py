@@ -204,7 +204,6 @@ def test_a_headless_run_loads_no_screen() -> None:
     } == set()
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("scenario", "systems"),

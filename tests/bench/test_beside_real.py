@@ -28,7 +28,6 @@ def test_every_experiment_was_run_five_times_on_a_named_version():
         assert entry["runs"] >= LEAST_RUNS
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("name", "seeds"),
     cases(

@@ -29,7 +29,6 @@ def python(folder, files, *arguments):
     return ran.stdout + ran.stderr
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize("file", ["playground.py", "nodes.py", "algorithms/__init__.py"])
 def test_the_plugin_never_runs_a_namesake_and_names_it_to_the_test_that_needs_a_cluster(tmp_path, file):

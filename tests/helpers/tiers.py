@@ -1,11 +1,6 @@
 """Spreads the cases of one test function over the three tiers: quick, slow and long."""
 
-from collections import Counter
-
 import pytest
-
-STRIDE = 3
-"""CI runs one of so many slow cases of a function that is marked `sampled`."""
 
 wants_long = True
 """Whether this run of pytest can select a long test. `tests/conftest.py` sets it before any test is collected."""
@@ -27,15 +22,3 @@ def _marked(case, mark):
     if isinstance(case, type(pytest.param())):
         return pytest.param(*case.values, marks=[*case.marks, mark], id=case.id)
     return pytest.param(*case, marks=mark) if type(case) is tuple else pytest.param(case, marks=mark)
-
-
-def leave_most_cases_to_the_long_tier(items):
-    """Mark two of three slow cases of each `sampled` function as long. Its first slow case stays in CI."""
-    seen = Counter()
-    for item in items:
-        marks = {mark.name for mark in item.iter_markers()}
-        if {"sampled", "slow"} <= marks and "long" not in marks:
-            function = item.nodeid.partition("[")[0]
-            if seen[function] % STRIDE:
-                item.add_marker(pytest.mark.long)
-            seen[function] += 1

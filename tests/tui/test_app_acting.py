@@ -199,7 +199,6 @@ async def typed(app: PlaygroundApp, pilot: Pilot[int], *keys: str) -> None:
     await pilot.pause()
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("keys", "done"),

@@ -54,7 +54,6 @@ def test_a_fault_of_a_link_has_a_badge_and_is_named_for_the_packets_that_it_lose
         assert type(fault) in faults.LOSING[reason]
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize("described", DESCRIPTIONS, ids=lambda each: each.example)
 def test_a_fault_is_answered_drawn_exported_and_shrunk(described):

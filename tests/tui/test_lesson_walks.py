@@ -57,7 +57,6 @@ def steps_on_screen(sitting, page):
         return [each.text for each in following.followed.steps]
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("follow", "run", "told"),
     [
@@ -138,7 +137,6 @@ class Walker:
         return any(step.text in " ".join(each.split()) for each in parts)
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("size", "key", "after"), [(SIZES[0], "space", ""), (SIZES[1], "n", AIM)], ids=("small", "goal")
 )

@@ -152,7 +152,6 @@ def replayed(sentence: str) -> subprocess.CompletedProcess[str]:
     return run_python("-m", "playground", "replay", path)
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(("number", "code"), [(signal.SIGTERM, 143), (signal.SIGHUP, 129), (signal.SIGINT, 130)])
 def test_a_signal_ends_the_screen_and_the_run_is_kept(terminal: Terminal, number: int, code: int) -> None:
@@ -198,7 +197,6 @@ def test_a_terminal_that_goes_away_ends_the_screen_and_the_run_is_kept(tmp_path:
     assert len(list(tmp_path.glob("cluster-playground/saved/*.json"))) == 1
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize("is_ignored", [False, True])
 def test_the_screen_ends_with_its_terminal_even_if_no_signal_reaches_it(tmp_path: Path, is_ignored: bool) -> None:

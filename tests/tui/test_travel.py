@@ -50,7 +50,6 @@ def state(run: LiveRun) -> object:
     return seen, digest.hexdigest()
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     "name",
     cases(

@@ -31,7 +31,6 @@ def in_turn(text: str) -> list[dict[str, Any]]:
     return events
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize("histories", cases(slow=[200], long=[1_000]))
 @pytest.mark.parametrize("case", CASES)
 def test_a_model_agrees_with_its_reference(case: str, histories: int) -> None:

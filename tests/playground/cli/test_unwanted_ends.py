@@ -112,7 +112,6 @@ def test_ctrl_c_ends_a_run_with_the_partial_report(tmp_path: Path) -> None:
     assert 0 < report["virtual_seconds"] < 3600
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGKILL])
 def test_a_sweep_takes_its_workers_along(number: int) -> None:

@@ -50,7 +50,6 @@ def after(*commands: str) -> Recording:
     return Recording(Spec(), 1, tuple(Intervention(SECOND, each) for each in commands), 2 * SECOND)
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize("name", cases(slow=CRASHES[:2], long=CRASHES[2:]))
 def test_every_message_and_timer_has_the_turn_that_made_it(name: str) -> None:
     graph = graph_of(name)
@@ -105,7 +104,6 @@ def still_happens(graph: Graph, point: Point, withheld: Flight) -> bool:
     return decision(point.turn.effects) in [decision(each.turn.effects) for each in others if each.turn]
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize("count", cases(slow=[3], long=[8]))
 @pytest.mark.parametrize(
     "name", ["raft-random-chaos", "paxos-random-chaos", "keeper-random-chaos", "ring-strict-chaos"]

@@ -39,7 +39,6 @@ def test_a_line_of_a_newer_playground_is_refused_as_that() -> None:
         from_line("playground2:abc")
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "name", ["keeper-acl-by-address", "raft-figure-8", "ring-join", "broker-zombie-producer", "file-on-three-nodes"]

@@ -294,7 +294,6 @@ def test_diff_says_in_words_what_each_run_does():
     assert not REPR.search(found.one + found.other)
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "system", ["raft", "ring", "paxos", "synod", "broker", "keeper", "primary-backup", "balancer", "maelstrom"]

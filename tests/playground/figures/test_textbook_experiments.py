@@ -214,7 +214,6 @@ def test_a_fault_that_lasts_five_times_as_long_never_shortens_the_outage(seed):
     assert max(figures.longest_outage for figures in long.values()) >= 1700 * MS
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(("partitions", "rate"), [(5, 2), (40, 10), (5, 60)])
 def test_more_healthy_partitions_never_hide_a_dead_one(partitions, rate):
     settings, workload = "default_replication_factor = 1", f"rate = {rate}"

@@ -94,7 +94,6 @@ def test_a_failure_recurs_until_it_is_fixed_and_when_the_fix_is_undone(command, 
     assert outcome() == (1, "still-fails", "at once")
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("change", "reason"),
@@ -125,7 +124,6 @@ def test_an_exact_amount_of_work_and_other_flags_ignore_what_is_stored(command):
     assert "earlier failure" in command("./store.py")[1]
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize("file", ["bug.json", "bug.toml"])
 def test_a_file_keeps_the_flags_of_its_test_and_run_takes_it_after_a_fix(command, capsys, file):

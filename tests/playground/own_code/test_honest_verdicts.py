@@ -136,7 +136,6 @@ for number in range(10**6):
 """
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("source", "words"),

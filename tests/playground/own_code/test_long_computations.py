@@ -67,7 +67,6 @@ def _short_limits(tmp_path, monkeypatch):
     monkeypatch.setattr(compute_time, "_long_computations", set())
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(("work", "failure"), [("compute", None), ("spin", "no return after 1 s of processor time")])
 def test_a_class_gets_the_long_limit(work, failure):
     source = own_nodes.subclass("Echo", f"def on_start(self): {work}()") + COMPUTE
@@ -98,7 +97,6 @@ def test_a_maelstrom_program_that_computes_for_long_when_it_starts_gets_real_tim
     assert "when it starts. So it runs in real time" in heard[-1]
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("handler", "code", "words"),
     [
@@ -113,7 +111,6 @@ def test_a_maelstrom_program_gets_the_long_limit(handler, code, words):
     assert (ran.code, words in ran.both) == (code, True), ran.both
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(("work", "code"), [("compute", 0), ("spin", 1)])
 def test_a_loop_that_only_the_search_reaches_gets_a_second_look(monkeypatch, work, code):
     programs.skip_shrinking(monkeypatch)

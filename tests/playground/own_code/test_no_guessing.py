@@ -79,7 +79,6 @@ def test_a_failure_on_several_servers_gives_the_flag_for_one(command):
     assert command(CLASS + COUNTER, "--nodes", "1")[0] == 0
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["single.py", "counter_3a.py"])
 def test_a_solution_of_an_exercise_for_one_server_passes_and_says_so(command, name):

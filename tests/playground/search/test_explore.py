@@ -66,7 +66,6 @@ def test_a_backup_takes_over_beside_a_primary_that_lives() -> None:
     assert search.violation == "c1 and c2 were both told that they are the first to write x"
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "depth", "check"),

@@ -66,7 +66,6 @@ def test_the_checks_that_should_notice_fail_under_random_faults(name: str) -> No
     assert [check for check in BUGS[name].mutation.checks if check not in known] == []
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize("name", [name for name, each in BUGS.items() if each.mutation.scenario])
 def test_a_scenario_that_is_made_for_a_bug_shows_it(name: str) -> None:

@@ -122,7 +122,6 @@ def test_all_faults_are_those_of_the_table():
     assert {"kill", "partition", "drift", "failing-disk"} <= {*tried["faults"]}
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize("profile", ["membership", "uniform", "rounds"])
 def test_the_faults_of_a_served_cluster_aim_at_what_exists_and_add_nothing(profile):

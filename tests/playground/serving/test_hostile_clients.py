@@ -87,7 +87,6 @@ def damaged(data: bytes, first: int) -> Iterator[bytes]:
             yield data[:place] + bytes([other]) + data[place + 1 :]
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize("first", cases(slow=[0], long=[1, 2]))
 @pytest.mark.parametrize(("kind", "handshake"), HANDSHAKES.values(), ids=HANDSHAKES.keys())
 def test_a_handshake_may_be_cut_or_changed_anywhere(kind: str, handshake: bytes, first: int) -> None:

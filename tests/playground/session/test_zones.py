@@ -119,7 +119,6 @@ def zones_of_replicas(run):
     return {len({racks[name] for name in each.replicas}) for each in image.partitions.values()}, racks
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize("zones", [IN_PAIRS, 'broker.racks=["a","a","b","b","c","c"]'])
 def test_partitions_stay_in_three_zones_when_a_broker_comes_and_another_goes(zones):

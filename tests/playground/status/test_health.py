@@ -103,7 +103,6 @@ QUICK = list(zip(WORK, FAULTS, strict=False))
 """Each kind of service, with another fault."""
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("kind", "fault", "seed"),
     cases(
@@ -133,7 +132,6 @@ def test_a_service_without_faults_stays_healthy_and_has_no_news(kind):
     assert watched.monitor.told == told
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize("kind", cases(quick=["raft"], slow=[kind for kind in WORK if kind != "raft"]))
 def test_the_monitor_and_the_report_measure_the_same_outage(kind):
     watched = Watched(kind)

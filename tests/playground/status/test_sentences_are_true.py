@@ -32,7 +32,6 @@ SERVICES = {
 }
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("name", "seed", "rounds"),
     cases(
@@ -48,7 +47,6 @@ def test_every_sentence_is_true_under_random_faults(name, seed, rounds):
     assert hunt.claims.total() > 30
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("name", "seed"), cases(slow=product(["raft", "broker", "ring"], [1]), long=product(SERVICES, [2, 3]))
 )
@@ -361,7 +359,6 @@ PLANTED = {
 }  # fmt: skip
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize("name", PLANTED)
 def test_a_planted_falsehood_is_noticed(name, monkeypatch):

@@ -22,7 +22,6 @@ def invariants(bug: Mutation, scenario: str) -> str:
         return finding("lemmas", load(scenario))
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("bug", "scenario", "sentence"),
     [
@@ -182,7 +181,6 @@ def scenario_for(function: str):
     return load(str(Path(__file__).with_name("broken_invariants") / f"{re.sub(r'[.:_]+', '-', function).lower()}.toml"))
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize("seed", cases(slow=[1], long=[2]))
 @pytest.mark.parametrize("function", CHANGES)
 def test_an_invariant_notices_a_bug_that_is_not_among_the_planted_ones(function: str, seed: int) -> None:

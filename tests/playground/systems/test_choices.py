@@ -48,7 +48,6 @@ def written(value: Any) -> str:
     return str(value).lower() if isinstance(value, bool) else f'"{value}"' if isinstance(value, str) else str(value)
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(("system", "table", "name", "values"), CASES)
 def test_a_setting_takes_each_of_its_values(system: str, table: str, name: str, values: tuple[Any, ...]) -> None:

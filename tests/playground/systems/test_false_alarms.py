@@ -243,7 +243,6 @@ def objections(name, seed):
     return {check.name: check.detail for check in checks if check.verdict != "pass"}
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize("seed", cases(slow=[1], long=[2]))
 @pytest.mark.parametrize("name", sorted(each.stem for each in FOLDER.glob("*.toml")))
 def test_a_correct_run_passes_because_of_its_exemption(name, seed):

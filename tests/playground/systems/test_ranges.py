@@ -62,7 +62,6 @@ FLOODS = [each for each in SETTINGS if each.id.endswith("-workload-rate") and ea
 """At the highest rate, one of these costs as much as fifty other settings. Paxos stands for all in CI."""
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("system", "table", "name", "is_time", "allowed"),
     cases(slow=[each for each in SETTINGS if each not in FLOODS], long=FLOODS),

@@ -32,7 +32,6 @@ def failing(source: str, tests: Sequence[str], seeds: Sequence[int]) -> dict[str
     return {each.name: failure for each in scenarios if (failure := first_failure(each, seeds))}
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     "test", cases(slow=[tests[0] for tests in TESTS], long=[test for tests in TESTS for test in tests[1:]])
 )
@@ -49,7 +48,6 @@ def test_the_skeleton_runs_and_fails_the_first_test(name: str) -> None:
     assert complaint.startswith(("availability", "steps"))
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize("mistake", cases(slow=list(WRONG)[::2], long=list(WRONG)[1::2]))
 def test_a_wrong_raft_fails_in_its_part_under_a_visible_seed(mistake: str) -> None:
     test, *change = WRONG[mistake]

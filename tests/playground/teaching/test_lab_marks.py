@@ -66,7 +66,6 @@ def test_what_is_not_there_earns_nothing(part):
     assert points(marks_of(handed_in("mistake_part_2_only"), part)) == 0
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.usefixtures("without_search")
 @pytest.mark.parametrize(

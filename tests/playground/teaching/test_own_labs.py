@@ -94,7 +94,6 @@ def test_weights_divide_the_points_among_parts_and_then_among_tests():
         marks()
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("rules", "words"),
@@ -131,7 +130,6 @@ def test_a_class_gets_a_row_with_the_cause_and_without_a_mark(culprit, monkeypat
     assert "points" not in Path("class-reports", row["report"]).read_text("utf-8")
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize("is_goal", [False, True])
 @pytest.mark.parametrize(("limit", "finder"), [(1, "one"), (9, "search")])

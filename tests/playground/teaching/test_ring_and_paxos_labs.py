@@ -34,7 +34,6 @@ def marks(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     return marks
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("mistake", "test"),

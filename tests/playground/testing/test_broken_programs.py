@@ -87,7 +87,6 @@ def marks(way, flaw):
     return pytest.mark.slow if flaw in SLOW[way] else pytest.mark.long
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(("flaw", "way"), [pytest.param(flaw, way, marks=marks(way, flaw)) for flaw, way in CELLS])
 def test_broken_code_gets_no_tick(verdict, way, flaw):
     code, report = verdict(way, flaw)
@@ -95,7 +94,6 @@ def test_broken_code_gets_no_tick(verdict, way, flaw):
     assert not any(line.startswith("✓") for line in report.splitlines()), report
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize("way", [pytest.param(way, marks=marks(way, "none")) for way in WAYS])
 def test_unbroken_code_passes(verdict, way):
     code, report = verdict(way, "none")

@@ -251,7 +251,6 @@ def test_the_corrected_examples_pass(command, script, seeds):
     assert code == 0, report
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("example", "script", "options", "expected"),
     cases(

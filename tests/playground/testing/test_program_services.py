@@ -55,7 +55,6 @@ def test_a_lost_job_is_found_without_patterns_and_blamed_on_the_programs(command
     assert "redis-server has lost nothing that it acknowledged" in report
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "keeps_alive", "real", "expected"),

@@ -102,7 +102,6 @@ def test_a_failure_that_was_not_confirmed_forbids_a_pass(tested, clock):
     assert "a run has failed, and there was no time to repeat it (for " in report
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(("step", "words"), [("failure_of", "no time to repeat"), ("shrunk", "KeyError")])
 def test_a_failing_seed_is_told_however_far_it_got(tested, clock, step, words):

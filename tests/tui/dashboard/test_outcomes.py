@@ -166,7 +166,6 @@ def times_that_fell(service, seed, actions):
 SYSTEMS = ("ring", "raft", "broker")
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("service", "seed", "actions"),
     cases(slow=[(name, 1, 3) for name in SYSTEMS], long=[(name, seed, 8) for name in SYSTEMS for seed in (2, 3, 4)]),

@@ -81,7 +81,6 @@ def watch_at_every_size(board):
             assert [each for each in set(text) if in_ascii(each) == "?" != each] == []
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize("name", cases(slow=IN_CI, long=(each for each in built_in() if each not in IN_CI + HEAVY)))
 def test_a_built_in_scenario_plays_from_its_description_to_its_result_with_nothing_clipped(name):
     scenario = load(name)
@@ -138,7 +137,6 @@ async def test_lost_writes_stay_red_when_the_cluster_runs_on_and_not_before_they
         assert "acknowledged write lost" not in shown(app)
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "service", "harm"),

@@ -141,7 +141,6 @@ def test_a_partition_whose_leader_is_dead_says_so_and_internal_topics_are_hidden
     assert "__cons" in board.text("broker")
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize("fault", ["kill n1 n2 n3 n4", "partition app1 app2 | n1 n2 n3 n4 n5", "pause n1 n2 n3 n4 n5"])
 def test_no_tile_is_green_while_its_clients_are_stuck(board, fault):
@@ -196,7 +195,6 @@ SCENARIOS = (
 )  # fmt: skip
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize("name", SCENARIOS)
 def test_every_system_has_a_tile_with_all_its_servers_that_ascii_can_show(name):

@@ -28,7 +28,6 @@ def replicas_of(hunt, key="zq1z"):
     return hunt.facts.state("n1").homes(key)
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("kind", "settings", "fault", "start"),
     [
@@ -56,7 +55,6 @@ def test_the_status_names_what_hinders_writes(kind, settings, fault, start):
     assert status_of(hunt).startswith(start)
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("change", "fault", "why"),
     [

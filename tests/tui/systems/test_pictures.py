@@ -47,7 +47,6 @@ def raft(board, node):
 # ---------------------------------------------------------------- all systems
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize("service", SERVICES)
 def test_messages_between_seven_machines_can_be_seen_and_clicked_in_a_small_zoom(board, service):

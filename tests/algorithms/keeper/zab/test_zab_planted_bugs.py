@@ -51,7 +51,6 @@ def found_in_schedules() -> str:
     return ""
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize("bug", BUGS, ids=[bug.__name__ for bug in BUGS])
 def test_a_planted_bug_is_found(bug: Bug, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -59,7 +58,6 @@ def test_a_planted_bug_is_found(bug: Bug, monkeypatch: pytest.MonkeyPatch) -> No
     assert found_in_worlds() in BUGS[bug]
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize("bug", BUGS, ids=[bug.__name__ for bug in BUGS])
 def test_a_planted_bug_is_found_in_schedules_too(bug: Bug, monkeypatch: pytest.MonkeyPatch) -> None:

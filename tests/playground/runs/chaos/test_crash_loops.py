@@ -55,7 +55,6 @@ def test_the_primary_restarts_until_it_is_replaced_and_so_does_its_successor(mon
     assert failed(found) == set()
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("bug", "has_late_copies"), [("backups-not-awaited", False), ("old-state-taken", True), ("epoch-not-raised", True)]

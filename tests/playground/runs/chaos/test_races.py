@@ -46,7 +46,6 @@ def stage(monkeypatch, race, *, choosing=0):
     choose(monkeypatch, choosing, chances_above=0.4)
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("race", "bug", "system", "nodes", "choosing"),

@@ -15,7 +15,6 @@ DIGESTS = json.loads(Path(__file__).with_name("released_profiles.json").read_tex
 QUICK = ("raft", "paxos", "synod", "primary-backup", "balancer")
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "name", [pytest.param(each, marks=() if each.startswith(QUICK) else pytest.mark.long) for each in DIGESTS]

@@ -39,7 +39,6 @@ def of(*kinds: str, **more: int) -> Scenario:
     )
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize("profile", [name for name, each in PROFILES.items() if not each.is_for_programs])
 def test_correct_code_survives_and_the_recording_replays_without_the_fault_schedule(profile: str) -> None:

@@ -25,7 +25,6 @@ def refusal(text):
     return str(refused.value)
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("steps", "shortfall"),

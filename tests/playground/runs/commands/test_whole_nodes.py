@@ -40,7 +40,6 @@ def test_a_node_that_cannot_hand_over_is_killed_after_its_grace():
     assert not session.world.node("n1").up
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize("who", ["controller", "partition-leader(orders/0)"])
 def test_a_shutdown_spares_the_broker_the_session_timeout_that_a_kill_costs(who):

@@ -106,7 +106,6 @@ def test_a_result_says_where_it_came_from():
     assert answered(situation.session, "keeper: get /a on app1: 5", True) == 'The keeper answers "get /a": 5'
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("line", "words", "suggested"),

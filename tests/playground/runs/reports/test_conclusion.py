@@ -51,7 +51,6 @@ def test_the_result_begins_with_one_sentence_and_does_not_repeat_it():
     assert [each for each in others if "11" in each.rstrip(".").split()] == []
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "start"),

@@ -54,7 +54,6 @@ def stale_bounds(history):
     return certain, possible
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize("seed", cases(slow=[0, 1], long=range(2, 8)))
 def test_the_figures_agree_with_the_clients_history(seed):
     run, result = script(random_script(random.Random(seed)), *["broker.client.acks=1"][: seed % 2], seed=seed)
@@ -186,7 +185,6 @@ def test_a_fault_lasts_until_all_of_it_is_repaired(commands, spans):
     assert [(span.since, span.until) for span in fault_spans(given, 9)] == spans
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     "text",
     cases(slow=[SPLIT, "wait 1ms", f"use dashboard\n{SPLIT}"], long=[ALL_DEAD, "every 100ms for 2s restart random"]),

@@ -285,7 +285,6 @@ def missing_values(source, rules):
                 yield name
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_every_note_has_the_values_of_its_sentence(system):

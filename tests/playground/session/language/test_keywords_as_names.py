@@ -30,7 +30,6 @@ def test_the_reserved_words_are_frozen():
     assert list(RESERVED) == frozen.split()
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "line",

@@ -72,7 +72,6 @@ def whole_series(*given):
     return races.races(*given)[0]()
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("race", "checks"),
     [
@@ -114,7 +113,6 @@ def test_a_member_joins_again_even_if_the_time_for_faults_ends_first(monkeypatch
     assert asked == ["broker: consume stop on c4", "broker: consume orders --group g on c4"]
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize("changes", [{"nodes": 1}, {"nodes": 2}, {"steps": "at 1550ms kill n1 n2"}])
 def test_races_give_up_quietly_where_brokers_are_missing(monkeypatch, changes):
     stage(monkeypatch, whole_series)

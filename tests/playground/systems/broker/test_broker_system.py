@@ -108,7 +108,6 @@ def test_an_impossible_command_is_refused_in_one_sentence(command: str, sentence
     assert asked.interventions == before
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("command", "error"),
     [

@@ -506,7 +506,6 @@ def test_without_a_majority_the_walk_says_that_nothing_can_change():
     assert walk.follower.is_resting
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("client", "parts"),
     [

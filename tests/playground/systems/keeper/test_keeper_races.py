@@ -71,7 +71,6 @@ def only_own_races(monkeypatch):
     monkeypatch.setattr(Rounds, "play", play)
 
 
-@pytest.mark.sampled
 @pytest.mark.usefixtures("only_own_races")
 @pytest.mark.parametrize(
     "cluster",

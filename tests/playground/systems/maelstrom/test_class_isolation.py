@@ -37,7 +37,6 @@ def echo(handler: str, imports: str = "import logging, os, pathlib, socket, sqli
     return verdict(scenario("echo", subclass("Echo", body) + imports, "nodes=2,lasting=0s"))
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize("is_late", [False, True])
 @pytest.mark.parametrize("has_init", [False, True])
@@ -111,7 +110,6 @@ def temporary_folder(tmp_path_factory, monkeypatch) -> Path:
 IMPORTS = "import platform, shelve, shutil, tempfile, uuid; temporary = tempfile.gettempdir()"
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "handler",

@@ -174,7 +174,6 @@ def maelstrom_test(flags: str, capsys) -> tuple[int, str]:
     return code, "".join(capsys.readouterr())
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("base", "flags", "changes"),

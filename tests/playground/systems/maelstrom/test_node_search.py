@@ -281,7 +281,6 @@ HARDER = (
 """`tests/bench/own_raft.py --others` searches for all of `own_bugs.BUGS`."""
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize("name", cases(slow=QUICK, long=HARDER))
 def test_the_bugs_of_many_algorithms_are_found_and_told_in_100_columns(name: str) -> None:
     found = searched(source_of(name), 1_000_000)
@@ -289,7 +288,6 @@ def test_the_bugs_of_many_algorithms_are_found_and_told_in_100_columns(name: str
     assert max(map(len, (*found.failure.story, *found.failure.unfolded))) <= 100
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("name", "steps"),
     cases(slow=product(("raft", "lock_server", "single_decree"), [1_000]), long=product(CORRECT, [5_000])),

@@ -38,7 +38,6 @@ def test_no_check_blames_an_example_for_faults(workload: str) -> None:
     assert failures(run(scenario(workload, changes="nodes=3,availability=0", steps=steps))) == {}
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("workload", "base", "body", "words"),

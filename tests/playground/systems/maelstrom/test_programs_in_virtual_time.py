@@ -86,7 +86,6 @@ def on_each_request(statements: str) -> str:
     return f"serve(input())\nfor line in sys.stdin:\n    {statements}\n"
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize("way", WAYS_TO_READ)
 def test_a_program_is_served_in_virtual_time_however_it_reads(way: str) -> None:

@@ -187,7 +187,6 @@ def test_the_power_goes_between_two_saves_that_change_something_here_and_in_the_
         assert (disk.cell("a").text, disk.cell("b").text) == ("102", "101")
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(("lease", "is_safe"), [("self.now < self.elected_at + 0.1", False), ("False", True)])
 def test_a_lease_that_is_counted_from_a_late_reply_is_found(lease: str, is_safe: bool) -> None:

@@ -169,7 +169,6 @@ def test_a_late_crash_is_the_last_step_and_has_its_traceback():
     assert any('File "node.py", line 12' in line for line in failure.story)
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("source", "needs", "others"),

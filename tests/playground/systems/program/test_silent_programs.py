@@ -8,7 +8,6 @@ from helpers.releases import playground
 LISTENS = "import socket, time\nport = socket.create_server(('127.0.0.1', 7401))\n"
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("source", "code"),

@@ -54,7 +54,6 @@ def stage(monkeypatch, *names):
     return permitted
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize("nodes", cases(slow=[3], long=[5]))
 @pytest.mark.parametrize(
     ("race", "bug", "check"),

@@ -68,7 +68,6 @@ def test_a_script_leaves_nothing_behind_for_the_next(redis, change):
     assert "readonly table" in redis("EVAL", change, 0)
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "script",

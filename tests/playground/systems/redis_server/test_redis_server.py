@@ -96,7 +96,6 @@ def test_a_restart_keeps_the_data_and_the_functions_but_not_the_scripts():
     assert redis("EVALSHA", name, 0).startswith("-NOSCRIPT")
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("appendfsync", "fault", "age", "can_lose"),

@@ -45,7 +45,6 @@ def outcome_of(steps):
     return run.session.state("ring").ring, [each for each in result.checks if each.verdict != "pass"]
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("steps", "members", "epoch"),
     [
@@ -85,7 +84,6 @@ def test_an_operator_that_leaves_too_few_nodes_is_caught(monkeypatch):
     assert any("leaves fewer nodes than replicas" in each.detail for each in failed)
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("commands", "settings", "sentence"),
     [

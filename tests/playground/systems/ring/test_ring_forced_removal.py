@@ -42,7 +42,6 @@ def test_force_is_not_offered_without_a_majority():
     assert state.blocked_moves() == (f"the removal of n2 waits for n1, n3 and n4, which are missing; {ways_out}",)
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("steps", "seconds", "members"),
     cases(

@@ -37,7 +37,6 @@ def after(*actions):
     return hunt
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("actions", "words"),
     [
@@ -74,7 +73,6 @@ def test_the_status_names_what_holds_the_service_back(actions, words):
     assert words in f"{status.headline}: {status.sentence}"
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("actions", "words"),
     [
@@ -113,7 +111,6 @@ def test_the_story_gives_the_true_cause_and_effect(actions, words):
     assert words in " ".join(each.text for each in after(*actions).monitor.story)
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("actions", "words"),
     [
@@ -247,7 +244,6 @@ def test_the_rows_add_up_to_the_lag_which_does_not_shrink_when_brokers_go_down()
     assert all(f"lag {sum(rows)}" in each for each in (before, text))
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize("victims", ["n1", "n2", "n1 n2 n3"])
 def test_deleted_records_are_no_lag_whoever_is_down(victims):
     deleted = 1_000, "kill c1 c2", 1_500, "kill app1 app2", 300, "delete records orders/0 7", 600

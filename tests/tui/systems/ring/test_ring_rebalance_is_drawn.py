@@ -107,7 +107,6 @@ CHANGES = cases(
 )
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize("change", CHANGES)
 @pytest.mark.parametrize("size", cases(quick=[USUAL], long=[(LARGE,)]))
 def test_each_bar_counts_the_copies_on_its_nodes_disk_names_their_senders_and_only_grows(change, size):

@@ -221,7 +221,6 @@ def test_an_undisturbed_cluster_passes_every_check() -> None:
     assert [(each.name, each.detail) for each in watched.checker.results(watched.world) if each.verdict != "pass"] == []
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(("name", "bug"), [(name, bug) for name, bugs in BUGS.items() for bug in bugs])
 def test_a_planted_bug_is_found(name: str, bug: Callable[[Watched], None]) -> None:
     watched = Watched()

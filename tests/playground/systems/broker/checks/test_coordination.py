@@ -105,7 +105,6 @@ BUGS = {
 }
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize("sentence", BUGS)
 def test_an_invariant_names_the_rule_that_a_planted_bug_breaks(sentence: str) -> None:
     assert sentence in found("lemmas", *BUGS[sentence], scenario())

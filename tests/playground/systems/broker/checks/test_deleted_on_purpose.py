@@ -67,7 +67,6 @@ expect lost(orders) == 0
 """
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize("steps", [RETENTION, COMPACTION, DELETION], ids=["retention", "compaction", "deletion"])
 def test_records_deleted_on_purpose_are_not_reported(steps: str) -> None:

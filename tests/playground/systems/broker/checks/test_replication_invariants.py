@@ -147,7 +147,6 @@ BUGS: dict[str, tuple[str, str, str, Steps, str]] = {
 """Target, old and new text, the steps, and the check with a part of its finding."""
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize("name", BUGS)
 def test_an_invariant_fails_only_with_its_bug(name: str) -> None:
     target, old, new, steps, expected = BUGS[name]

@@ -134,13 +134,11 @@ def failures(steps: str, folder: Path) -> dict[str, str]:
     return {each.name: " ".join(map(str, each.findings)) for each in checks}
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize("steps", [*dict.fromkeys(each[0] for each in BUGS), DELETED_ITEM])
 def test_the_steps_pass_without_a_bug(steps: str, tmp_path: Path) -> None:
     assert failures(steps, tmp_path) == {}
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(("steps", "target", "old", "new", "check", "words"), BUGS)
 def test_a_check_names_the_planted_bug(
     steps: str, target: str, old: str, new: str, check: str, words: str, tmp_path: Path
@@ -287,7 +285,6 @@ keeper.client.lock_wait = "20ms"
 UNCONFIRMED = "recipes.znodes:Confirmation.unsure", "self.search.search()", "pass"
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("text", "target", "old", "new", "check"),
     [

@@ -102,7 +102,6 @@ def watches_do_not_move(patch: pytest.MonkeyPatch) -> None:
     patch.setattr(ClientWatches, "to_set", nothing)
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("plant", "check"),

@@ -72,7 +72,6 @@ def refusal(source):
     return str(refused.value)
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize("seeds", cases(slow=[[1]], long=[[2, 3]]))
 @pytest.mark.parametrize("suite", ["blocking_cases.py", "aio_cases.py"])
 def test_the_stand_in_prints_what_grpcio_does(suite, seeds):

@@ -110,7 +110,6 @@ def test_a_correct_ring_keeps_its_invariants(run: str) -> None:
     assert not failures(run).keys() & {"lemmas", "strict-reads", "acknowledged-writes"}
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(("run", "function", "old", "new", "sentence"), BUGS, ids=[each[-1] for each in BUGS])
 def test_an_invariant_names_a_planted_bug(run: str, function: str, old: str, new: str, sentence: str) -> None:
     assert sentence in failures_with(run, function, old, new)["lemmas"]
