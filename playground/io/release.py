@@ -13,7 +13,7 @@ import msgspec
 from nodes.random_streams import RandomStream
 from playground.io.escaping import brief
 
-VERSION = "0.8.0"
+VERSION = "0.9.0"
 PACKAGES = Path(__file__).parents[2]
 SIGNATURE = "# Written by playground"
 """Begins the line that names the release in a saved scenario."""
@@ -55,6 +55,7 @@ _COMMITS = {
     "3f1c09dc": "32cb93d9",
     "2b689db7": "6c4476b2",
     "ab40a17b": "c06ae8ac",
+    "4e17ef44": "828a549d",
 }
 """By `Release.code`."""
 
