@@ -8,6 +8,7 @@ from functools import cache
 
 from msgspec.structs import replace
 
+from helpers.play import random_fault
 from helpers.screen import broker_claims, record_claims, ring_claims, small_claims, synod_claims
 from helpers.screen.claims import COMMON, ELECTIONS
 from helpers.screen.facts import Facts
@@ -37,20 +38,6 @@ TABLES = {
     "synod": (small_claims.SYNOD, COMMON),
 }
 STEP_TABLES = ring_claims.STEPS, record_claims.STEPS, small_claims.STEPS, synod_claims.STEPS, STEPS
-SUBTLE = (
-    "power-loss {a}", "power-loss {a} {b} {c}", "stop {service} on {a}", "stop {service} on {a} {b} {c}",
-    "pause {client}", "isolate {client}", "resume all", "slow-node {a} 30ms", "drift {a} +300000ppm", "skew {a} +2s",
-    "disk {a} full", "disk {a} {b} {c} full", "disk {a} slow 400ms", "disk {a} {b} {c} slow 400ms", "disk {a} fail",
-    "disk {a} lie", "disk {a} corrupt", "slow {a} -- * 400ms", "delay * -- * 20ms..80ms", "lose {a} -- * 50%",
-    "lose * -- * 20%", "lose {a} -> * 100%", "hold {a} -> *", "duplicate * -- * 30%", "limit {a} -> * 2kB/s",
-    "reorder * -- * 30% within 30ms",
-)  # fmt: skip
-"""Faults beyond those of the twelve keys. Most leave a server running and in reach, and yet of little use."""
-CHANGES = {
-    **dict.fromkeys(("raft", "paxos"), ("members {a} {b} {c}", "members {a} {b} {c} {d}", "transfer {a}")),
-    "ring": ring_claims.CHANGES,
-    "broker": broker_claims.CHANGES,
-}
 
 
 @cache
@@ -186,21 +173,7 @@ class Hunt:
             involved = [name for step in self.follower.steps[-2:] for name in step.nodes if name in servers]
             a = chance.choice(involved or [a])
             b, c, d, *rest = chance.sample([name for name in servers if name != a], len(servers) - 1)
-        rest, clients = " ".join(rest), chance.sample(self.session.spec.clients, len(self.session.spec.clients))
-        one, other = " ".join(clients[:1]), " ".join(clients[1:])
-        if subtle and chance.random() < 0.6:
-            fault = chance.choice((*SUBTLE, *CHANGES.get(self.kind, ()) * 2))
-            return fault.format(a=a, b=b, c=c, d=d, client=one, service=self.kind)
-        faults = [
-            *[f"kill {a}"] * 3, f"kill {a} {b}", f"kill {a} {b} {c}", f"restart {a}", f"pause {a}", f"isolate {a}",
-            f"partition {a} {b} | {c} {d} | {rest}", f"partition {a} {one} | {b} {c} {other} | {d} {rest}",
-            f"partition {a} {b} {one} | {c} {d} {rest} {other}", f"partition {a} | {b} {c} {d} {rest}",
-            f"cut {a} -> {b}", f"cut {a} -> {b} {c} {d} {rest}", f"cut {b} {c} {d} {rest} -> {a}", f"cut {a} -- {b}",
-            f"cut {a} {b} -- {c} {d}", f"kill {clients[0]}", "heal", "restart all",
-        ]  # fmt: skip
-        if self.kind == "ring":
-            faults += ["add node n6", "add node n6", f"remove node {a}"]
-        return chance.choice(faults)
+        return random_fault(chance, self.kind, (a, b, c, d, *rest), self.session.spec.clients, subtle)
 
     def at_random(self, rounds, subtle=False):
         """Each round has a fault or two, often in the middle of a followed write, and often a recovery."""

@@ -5,6 +5,7 @@ import re
 from contextlib import closing
 
 import pytest
+from helpers.play import random_move
 from helpers.screen.boards import Watched, alone
 from helpers.screen.pictures import TILE, text_of
 from helpers.screen.piloting import let_pass, newcomer, press
@@ -16,29 +17,11 @@ from playground.status.elections import ElectionState
 from playground.systems.broker.state.groups import GroupState
 from playground.systems.broker.state.service import BrokerState
 from tui.drawing.paper import clip
-from tui.input.actions import add_machine
 from tui.input.key_commands import CannotNow
 from tui.systems.raft import tile as raft_tile
 from tui.tiles import graph
 
 MS = 1_000
-
-
-def random_commands(chance, session):
-    servers = [name for name in session.world.names if name not in session.spec.clients]
-    one, other, *_ = shuffled = chance.sample(servers, len(servers))
-    names = chance.sample(session.world.names, len(session.world.names))
-    cut = chance.randrange(1, len(servers))
-    choices = [
-        [f"kill {one}"], [f"kill {one} {other}"], ["kill leader(raft)"], ["kill controller(broker)"], [f"pause {one}"],
-        [f"isolate {one}"], [f"cut {one} -> {other}"], [f"cut {one} {other} -- {' '.join(shuffled[3:])}"],
-        [f"partition {' '.join(shuffled[:cut])} | {' '.join(shuffled[cut:])}"],
-        [f"partition {' '.join(names[:5])} | {' '.join(names[5:])}"],
-        [f"partition {one} {other} | {' '.join(shuffled[2:4])} | {' '.join(shuffled[4:])}"],
-        [f"kill {' '.join(servers)}"], ["kill c1 c2"], ["kill c1"], ["add consumer"], ["load 3"], ["restart all"],
-        ["heal"], ["calm"], ["calm"], ["calm"], None,
-    ]  # fmt: skip
-    return chance.choice(choices) or (add_machine(session).commands if len(servers) < 7 else ["calm"])
 
 
 def played(seed, steps):
@@ -47,7 +30,7 @@ def played(seed, steps):
         truth = Truth(board.run.session)
         for _ in range(steps):
             try:
-                board.do(*random_commands(chance, board.run.session))
+                board.do(*random_move(chance, board.run.session))
             except (BadInput, CannotNow):
                 continue
             for wait in (0, chance.randrange(300), chance.randrange(1_200)):
