@@ -4,7 +4,19 @@ from __future__ import annotations
 
 from msgspec import Struct
 
-from algorithms.machine import counted
+from algorithms.machine import Record, counted
+
+
+class StaleRead(Record, frozen=True):
+    """One read that missed an acknowledged write. The values are as a person reads them."""
+
+    at: int
+    client: str
+    key: str
+    got: tuple[str, ...]
+    """Empty if the read found nothing."""
+    written: str | None
+    """The value that it missed; None for a delete."""
 
 
 class Harm(Struct):
@@ -26,6 +38,10 @@ class Harm(Struct):
     """Writes that were counted as lost, until a server that still had them brought them back."""
     with_cause: int = 0
     """How many of the latest losses have that `cause`."""
+    allowed_stale: int = 0
+    """How many of the `stale` reads the service's settings allow. They are its price for staying up, and no alarm."""
+    example: StaleRead | None = None
+    """A recent stale read, if the watcher knows the values."""
 
     def lose(self, count: int, cause: str, *nodes: str) -> None:
         """So many more writes are lost."""
@@ -46,3 +62,13 @@ class Harm(Struct):
         if self.lost:
             return f"{counted(self.lost, 'acknowledged write')} lost"
         return counted(self.stale, "stale read") if self.stale else ""
+
+    @property
+    def alarms(self) -> int:
+        """How often a write was lost, or a read was stale although the settings do not allow that."""
+        return self.lost + self.regained + self.stale - self.allowed_stale
+
+    @property
+    def alarm(self) -> str:
+        """The `words`, unless the settings allow all that has happened."""
+        return self.words if self.lost or self.stale > self.allowed_stale else ""

@@ -30,11 +30,11 @@ SLOW, START, LAST = 3, 200_000, 1_000
 FOR_SCRIPTS, DASHBOARD, PRODUCTION = CLUSTERS = ("side-by-side", "dashboard", "production")
 """The clusters that `use` names: the dashboard's first `TILES` services, all of them, and the first with real defaults.
 
-Services share their nodes' processors, so only the second repeats a run of the dashboard exactly."""
+Services share their nodes' processors, so only the second can repeat a run of the dashboard exactly."""
 TILES = 3
 READS = ("workload.get=1", "workload.rate=20", "workload.skew=1")
-"""On the dashboard, the ring's clients only write. A script's also read, and favour a few keys, so that a read can meet
-a recent write."""
+"""In the cluster `dashboard`, the ring's clients only write. In the others they also read, and favour a few keys, so
+that a read can meet a recent write."""
 
 
 def side_by_side() -> Spec:

@@ -67,10 +67,10 @@ def _passing(count: int) -> str:
 
 
 def _harm(picture: Picture) -> str:
-    """The worst that a service has lost or served stale, also if it has no tile."""
+    """The worst that a service has lost or wrongly served stale, also if it has no tile."""
     services = picture.run.monitor.services
-    name = max(services, key=lambda each: (services[each].harm.lost, services[each].harm.stale))
-    words = services[name].harm.words
+    name = max(services, key=lambda each: (services[each].harm.lost, services[each].harm.alarms))
+    words = services[name].harm.alarm
     where = "" if name in picture.shown else " (tile hidden)"
     return f"{words} in {picture.run.monitor.title(name)}{where}" if words and len(services) > 1 else words
 

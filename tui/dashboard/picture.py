@@ -176,7 +176,7 @@ class Picture(Struct, frozen=True):
         if known and run.is_at_the_end:
             return known
         watched = run.monitor.services[service]
-        return watched.harm.words or known or watched.harm_words()
+        return watched.harm.alarm or known or watched.harm_words()
 
     def status(self, service: str) -> Status:
         """How the service is doing, in its own terms. A sentence that names a command names the key instead."""

@@ -46,7 +46,7 @@ class Inquiry:
             except NothingFails:
                 if result is not None and result.harm and not harm:
                     raise NothingFails("only the final checks fail, so no moment of this run shows why") from None
-                if harm:  # The header has a cross for it, which looks like a check that fails.
+                if harm:  # The screen shows it, which may look like a check that fails.
                     raise NothingFails(f"{harm}, but no check forbids that in this run") from None
                 raise
 

@@ -34,7 +34,7 @@ from playground.runs.playing.real_clients import client_warnings
 from playground.runs.playing.result import EXERCISED, LIVENESS, STEPS, RunResult, expected
 from playground.runs.playing.scoreboard import Tally, scoreboard
 from playground.runs.playing.settling import wait_until_settled, with_core
-from playground.runs.playing.weaknesses import DesignFinding, design_findings, weaknesses_of, with_weaknesses
+from playground.runs.playing.weaknesses import DesignFinding, accepted_checks, design_findings, with_weaknesses
 from playground.runs.scenarios.scenario import Scenario
 from playground.runs.steps.claims import failed_steps
 from playground.runs.steps.line import Claim, Line
@@ -426,9 +426,10 @@ def check_names(spec: Spec) -> tuple[str, ...]:
 
 
 def allowed_to_fail(scenario: Scenario) -> tuple[str, ...]:
-    """The checks that may fail in a scenario. In a script, they include those that a documented weakness can break."""
-    weaknesses = weaknesses_of(scenario.spec, _scripted(scenario)) if scenario.spec.script_rules else ()
-    return (*_stated_allowances(scenario), *(name for _, weakness in weaknesses for name in weakness.checks))
+    """The checks that may fail in a scenario, including those that an accepted weakness can break."""
+    spec = scenario.spec
+    accepted = accepted_checks(spec, _scripted(scenario)) if spec.script_rules or _is_simulated(spec) else ()
+    return (*_stated_allowances(scenario), *accepted)
 
 
 def _stated_allowances(scenario: Scenario) -> tuple[str, ...]:

@@ -95,6 +95,12 @@ def weaknesses_of(spec: Spec, commands: Sequence[Command]) -> Iterator[tuple[str
             yield service.name, weakness._replace(checks=checks)
 
 
+def accepted_checks(spec: Spec, commands: Sequence[Command]) -> list[str]:
+    """The checks that a weakness may break without failing the run."""
+    weaknesses = (weakness for _, weakness in weaknesses_of(spec, commands))
+    return [name for weakness in weaknesses if spec.script_rules or weakness.is_accepted for name in weakness.checks]
+
+
 def design_findings(
     spec: Spec,
     commands: Sequence[Command],
@@ -107,6 +113,7 @@ def design_findings(
     A weakness without checks shows if the `figures` of its service have lost writes or stale reads.
     """
     possible = list(weaknesses_of(spec, commands))
+    accepted = accepted_checks(spec, commands)
     explained: dict[tuple[str, tuple[Suspect, ...]], list[CheckResult]] = {}
     for check in failed:
         if own := [(service, weakness) for service, weakness in possible if check.name in weakness.checks]:
@@ -123,7 +130,7 @@ def design_findings(
             checks=tuple(check.name for check in checks),
             explanation=explanation_of(suspects, ", or "),
             prevention=suspects[0].prevention if is_certain else "",
-            is_accepted=spec.script_rules,
+            is_accepted=all(check.name in accepted for check in checks),
             harm=_harm_of(checks, _counted_harm(figures.get(service))),
             suspects=() if is_certain else suspects,
         )

@@ -103,6 +103,8 @@ class Weakness(NamedTuple):
     """The setting of the service that prevents it, as in `sloppy_quorum=false`."""
     name: str = ""
     """By which `Checking.as_shown` knows it."""
+    is_accepted: bool = False
+    """Whether the settings say that it fails no run. In a script, no weakness does."""
 
 
 def injects(commands: Iterable[Command], fault: str) -> bool:

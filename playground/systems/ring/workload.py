@@ -31,6 +31,8 @@ class RingWorkload(WorkloadSpec, frozen=True):
     delete_new_keys: bool = False
     """Each delete is of a key of its own that nobody writes. No value can then come back, however short
     `tombstone_grace` is."""
+    accepts_stale_reads: bool = False
+    """Whether the stale reads of a sloppy quorum are reported without failing the run, as they are in any script."""
 
 
 class RingOperations(Operations):

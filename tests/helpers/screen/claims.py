@@ -72,7 +72,7 @@ COMMON = {
     "<n> has read stale data: <*>": lambda f, name, _: (
         f.service not in ("raft", "paxos") and (f.turn.node, f.answered_at) == (name, f.world.now)
     ),
-    "That makes <#> stale reads, the last by <n>": lambda f, count, name: count > 1 and f.heard[name],
+    "That makes <#> stale reads in this run, the last by <n>": lambda f, count, name: count > 1 and f.heard[name],
 }
 
 

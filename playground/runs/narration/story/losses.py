@@ -11,6 +11,8 @@ from playground.status.values import Health
 
 GAP = 1_000_000
 """The least time between two lines on losses, and between two on stale reads (us)."""
+ALLOWED_GAP = 5_000_000
+"""The same for stale reads that the settings allow. They go on as long as a partition, and would fill the story."""
 MOST_MARKS = 200
 
 
@@ -20,22 +22,25 @@ class Losses:
     def __init__(self, harm: Harm, narrator: Narrator) -> None:
         self._harm, self._narrator = harm, narrator
         self.marks: deque[int] = deque(maxlen=MOST_MARKS)
-        """The latest instants at which the harm has grown."""
-        self._marked = 0
+        """The latest instants at which there was a new cause for alarm."""
+        self._seen = self._marked = 0
         self._lost = self._stale = self._regained = 0
+        self._forbidden = 0
+        """The stale reads that were told, and that the settings do not allow."""
         self._lost_at = self._stale_at = -GAP
 
     @property
     def has_news(self) -> bool:
         harm = self._harm
-        return harm.lost + harm.regained + harm.stale > self._marked
+        return harm.lost + harm.regained + harm.stale > self._seen
 
     def tell(self, now: int) -> None:
-        """Say what is new. The first line of each kind is an outcome, so that time stands on it."""
+        """Say what is new. The first alarm of each kind is an outcome, so that time stands on it."""
         harm, say = self._harm, self._narrator.say
         ever_lost = harm.lost + harm.regained
-        if ever_lost + harm.stale > self._marked:
-            self._marked = ever_lost + harm.stale
+        self._seen = ever_lost + harm.stale
+        if harm.alarms > self._marked:
+            self._marked = harm.alarms
             self.marks.append(now)
         if ever_lost > self._lost and (now >= self._lost_at + GAP or harm.regained > self._regained):
             count = ever_lost - self._lost
@@ -48,9 +53,20 @@ class Losses:
             them = "it" if count == 1 else "them"
             say(f"{counted(count, 'lost write')} came back from a server that had kept {them}.")
             self._regained = harm.regained
-        if harm.stale > self._stale and now >= self._stale_at + GAP:
-            text = f"{harm.reader} has read stale data: it missed a write that was already acknowledged."
-            if self._stale:
-                text = f"That makes {counted(harm.stale, 'stale read')}, the last by {harm.reader}."
-            say(text, (harm.reader,), Health.DOWN, not self._stale)
-            self._stale, self._stale_at = harm.stale, now
+        if harm.stale > self._stale:
+            self._tell_stale_reads(now)
+
+    def _tell_stale_reads(self, now: int) -> None:
+        harm = self._harm
+        forbidden = harm.stale - harm.allowed_stale
+        is_alarm = forbidden > self._forbidden
+        if self._stale and now < self._stale_at + (GAP if is_alarm else ALLOWED_GAP):
+            return
+        text = f"{harm.reader} has read stale data: it missed a write that was already acknowledged."
+        if self._stale:
+            text = f"That makes {counted(harm.stale, 'stale read')} in this run, the last by {harm.reader}."
+        health = Health.DOWN if is_alarm else Health.DEGRADED
+        self._narrator.say(text, (harm.reader,), health, is_outcome=is_alarm and not self._forbidden)
+        self._stale = harm.stale
+        self._forbidden = forbidden
+        self._stale_at = now

@@ -367,7 +367,7 @@ class ServiceMonitor:
 
     def harm_words(self) -> str:
         """What the service has lost or falsified so far, in a few words; empty for nothing."""
-        return self.harm.words or ("a check has failed" if getattr(self._watcher, "violations", ()) else "")
+        return self.harm.alarm or ("a check has failed" if getattr(self._watcher, "violations", ()) else "")
 
     def state(self) -> ServiceState:
         """The service's state at this instant."""

@@ -13,15 +13,20 @@ from algorithms.ring.commands import FILES, file_name, manifest_key
 from algorithms.ring.messages import RingResponse
 from algorithms.ring.versions import Version, Versions
 from playground.checks.findings import Findings
+from playground.checks.harm import StaleRead
 from playground.checks.verdict import CheckResult
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.ledger import Asking, Written, overlap
 from playground.systems.ring.checks.revivals import Revivals
-from playground.systems.ring.checks.sentences import as_hint, found, moment, names, values, version
+from playground.systems.ring.checks.sentences import as_hint, found, moment, names, value, values, version
+from playground.systems.ring.workload import unpadded
 
 PROBE_KEY = "settled"
 """The key that the settle phase writes and reads."""
+
+EXAMPLE_STAYS = 2_000_000
+"""No other stale read replaces the screen's example for so long, so that a person can read it (us)."""
 
 FRESH_READS = "fresh-reads"
 NO_RESURRECTION = "no-resurrection"
@@ -73,12 +78,28 @@ class Reads:
         """
         if asking.key.startswith(FILES) and asking.key != manifest_key(file_name(asking.key)):
             return
-        unknown = (each for each in asking.frontier if not knows(versions.clock, each.dot))
-        is_replaced = any(
-            each.dot != by.dot and knows(by.clock, each.dot) for by in asking.frontier for each in versions.siblings
-        )
-        if is_replaced or not all(self.evidence.covered(each, versions.siblings) for each in unknown):
-            self.evidence.harm.read_stale(asking.client)
+        missed = [written for written in asking.frontier if self._misses(versions, written)]
+        if not missed:
+            return
+        harm = self.evidence.harm
+        harm.read_stale(asking.client)
+        if all(self._may_miss(asking, versions, written) for written in missed):
+            harm.allowed_stale += 1
+        now = self.evidence.world.now
+        if harm.example is None or now >= harm.example.at + EXAMPLE_STAYS:
+            harm.example = _example(now, asking, versions, missed[-1].version)
+
+    def _misses(self, versions: Versions, written: Written) -> bool:
+        """Whether a result has something that this write replaced, or has no trace of the write."""
+        if _has_replaced(versions, written):
+            return True
+        return not knows(versions.clock, written.dot) and not self.evidence.covered(written, versions.siblings)
+
+    def _may_miss(self, asking: Asking, versions: Versions, written: Written) -> bool:
+        """Whether the quorums allow a read to miss this write. None allows a resurrection."""
+        if _has_replaced(versions, written) and self._is_a_resurrection(versions, written):
+            return False
+        return self.evidence.settings.sloppy_quorum or not asking.is_guaranteed(written)
 
     def _is_strict(self, asking: Asking, written: Written) -> bool:
         """Whether nothing excuses a read that misses this write.
@@ -175,6 +196,20 @@ class Reads:
         hints, homes = self.evidence.holdings.hints.get(by.key, {}), self.evidence.at_home(by.key)
         is_hinted, is_home = (any(knows(held.clock, by.dot) for held in each.values()) for each in (hints, homes))
         return is_hinted and not is_home and not by.forgotten
+
+
+def _has_replaced(versions: Versions, by: Written) -> bool:
+    return any(each.dot != by.dot and knows(by.clock, each.dot) for each in versions.siblings)
+
+
+def _example(at: int, asking: Asking, versions: Versions, missed: Version) -> StaleRead:
+    return StaleRead(
+        at=at,
+        client=asking.client,
+        key=asking.key,
+        got=tuple(value(unpadded(each.value)) for each in versions.siblings if not each.deleted),
+        written=None if missed.deleted else value(unpadded(missed.value)),
+    )
 
 
 def _stale(asking: Asking, source: str, versions: Versions, written: Written) -> str:

@@ -27,7 +27,9 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
         checks = (*LOSS, "durable-copies", "strict-reads", "monotonic-reads")
         yield Weakness(checks, "a forced removal does not copy the node's keys first")
     if settings.sloppy_quorum:
-        yield Weakness(("fresh-reads",), "a sloppy quorum's read can miss an acknowledged write", "sloppy_quorum=false")
+        explanation = "a sloppy quorum's read can miss an acknowledged write"
+        is_accepted = getattr(workload, "accepts_stale_reads", False)  # A flat workload lacks it.
+        yield Weakness(("fresh-reads",), explanation, "sloppy_quorum=false", is_accepted=is_accepted)
     if settings.conflicts == "last_write_wins" and not settings.blind_writes:
         explanation = "last-write-wins drops one of two concurrent writes"
         yield Weakness(LOSS, explanation, "conflicts=vector_clocks", name=LOST_UPDATE)
