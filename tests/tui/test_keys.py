@@ -44,9 +44,9 @@ async def test_the_footer_and_help_teach_the_twelve_keys_and_a_click_presses_one
         await press(pilot, "f2")
         footer = shown(app).splitlines()[-app.main.query_one("#keys").size.height :]
         buttons = set(re.split(r"\s\s+", "  ".join(footer).strip()))
-        assert {"x Kill n3", "l Cut a link", "p Partition", "W What if", "space Resume", "? Help", "q Quit"} <= buttons
+        assert {"x Kill n3", "l Link", "p Partition", "W What if", "space Resume", "? Help", "q Quit"} <= buttons
         if size[0] < 80:
-            assert {"m Add consumer", "enter Zoom Raft", "+ Faster"} <= buttons, "They are a phone's keyboard."
+            assert {"m Add consumer", "enter Zoom", "+ Faster"} <= buttons, "They are a phone's keyboard."
         else:
             assert len(footer) == 1
         await click_on(pilot, "Kill")
@@ -63,6 +63,30 @@ async def test_the_footer_and_help_teach_the_twelve_keys_and_a_click_presses_one
         assert "Signs on the screen" in pages
         await click_on(pilot, "Esc: close")
         assert app.screen is app.main
+
+
+def footer_cells(app):
+    """The style of each cell of the footer, which names the action that a click there performs."""
+    bar = app.main.query_one("#keys")
+    return [part.style for y in range(bar.size.height) for part in bar.render_line(y) for _ in part.text]
+
+
+def dimmed(app):
+    return {style.meta["action"] for style in footer_cells(app) if style.dim}
+
+
+@pytest.mark.parametrize("columns", cases(slow=[80, 120], long=[48, 64, 100, 200]))
+async def test_the_footers_keys_keep_their_places_and_are_dim_while_they_have_nothing_to_act_on(columns):
+    app = newcomer()
+    async with app.run_test(size=(columns, 24)) as pilot:
+        await press(pilot, "escape")
+        places = [style.meta.get("action") for style in footer_cells(app)]
+        assert {"what_if", "kill", "heal", "help"} <= set(places)
+        assert dimmed(app) == {"heal", "calm", "repeat"} & set(places)
+        for keys in ("p s", "x", "n", "1 left", "P", "I"):
+            await press(pilot, *keys.split())
+            assert [style.meta.get("action") for style in footer_cells(app)] == places, keys
+        assert not dimmed(app)
 
 
 @pytest.mark.slow

@@ -25,7 +25,7 @@ def draw_node(canvas: Canvas, picture: Picture) -> None:
         _draw_row(canvas.part(1, y, canvas.width - 2, 1), rows[at], at == place.cursor)
         canvas.target(1, y, canvas.width - 2, "row", str(at))
     if view.keys:
-        draw_hint(canvas, 0, f"{view.keys['out']}: close", after=end)
+        draw_hint(canvas, 0, f"{view.keys['out']}: close", f"{view.keys['zoom']}: open", after=end)
     below = len(rows) - place.first - room
     changes = ["* changed in its last turn"] if any(row.is_changed for row in rows) else []
     draw_hint(canvas, canvas.height - 1, *([f"PgDn: {below} more"] if below > 0 else []), *changes, after=0)

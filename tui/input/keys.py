@@ -60,16 +60,22 @@ TWELVE: tuple[Key, ...] = (
 """The keys that help teaches first."""
 
 FOOTER = (
-    "kill", "links", "partition", "heal", "calm", "grow", "add_consumer", "repeat", "what_if", "forth", "zoom",
+    "forth", "kill", "links", "partition", "heal", "calm", "grow", "add_consumer", "zoom", "repeat", "what_if",
     "jump_back", "library", "follow_write", "slower", "faster", "pause", "help", "leave",
 )  # fmt: skip
 """The actions that the footer can show, in its order."""
 
 OPTIONAL = (
-    "follow_write", "slower", "faster", "jump_back", "zoom", "add_consumer", "forth", "library", "grow", "calm",
-    "what_if", "repeat", "links", "partition",
+    "follow_write", "slower", "faster", "add_consumer", "library", "jump_back", "calm", "zoom", "forth", "grow",
+    "repeat", "links", "partition",
 )  # fmt: skip
 """The footer leaves these out, the first one first, until the others fit into one row."""
+
+SHORT_LABELS = {"forth": "Pick", "links": "Link", "grow": "Add"}
+"""By action: what the footer says in place of the key's label, so that more keys fit."""
+
+LONGEST_LABELS = {"kill": "Restart", "zoom": "Zoom", "pause": "Resume"}
+"""For the actions whose labels change. The footer keeps room for these, so that no key moves."""
 
 KEYS: tuple[Key, ...] = (
     *TWELVE,

@@ -74,6 +74,13 @@ class LessonScreen(MainScreen):
     def labels(self) -> dict[str, str]:
         return self.lesson.labels(super().labels())
 
+    def translated(self, label: str) -> str:
+        return self.lesson.words.label(label)
+
+    def footer_names(self) -> dict[str, str]:
+        """Digits answer questions here, so the arrows select."""
+        return super().footer_names() | {"forth": self.controls.key_names["forth"]}
+
     def _buttons(self) -> tuple[Button, ...]:
         """In a walk, its keys come first, and take the place of those that would end it."""
         usual, walk = super()._buttons(), self.lesson.buttons_of_walk()

@@ -20,7 +20,7 @@ from playground.teaching.lessons.progress import Sitting
 from playground.teaching.lessons.sheet import GAP, Passage, in_english
 from tui.control.controls import Controls
 from tui.input.completion import TIME_TRAVEL
-from tui.input.keys import LESSON_KEYS
+from tui.input.keys import BY_ACTION, LESSON_KEYS, SHORT_LABELS
 from tui.live.lesson import LessonRun, Taught
 from tui.views.dashboard import DashboardView
 from tui.views.lesson import LessonView
@@ -196,7 +196,8 @@ class LessonControl:
         """The lesson's own keys are named under its text."""
         is_read = self.player.stage in (Stage.READING, Stage.ASKING)
         hidden = ("grow", "zoom", "jump_back", "what_if", "slower", "faster", "leave", *(("pause",) if is_read else ()))
-        named = usual | {"pause": "Run" if self.run.standing else "Pause", "heal": "Heal", "calm": ""}
+        named = usual | {"pause": "Run" if self.run.standing else "Pause", "calm": "", "repeat": ""}
+        named |= {action: BY_ACTION[action].label for action in SHORT_LABELS}  # Translations know the full labels.
         named |= dict.fromkeys(hidden, "")
         return {action: self.words.label(label) for action, label in named.items()}
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import ClassVar
 
+from rich.cells import cell_len
 from textual import events, on
 from textual.actions import SkipAction
 from textual.app import ComposeResult
@@ -24,7 +25,7 @@ from tui.control.touring import is_newcomer
 from tui.dashboard.layout import NODE, TILE
 from tui.dialogs.steady import SteadyScreen
 from tui.input.actions import takes_consumers
-from tui.input.keys import BY_ACTION, FOOTER, KEYS, OPTIONAL
+from tui.input.keys import BY_ACTION, FOOTER, KEYS, LONGEST_LABELS, OPTIONAL, SHORT_LABELS
 from tui.input.layouts import in_latin, why_nothing
 from tui.input.remedies import has_bad_links, remedy_for
 from tui.live.live import LiveRun
@@ -155,49 +156,71 @@ class MainScreen(SteadyScreen[None]):
             self._footer.show(self._buttons())
 
     def _buttons(self) -> tuple[Button, ...]:
-        labels, view = self.labels(), self.view.viewpoint
-        labels["kill"] += f" {self.selection.node}"
+        labels = self.labels()
+        names = self.footer_names()
+        useless = self._useless_actions()
         rounds = {action: number for number, action in enumerate(OPTIONAL, 1)}
         rounds["slower"] = rounds["faster"]  # Neither is shown without the other.
-        if view.line or view.focus == NODE:  # Nothing else says what Enter does there.
-            rounds["zoom"] = 0
-        if self.controls.presenting.is_on:
-            rounds["jump_back"] = 0
-        keys = (key for action in FOOTER for key in self.controls.keys if key.action == action and key.keys)
-        named = (key for key in keys if labels[key.action])
-        return tuple(Button(key.shown, labels[key.action], key.action, rounds.get(key.action, 0)) for key in named)
+        return tuple(
+            Button(
+                shown=names[action],
+                label=labels[action],
+                action=action,
+                gives_way=rounds.get(action, 0),
+                room=cell_len(self.translated(LONGEST_LABELS.get(action, ""))),
+                subject=self.selection.node if action == "kill" else "",
+                is_dim=action in useless,
+            )
+            for action in FOOTER
+            if action in names and labels[action]
+        )
+
+    def translated(self, label: str) -> str:
+        """A key's label in the screen's language."""
+        return label
+
+    def footer_names(self) -> dict[str, str]:
+        """What to press, for each action that has a key. Digits select a node, unless the user has rebound them."""
+        names = {key.action: key.shown for key in self.controls.keys if key.keys}
+        digits = "123456789"[: len(self.selection.numbered)]
+        if all(names.get(f"select_node({digit})") == digit for digit in digits):
+            names["forth"] = f"1-{digits[-1]}"
+        return names
 
     def labels(self) -> dict[str, str]:
-        """What the footer calls its keys now, by action. An empty name hides a key that is of no use now."""
-        run, selection, world = self.run, self.selection, self.run.session.world
-        has_acted = any(each.at for each in reversed(run.session.interventions))
-        needs_heal = has_bad_links(world, world.names)
-        remedy = remedy_for(world, world.names, selection.node)
-        is_of_use = {
-            "heal": needs_heal,
-            "calm": not needs_heal and remedy is not None and remedy.action == "calm",
-            "repeat": has_acted and run.following is None and run.can_go_back,
-            "grow": bool(selection.able("grow")),
-            "add_consumer": takes_consumers(run.session),
-        }
-        labels = {action: BY_ACTION[action].label if is_of_use.get(action, True) else "" for action in FOOTER}
+        """What the footer calls its keys now, by action. An empty name hides a key that this cluster never needs."""
+        run = self.run
+        labels = {action: SHORT_LABELS.get(action, BY_ACTION[action].label) for action in FOOTER}
+        if not self.selection.able("grow"):
+            labels["grow"] = ""
+        if not takes_consumers(run.session):
+            labels["add_consumer"] = ""
         labels["zoom"] = self._zoom_label()
         if run.standing:
             labels["pause"] = "Resume" if run.following is None or run.following.is_over else "Next"
-        if not world.node(selection.node).up:
+        if not run.session.world.node(self.selection.node).up:
             labels["kill"] = "Restart"
         return labels
 
+    def _useless_actions(self) -> list[str]:
+        """The footer's actions that have nothing to act on now."""
+        run = self.run
+        world = run.session.world
+        has_acted = any(each.at for each in reversed(run.session.interventions))
+        is_of_use = {
+            "heal": has_bad_links(world, world.names),
+            "calm": remedy_for(world, world.names, self.selection.node) is not None,
+            "repeat": has_acted and run.following is None and run.can_go_back,
+        }
+        return [action for action, is_so in is_of_use.items() if not is_so]
+
     def _zoom_label(self) -> str:
-        view, subject = self.view.viewpoint, self.view.zoom_subject
+        view = self.view.viewpoint
         if view.line:
-            return "Go there"
+            return "Go"
         if view.focus == NODE:
             return "Open"
-        if view.is_full:
-            return "Zoom out"
-        name = self.run.monitor.title(subject).removeprefix("the ") if subject == self.selection.service else subject
-        return f"Zoom {name if len(name) < 7 else ''}".strip()
+        return "Out" if view.is_full else "Zoom"
 
     def flush(self) -> None:
         """Send what the panes have painted to the terminal now. Textual's timer for that may wait behind a frame."""

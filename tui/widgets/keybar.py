@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from functools import lru_cache
 from typing import NamedTuple
 
-from rich.cells import cell_len
+from rich.cells import cell_len, set_cell_size
 from rich.segment import Segment
 from rich.style import Style
 from textual import events
@@ -19,7 +19,7 @@ from textual.widget import Widget
 ONE_ROW, TWO_ROWS = 80, 60
 """From so many columns on, buttons give way until the bar has one row, or two."""
 
-AIRY = 100
+AIRY = 140
 """From so many columns on, the gaps between the buttons are a column wider."""
 
 USUAL_WIDTH = 12
@@ -34,16 +34,27 @@ class Button(NamedTuple):
     action: str
     gives_way: int = 0
     """In which round it is left out if the bar is too full; 0 for never."""
+    room: int = 0
+    """The columns that it keeps for its label, however short that is now."""
+    subject: str = ""
+    """What it acts on. That follows the label if it fits."""
+    is_dim: bool = False
+    """It has nothing to act on now."""
 
     @property
     def width(self) -> int:
         """With the gap after it."""
-        return cell_len(f"{self.shown} {self.label}  ")
+        return cell_len(f"{self.shown}   ") + max(self.room, cell_len(self.label))
 
     def segments(self, ink: Style, width: int = 0) -> list[Segment]:
         """The key in this ink, and the label. `press` finds the action in their style."""
-        action = Style(meta={"action": self.action})
-        return [Segment(self.shown, ink + action), Segment(f" {self.label}  {' ' * (width - self.width)}", action)]
+        action = Style(meta={"action": self.action}, dim=self.is_dim or None)
+        columns = max(width, self.width) - cell_len(self.shown)
+        words = f" {self.label} {self.subject}"
+        if cell_len(words) >= columns:
+            words = f" {self.label}"
+        key = Segment(self.shown, action if self.is_dim else ink + action)
+        return [key, Segment(set_cell_size(words, columns), action)]
 
 
 async def press(screen: Widget, event: events.Click) -> None:
@@ -80,6 +91,11 @@ class KeyBar(Widget):
         if buttons != self._buttons:
             self._buttons = buttons
             self.refresh(layout=len(_rows(buttons, self.size.width)) != self.size.height)
+
+    @property
+    def actions(self) -> list[str]:
+        """Those of the buttons that fit."""
+        return [each.action for row in _rows(self._buttons, self.app.size.width) for each in row]
 
     def get_content_height(self, container: Size, viewport: Size, width: int) -> int:
         return len(_rows(self._buttons, width))

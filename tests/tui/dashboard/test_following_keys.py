@@ -185,7 +185,6 @@ async def test_a_followed_action_shows_the_system_whose_role_it_names():
 async def test_r_replays_the_last_fault_step_by_step_and_returns_to_the_present(way_out):
     app = raft()
     async with app.run_test(size=(120, 36)) as pilot:
-        assert "R Replay" not in shown(app)
         await press(pilot, "x")
         killed = app.main.run.now
         await let_pass(app, pilot, 2_000_000)
