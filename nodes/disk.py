@@ -201,6 +201,10 @@ class Disk:
             found = self.files[service] = File()
         return found
 
+    def peek(self, service: str) -> File:
+        """The file of a service, for an observer. It creates none, because faults go by the order of the files."""
+        return self.files.get(service) or File()
+
     def unsynced(self) -> Iterator[Write]:
         """The writes that are not durable, in order for each service."""
         return ((service, write) for service, file in self.files.items() for write in file.unsynced)

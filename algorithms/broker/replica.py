@@ -265,3 +265,11 @@ class Replica:
         """The first offset of an undecided transaction, or the high watermark if there is none (KIP-98)."""
         unstable = self.producers.first_unstable_offset(self.high_watermark)
         return self.high_watermark if unstable is None else min(unstable, self.high_watermark)
+
+    def advance_stable_offset(self) -> int:
+        """Forget the transactions that have become stable, and return the `last_stable_offset`.
+
+        Only the broker may call this. A follower's high watermark can fall, so it matters when they are forgotten.
+        """
+        self.producers.forget_stable(self.high_watermark)
+        return self.last_stable_offset

@@ -239,7 +239,7 @@ def begin_at(state: State, replica: Replica, offset: int) -> None:
 def _compact(state: State, replica: Replica) -> None:
     keep = int(state.topic_setting(replica.partition.topic, "delete_retention_time"))
     log, before = replica.log, replica.log.size
-    upto = replica.last_stable_offset
+    upto = replica.advance_stable_offset()
     if lag := int(_cleaner_settings(state, replica.partition.topic).get("min.compaction.lag.ms", 0)) * MS:
         upto = min(upto, first_recent_offset(log, state.clock - lag))
     found = compacted(log, upto, state.clock, keep, _replicated_offset(state, replica))

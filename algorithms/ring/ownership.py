@@ -3,6 +3,9 @@
 It only repeats what the ring's table says about each key. It exists because asking the table about every key again, at
 each comparison and in each epoch, would cost more than everything else a node does. A new table touches only the spans
 whose owners it changes. Two nodes with the same table index the same shared keys, so equal contents make equal trees.
+
+The order of the strays depends on when the index was built, and decides which keys a message carries. So if an observer
+has asked first, the node builds the index again when it first needs it itself. Looking at a node must not change a run.
 """
 
 from __future__ import annotations
@@ -20,8 +23,8 @@ class Ownership:
     """The index of one node. It is built when it is first needed, and kept up to date from then on."""
 
     __slots__ = (
-        "_built", "_hash_ring", "_name", "_next_hash_ring", "_ring", "_settings", "_shared", "_stale", "_storage",
-        "_strays", "_trees",
+        "_built", "_hash_ring", "_is_in_use", "_name", "_next_hash_ring", "_ring", "_settings", "_shared", "_stale",
+        "_storage", "_strays", "_trees",
     )  # fmt: skip
 
     def __init__(self, name: str, storage: Storage, ring: Ring, settings: RingSettings) -> None:
@@ -34,6 +37,8 @@ class Ownership:
     def clear(self) -> None:
         """Forget the index; it is built again when it is needed."""
         self._built = False
+        self._is_in_use = False
+        """Whether the node itself has needed it."""
         self._shared: dict[Owners, dict[str, None]] = {}
         """By owners, this node among them: their keys."""
         self._strays: dict[str, None] = {}
@@ -53,17 +58,28 @@ class Ownership:
             for key in self._storage.keys:
                 self._add(self._owners(self._hash_ring, key), key)
 
+    def _use(self) -> None:
+        if not self._is_in_use:
+            self.clear()
+            self._build()
+            self._is_in_use = True
+
     # ------------------------------------------------------------ asking
 
     @property
     def strays(self) -> dict[str, None]:
-        """The keys that the node holds and neither owns nor will own."""
+        """The keys that the node holds and neither owns nor will own, in no particular order. Anybody may ask."""
         self._build()
         return self._strays
 
+    def strays_to_send(self) -> dict[str, None]:
+        """The `strays` in the order in which they are handed over. Only the node itself may ask."""
+        self._use()
+        return self._strays
+
     def tree_with(self, peer: str) -> Tree:
-        """The Merkle tree over the keys that the node shares with `peer`."""
-        self._build()
+        """The Merkle tree over the keys that the node shares with `peer`. Only the node itself may ask."""
+        self._use()
         tree = self._trees.get(peer)
         if tree is None:
             keys = (key for owners, held in self._shared.items() if peer in owners for key in held)

@@ -30,7 +30,7 @@ def start(state: State) -> None:
 def hand_over(state: State) -> None:
     """Send strays to those of their homes that seem to be alive and have not confirmed them."""
     state.set_timer("strays", state.settings.hint_interval)
-    strays = state.ownership.strays
+    strays = state.ownership.strays_to_send()
     if state.handover.ring is not state.ring:
         state.handover = Handover(state.ring, state.handover.step)
         if strays:

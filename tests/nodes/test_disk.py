@@ -131,3 +131,12 @@ def test_a_wiped_disk_is_empty() -> None:
 def test_a_gap_in_a_journal_raises_an_error() -> None:
     with pytest.raises(AssertionError, match="does not touch a journal"):
         StoredJournal(1).append(3, words("x"))
+
+
+def test_looking_at_a_file_does_not_change_the_order_of_the_files() -> None:
+    disk = Disk(1_000)
+    assert disk.peek("late").written == 0
+    for service in ("early", "late"):
+        disk.write(service, Save("cell", Word("a")))
+    assert [service for service, _ in disk.unsynced()] == ["early", "late"]
+    assert disk.peek("late").written == 1

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterable
+from itertools import takewhile
 from typing import NamedTuple
 
 from algorithms.broker.errors import Error
@@ -230,11 +231,15 @@ class Producers:
     def first_unstable_offset(self, high_watermark: int) -> int | None:
         """The first offset of a transaction that is open, or whose marker is not committed yet; None if there is
         none."""
+        if not self._decided and not self._open:
+            return None
+        uncommitted = takewhile(lambda each: each.marker_offset >= high_watermark, reversed(self._decided))
+        return min((*self._open.values(), *(each.first_offset for each in uncommitted)), default=None)
+
+    def forget_stable(self, high_watermark: int) -> None:
+        """Forget the transactions whose markers are committed. They stay stable if the high watermark falls again."""
         if self._decided:
             self._decided = [each for each in self._decided if each.marker_offset >= high_watermark]
-        elif not self._open:
-            return None
-        return min((*self._open.values(), *(each.first_offset for each in self._decided)), default=None)
 
     def aborted_between(self, first: int, end: int) -> tuple[AbortedTransaction, ...]:
         """Aborted transactions that have records in [first, end), by their first offset."""

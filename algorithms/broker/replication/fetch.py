@@ -179,7 +179,7 @@ def _read(state: State, request: FetchRequest, asked: FetchPartition, room: int)
         return _out_of_range(replica, asked)
     if type(asked) is ExternalFetchPartition:
         found = _batches(replica, request, asked, min(room, asked.max_bytes))
-        found = msgspec.structs.replace(found, last_stable_offset=replica.last_stable_offset)
+        found = msgspec.structs.replace(found, last_stable_offset=replica.advance_stable_offset())
         return ExternalFetchedPartition(*msgspec.structs.astuple(found), topic_id=replica.topic_id)
     return _batches(replica, request, asked, room)
 
@@ -210,7 +210,7 @@ def _out_of_range(replica: Replica, asked: FetchPartition) -> FetchedPartition:
         asked.partition,
         Error.OFFSET_OUT_OF_RANGE,
         high_watermark=replica.high_watermark,
-        last_stable_offset=replica.last_stable_offset,
+        last_stable_offset=replica.advance_stable_offset(),
         log_start_offset=log.start_offset,
         diverging=beyond,
         purged_offset=log.purged_offset,
@@ -219,7 +219,7 @@ def _out_of_range(replica: Replica, asked: FetchPartition) -> FetchedPartition:
 
 def _batches(replica: Replica, request: FetchRequest, asked: FetchPartition, room: int) -> FetchedPartition:
     log, offset = replica.log, asked.fetch_offset
-    stable = replica.last_stable_offset if request.read_committed else replica.high_watermark
+    stable = replica.advance_stable_offset() if request.read_committed else replica.high_watermark
     upto = None if request.replica else stable
     end = log.end_offset if upto is None else upto
     batches = log.read(offset, room, upto) if offset < end and room > 0 else ()
@@ -253,7 +253,7 @@ def _list(state: State, request: ListOffsetsRequest, asked: OffsetAsked) -> Offs
     if asked.timestamp == EARLIEST:
         return OffsetListed(asked.partition, Error.NONE, replica.log.start_offset, EARLIEST, epoch)
     if asked.timestamp == LATEST:
-        end = replica.last_stable_offset if request.read_committed else replica.high_watermark
+        end = replica.advance_stable_offset() if request.read_committed else replica.high_watermark
         return OffsetListed(asked.partition, Error.NONE, end, LATEST, epoch)
     offset, time = replica.log.offset_of_time(asked.timestamp) or (-1, -1)
     return OffsetListed(asked.partition, Error.NONE, offset, time, epoch)
@@ -267,7 +267,7 @@ def _list_readable(replica: Replica, asked: ExternalOffsetAsked, read_committed:
         return OffsetListed(partition, _wrong_epoch(replica, asked.current_leader_epoch))
     if asked.timestamp == EARLIEST:
         return OffsetListed(partition, offset=log.start_offset, leader_epoch=log.epochs.epoch_at(log.start_offset))
-    end = replica.last_stable_offset if read_committed else replica.high_watermark
+    end = replica.advance_stable_offset() if read_committed else replica.high_watermark
     if asked.timestamp != LATEST:
         found = log.offset_of_time(_max_timestamp(replica) if asked.timestamp == MAX_TIMESTAMP else asked.timestamp)
         if found is not None and found[0] < end:

@@ -85,6 +85,9 @@ CORRECTIONS = (
     Correction("0.7.0", ("program",), "the checks of Raft's leaders, votes and logs, and tasks that lack a file"),
     # PSETEX rounded down to a whole second, so a lease could end early.
     Correction("0.8.0", ("redis_server",), "PSETEX, RESTORE, COMMAND, errors of arity and other replies of fakeredis"),
+    # A checker or the screen changed a machine by looking at it, so a saved run did not repeat.
+    Correction("0.9.0", ("ring",), "the order in which keys are handed over, which depended on who watched the run"),
+    Correction("0.9.0", ("broker",), "a former follower's last stable offset, which depended on who watched the run"),
 )
 
 

@@ -206,7 +206,7 @@ class Trail:
 
     def note_write(self, turn: Turn) -> None:
         """Remember that this turn writes the request to its node's disk, for `is_syncing`."""
-        file = self.world.node(turn.node).disk.file(self.service)
+        file = self.world.node(turn.node).disk.peek(self.service)
         self._writes[turn.node] = (
             file.written + len(file.blocked) + sum(isinstance(each, WRITES) for each in turn.effects)
         )
@@ -215,7 +215,7 @@ class Trail:
         """Whether the node's disk has not taken that write, being full or broken."""
         found = self.world.node(node)
         is_stuck = self.service not in found.machines or not self.can_write(node)
-        return is_stuck and found.disk.file(self.service).written < self._writes.get(node, 0)
+        return is_stuck and found.disk.peek(self.service).written < self._writes.get(node, 0)
 
     def tell_write(self, turn: Turn, text: str = "", *others: str) -> None:
         """`note_write`, and a step with the text, if there is one. If the disk refuses, the step says that instead."""
@@ -229,7 +229,7 @@ class Trail:
         """Whether the node still waits for its disk to make that write durable."""
         found = self.world.node(node)
         is_waiting = bool(found.waiting.get(self.service))
-        return is_waiting and found.disk.file(self.service).synced < self._writes.get(node, 0)
+        return is_waiting and found.disk.peek(self.service).synced < self._writes.get(node, 0)
 
 
 def _topic(subject: Hashable, details: tuple[Hashable, ...]) -> Hashable:

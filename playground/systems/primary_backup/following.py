@@ -80,7 +80,7 @@ class PrimaryTracer(Tracer):
 
     def _answers(self, node: str, response: ClientResponse) -> None:
         """The primary goes by its acknowledgements. Its answer leaves only after its own disk has synced."""
-        if self.trail.world.node(node).disk.file(self.trail.service).blocked or self.trail.is_refused(node):
+        if self.trail.world.node(node).disk.peek(self.trail.service).blocked or self.trail.is_refused(node):
             return
         backups, holders = self.trail.machine(node).backups, filter(None, map(self.trail.machine, self.holders()))
         is_alone = self.is_write and all(each.is_primary for each in holders)  # A dead predecessor is no backup.

@@ -54,6 +54,16 @@ def confirm(machine: RingMachine, home: str, offer: FetchKeys):
 # ---------------------------------------------------------------- sending
 
 
+def test_a_look_at_the_node_does_not_change_the_order_in_which_it_sends() -> None:
+    given_up = keys_where(lambda key: "n1" in homes(key) and "n1" not in homes(key, SIX))
+    watched, unwatched = holding(*given_up), holding(*given_up)
+    assert watched.view().strays == 0
+    for machine in (watched, unwatched):
+        machine.state.set_ring(Ring(3, SIX))
+    assert watched.view().strays == len(given_up)
+    assert offers(fired(watched, "strays")) == offers(fired(unwatched, "strays")) != {}
+
+
 def test_a_stray_is_sent_to_all_its_homes() -> None:
     found = offers(fired(holding(K), "strays"))
     assert sorted(found) == sorted(H)

@@ -103,7 +103,7 @@ def producers(replica: Replica) -> Iterator[Derived]:
     recent = [each for batches in latest.values() for each in batches[-REMEMBERED:] if each.base_sequence >= 0]
     known = [each.base_offset for each in recent if type(kept.verdict(each)) is int]
     yield Derived(f"batches remembered for deduplication in {where}", known, [each.base_offset for each in recent])
-    if (told := spare_replica(replica).last_stable_offset) > (stable := min([stable, *opened.values()])):
+    if (told := replica.last_stable_offset) > (stable := min([stable, *opened.values()])):
         yield Derived(f"last stable offset of {where}", told, stable)
 
 
@@ -113,7 +113,7 @@ def _has_written(replica: Replica, batch: RecordBatch) -> bool:
 
 
 def spare_replica(replica: Replica) -> Replica:
-    """A copy from which a check can read the last stable offset. Reading that drops decided transactions."""
+    """A copy from which a check can let a broker answer a fetch. That forgets decided transactions."""
     spare = copy(replica)
     spare.producers = copy(replica.producers)
     return spare

@@ -18,7 +18,7 @@ class Brokers(Servers):
 
     def is_out_of_space(self, name: str) -> bool:
         disk = self.world.nodes[name].disk
-        return disk.full and self.service in disk.files and bool(disk.files[self.service].blocked)
+        return disk.full and bool(disk.peek(self.service).blocked)
 
     def is_shut_down(self, name: str) -> bool:
         """Such a broker serves no partition, but still votes on the metadata."""

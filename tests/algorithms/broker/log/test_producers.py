@@ -146,6 +146,13 @@ def test_a_transaction_is_stable_when_its_marker_is_below_the_high_watermark() -
     assert producers.first_unstable_offset(6) is None
 
 
+def test_asking_for_the_unstable_offset_does_not_change_the_answer_under_a_lower_high_watermark() -> None:
+    producers = after(batch(0, base=4, transactional=True), marker("COMMIT", 5))
+    assert [producers.first_unstable_offset(high_watermark) for high_watermark in (6, 5)] == [None, 4]
+    producers.forget_stable(6)
+    assert producers.first_unstable_offset(5) is None
+
+
 def test_the_first_of_several_transactions_counts() -> None:
     producers = after(
         batch(0, base=0, transactional=True),

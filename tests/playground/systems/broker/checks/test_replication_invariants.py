@@ -133,7 +133,7 @@ BUGS: dict[str, tuple[str, str, str, Steps, str]] = {
         "committed-stays: the last batch of producer",
     ),
     "compaction passes an open transaction": (
-        "storage:_compact", "replica.last_stable_offset", "replica.high_watermark",
+        "storage:_compact", "replica.advance_stable_offset()", "replica.high_watermark",
         (*TABLE, *produce("a", "1", "c1", "table"), 100, "transaction begin on c4", 1_500,
          *produce("a", "2", "c4", "table"), 200, *produce("b", "3", "c1", "table"), 400),
         "committed-stays: as the last record of key a",
