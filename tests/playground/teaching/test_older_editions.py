@@ -77,7 +77,7 @@ def test_a_record_that_went_on_under_a_later_release_is_graded_under_that_text_t
     name = "prevote-and-checkquorum"
     first = read_attempt((RELEASED / "28f93e45" / "prevote-record.json").read_text("utf-8"), name)
     rewritten = msgspec.structs.replace(library.load(name), edition="new", replaces=())
-    assert library.continued(rewritten, first.edition).edition == finished("c06ae8ac", name).edition
+    assert library.continued(rewritten, first.edition).edition == finished("828a549d", name).edition
 
     record = finished("6c4476b2", name)
     record.edition, record.releases = first.edition, [*first.releases, *record.releases, this_release()]
